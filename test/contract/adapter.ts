@@ -35,7 +35,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
   describe(`the definition of ${definition.id}`, () => {
     const fields = Object.keys(definition.schema.shape);
 
-    it('names only fields of its own', () => {
+    it('lists only its own fields as secrets or paths', () => {
       for (const name of [...definition.secretFields, ...definition.pathFields]) {
         assert.ok(fields.includes(name.replace(/\[\]\..*/, '')), name);
       }
@@ -48,11 +48,11 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
       }
     });
 
-    it('keeps common names of an entry free', () => {
+    it('does not use the field names that all clusters share', () => {
       for (const name of ['system', 'vault', 'encryption']) assert.ok(!fields.includes(name));
     });
 
-    it('has modes with names of their own', () => {
+    it('has modes with unique IDs, and a file extension', () => {
       const ids = definition.capabilities.modes.map(({ id }) => id);
       assert.ok(ids.length > 0);
       assert.equal(new Set(ids).size, ids.length);
@@ -66,7 +66,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
     beforeEach(() => (adapter = subject().adapter()));
     afterEach(() => adapter.close());
 
-    it('says how the cluster is', async () => {
+    it('reports the health and version of the cluster', async () => {
       const status = await adapter.status(context());
       assert.ok(['healthy', 'degraded', 'noLeader'].includes(status.health));
       assert.ok(status.version);
@@ -83,7 +83,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
     });
 
     for (const { id } of definition.capabilities.modes.filter(({ hosted }) => !hosted)) {
-      it(`backs up in mode ${id}, whole, and plans its restore`, async () => {
+      it(`makes an intact backup in mode ${id}, and plans its restore`, async () => {
         const source = await adapter.backup({ mode: id }, context());
         const bytes = Buffer.concat((await source.stream.toArray()) as Buffer[]);
         const report = await subject().check(bytes);
@@ -105,7 +105,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
     it('refuses a mode it does not have', () =>
       assertFails(adapter.backup({ mode: 'no such mode' }, context()), 'usage'));
 
-    it('stops when it is cancelled, before and in the middle', async () => {
+    it('stops when it is cancelled, before or during an operation', async () => {
       await assertFails(adapter.status(context(AbortSignal.abort())), 'cancelled');
       await assertFails(adapter.inventory(context(AbortSignal.abort())), 'cancelled');
       const stop = new AbortController();
@@ -115,7 +115,7 @@ export function adapterContract(definition: SystemDefinition, subject: () => Ada
       await assertFails(source.stream.toArray(), 'cancelled');
     });
 
-    it('says so when nobody answers', async () => {
+    it('fails when the cluster does not respond', async () => {
       const lost = subject().unreachable();
       try {
         await assertFails(lost.status(context()), 'failed');

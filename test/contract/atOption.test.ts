@@ -9,7 +9,7 @@ const OTHER_ARGUMENTS = /^(cluster|name|paths?|text|label|target|shell|words)$/;
 const allBelow = (parent: Command): Command[] =>
   parent.commands.flatMap((command) => [command, ...allBelow(command)]);
 
-describe('--at and the commands', () => {
+describe('the --at option', () => {
   let commands: Command[];
 
   before(async () => {
@@ -31,7 +31,7 @@ describe('--at and the commands', () => {
     }
   });
 
-  it('keeps its other meanings', () => {
+  it('has another meaning only in preview and list', () => {
     const others = commands.flatMap((command) =>
       command.options
         .filter(({ long, flags }) => long === '--at' && flags !== '--at <time>')

@@ -81,7 +81,7 @@ async function usageErrorOf(words: string[], isWhole: boolean): Promise<string |
 }
 
 describe('the documentation', () => {
-  it('has references that are what the code says', async () => {
+  it('has reference pages that match the code', async () => {
     for (const [path, text] of await referencePages()) {
       const found = existsSync(join(root, path)) ? read(path) : '';
       assert.ok(
@@ -91,7 +91,7 @@ describe('the documentation', () => {
     }
   });
 
-  it('has every field of the manifest, and none too many', () => {
+  it('lists exactly the fields of the manifest', () => {
     const section = read('docs/reference/manifest.md')
       .split(/^## /m)
       .find((s) => s.startsWith('The manifest'));
@@ -99,7 +99,7 @@ describe('the documentation', () => {
     assert.deepEqual(documented.sort(), Object.keys(manifestSchema.shape).sort());
   });
 
-  it('names only npm scripts and test steps that there are', () => {
+  it('names only npm scripts and test steps that exist', () => {
     const { scripts } = JSON.parse(read('package.json')) as { scripts: Record<string, string> };
     const steps = matches(read('test/steps.mjs'), /\bname: '(\w+)',(?=\s+title:)/g);
     assert.ok(steps.includes('journeys'));
@@ -127,7 +127,7 @@ describe('the documentation', () => {
     assert.match(read('README.md'), /^ {4}npm test /m);
   });
 
-  it('has only commands that the command line takes', async () => {
+  it('shows only commands that the command line accepts', async () => {
     const wrong: string[] = [];
     let tried = 0;
     for (const page of pages) {
@@ -141,7 +141,7 @@ describe('the documentation', () => {
     assert.ok(tried > 100);
   });
 
-  it('calls commands and views by their very titles', () => {
+  it('uses the exact titles of commands and views', () => {
     const texts = JSON.parse(read('package.nls.json')) as Record<string, string>;
     const titlesOf = (prefix: string) =>
       Object.entries(texts).flatMap(([key, title]) => (key.startsWith(prefix) ? [title] : []));
@@ -161,7 +161,7 @@ describe('the documentation', () => {
     assert.ok(named > 10);
   });
 
-  it('has links and pictures that lead somewhere', () => {
+  it('has no broken links to pages or pictures', () => {
     const lost = pages.flatMap((page) =>
       matches(withoutCode(read(page)), /\]\(([^)\s]+)\)/g)
         .filter((target) => !/^https:/.test(target) && !linkResolves(page, target))
@@ -170,7 +170,7 @@ describe('the documentation', () => {
     assert.deepEqual(lost, []);
   });
 
-  it('can be read from the README on, page by page', () => {
+  it('has only pages that can be reached from the README', () => {
     const reached = new Set(['README.md']);
     for (const page of reached) {
       for (const target of matches(withoutCode(read(page)), /\]\(([^)#\s]+\.md)/g)) {

@@ -41,7 +41,7 @@ describe('ids and package.json', () => {
     );
   });
 
-  it('have menus only of commands there are', () => {
+  it('have only existing commands in menus', () => {
     const known = new Set<string>([...Object.values(commands), ...Object.keys(aliases)]);
     const used = Object.values(contributes.menus).flatMap((list) =>
       list.flatMap((m) => m.command ?? []),
@@ -84,14 +84,14 @@ describe('ids and package.json', () => {
     }
   });
 
-  it('have context keys only of the table', () => {
+  it('use only known context keys in welcome views', () => {
     const whens = contributes.viewsWelcome.flatMap((w) => (w.when === undefined ? [] : [w.when]));
     for (const when of whens) {
       assert.match(when, new RegExp(`^${contextKeys.state} == (empty|untrusted|loading|ready)$`));
     }
   });
 
-  it('offer in the palette what the configured clusters can do, in words there are', () => {
+  it('use only known capabilities in the conditions of the palette', () => {
     const rules = contributes.menus['commandPalette'] ?? [];
     const words = rules.flatMap(({ when = '' }) => {
       const [, pattern = ''] = new RegExp(`${contextKeys.can} =~ /([^/]+)/`).exec(when) ?? [];
@@ -115,7 +115,7 @@ describe('ids and package.json', () => {
     }
   });
 
-  it('put what destroys last in its menu', () => {
+  it('put Delete Backup last in the context menu', () => {
     const menu = contributes.menus['view/item/context'] ?? [];
     const groups = menu.filter((m) => !m.group?.startsWith('inline'));
     const last = groups
@@ -125,13 +125,13 @@ describe('ids and package.json', () => {
     assert.equal(menu.find((m) => m.group === last)?.command, commands.deleteBackup);
   });
 
-  it('have a text for every placeholder, and none too many', () => {
+  it('have a text for every placeholder, and no unused text', () => {
     const texts = JSON.parse(read('package.nls.json')) as Record<string, string>;
     const used = [...read('package.json').matchAll(/"%([^%"]+)%"/g)].map(([, key]) => key);
     assert.deepEqual([...new Set(used)].sort(), Object.keys(texts).sort());
   });
 
-  it('link only to commands there are in welcome texts', () => {
+  it('link only to existing commands in welcome texts', () => {
     const texts = Object.values(JSON.parse(read('package.nls.json')) as Record<string, string>);
     const linked = texts.flatMap((t) => [...t.matchAll(/command:([\w.]+)/g)].map(([, id]) => id));
     const known = new Set<string>([...Object.values(commands), 'workbench.trust.manage']);

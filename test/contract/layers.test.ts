@@ -52,7 +52,7 @@ const all = new Set(
 const under = (folder: string): string[] => [...all].filter((f) => f.startsWith(`${folder}/`));
 
 describe('the layers', () => {
-  it('are there to be checked', () => {
+  it('all contain source files whose imports are found', () => {
     for (const folder of ['core', 'systems', 'openpgp', 'vault', 'app', 'vscode', 'cli']) {
       assert.ok(under(folder).length > 0, folder);
     }
@@ -61,7 +61,7 @@ describe('the layers', () => {
     );
   });
 
-  it('let the core import nobody: no editor, no network, no adapter, format or vault', () => {
+  it('keep the editor, the network and all other layers out of the core', () => {
     const network = ['net', 'http', 'https', 'http2', 'tls', 'dgram', 'dns'];
     const forbidden = new Set(['vscode', ...network, ...network.map((n) => `node:${n}`)]);
     for (const file of under('core')) {
@@ -73,7 +73,7 @@ describe('the layers', () => {
     }
   });
 
-  it('keep the editor out of everything but its own folder', () => {
+  it('import the VS Code API only in the editor layer', () => {
     const editor = [...all].filter((f) => importsOf(f).includes('vscode'));
     assert.deepEqual(
       editor.filter((f) => !f.startsWith('vscode/') && f !== 'extension.ts'),
@@ -83,7 +83,7 @@ describe('the layers', () => {
     assert.ok(!transitiveImports('app/workers/operations.worker.ts').modules.has('vscode'));
   });
 
-  it('read files that people name only up to a limit', () => {
+  it('read files without a size limit only in the listed places', () => {
     const unlimited = /^import \{[^}]*\breadFile(?:Sync)?\b[^}]*\} from 'node:fs(?:\/promises)?'/m;
     const found = [...all].filter((file) => {
       const text = readFileSync(join(source, file), 'utf8');
@@ -100,7 +100,7 @@ describe('the layers', () => {
     ]);
   });
 
-  it('let a system, and what several share, import no other system', () => {
+  it('do not let a system or shared code import another system', () => {
     const systemOf = (file: string) => /^systems\/(\w+)\//.exec(file)?.[1];
     const systems = new Set(under('systems').flatMap((file) => systemOf(file) ?? []));
     systems.delete('shared');
@@ -175,7 +175,7 @@ describe('the layers', () => {
     );
   });
 
-  it('keep test code out of what is shipped', () => {
+  it('keep test code out of the package', () => {
     for (const entry of ['extension.ts', 'cli/main.ts', 'app/workers/operations.worker.ts']) {
       const shipped = [...transitiveImports(entry).files].filter((f) => f.startsWith('..'));
       assert.deepEqual(shipped, []);

@@ -98,7 +98,7 @@ const sources = [...filesIn('src', '.ts'), ...filesIn('src', '.tsx')].flatMap((f
   literalsOf(file, read(file)),
 );
 
-describe('the texts that people read', () => {
+describe('the texts for users', () => {
   it('have no retired phrases', () => {
     const pages = ['package.nls.json', 'README.md', ...filesIn('docs', '.md')];
     const texts = [...sources, ...pages.map((file) => ({ file, line: 1, text: read(file) }))];
@@ -125,7 +125,7 @@ describe('the texts that people read', () => {
     );
   });
 
-  it('are told apart from comments and names', () => {
+  it('are checked in string literals, not in comments or names', () => {
     const content = "// anew\nconst anew = 'Start it anew.';\nf(`${anew} kept for\n ever`);\n";
     assert.deepEqual(retiredIn(literalsOf('a.ts', content)), ['a.ts:2: anew', 'a.ts:3: for ever']);
   });

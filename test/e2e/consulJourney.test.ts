@@ -139,7 +139,7 @@ describe('A person with a Consul cluster', function () {
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
   });
 
-  it('plans into the backup’s own cluster from its page, and names the keys to delete', async () => {
+  it('plans a restore into the original cluster from the backup page, and sees the keys to delete', async () => {
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Notifications: Clear All Notifications');
     await (await workbench.row(VIEW, 'before-upgrade')).click();

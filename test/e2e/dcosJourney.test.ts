@@ -23,7 +23,7 @@ describe('A person with DC/OS Enterprise', function () {
     await dcos.close();
   });
 
-  it('adds the master with its CA file, a user and a password, and is told what was found', async () => {
+  it('adds the cluster with a CA file, a user and a password, and sees what was found', async () => {
     await workbench.runCommand('Cluster Backup: Add Cluster…');
     await workbench.pick('DC/OS Enterprise');
     await workbench.answer('master.example.com', { expect: 'Address of a master' });
@@ -47,7 +47,7 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.hideNotifications();
   });
 
-  it('sees what is covered, and each backup with its components in icon and word', async () => {
+  it('sees what backups cover, and the state of each backup and its components', async () => {
     const prod = await workbench.row(VIEW, /^prod.*healthy.*DC\/OS Enterprise/);
     await workbench.expand(VIEW, /^On the Master/);
     await workbench.row(VIEW, /^Only Marathon’s state/);
@@ -62,7 +62,7 @@ describe('A person with DC/OS Enterprise', function () {
     assert.match(await hover.first().innerText(), /Version\s+2\.1\.0/);
   });
 
-  it('makes one: its label is checked while it is typed, and Marathon’s restart is announced', async () => {
+  it('makes a backup, with a validated label and a warning that Marathon restarts', async () => {
     const list = workbench.quickPickItem('Back Up Now');
     await workbench.contextMenu(VIEW, /^On the Master/, 'Back Up Now…', list);
     await workbench.pick('Label');
@@ -85,7 +85,7 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.hideNotifications();
   });
 
-  it('exports Marathon’s groups into the vault, and opens the text, which is no backup', async () => {
+  it('exports the Marathon groups to the backup folder, and opens the export as text', async () => {
     const list = workbench.quickPickItem('Export Now');
     await workbench.contextMenu(VIEW, /^Exports in the Vault/, 'Back Up Now…', list);
     await workbench.pick('Label');
@@ -124,7 +124,7 @@ describe('A person with DC/OS Enterprise', function () {
     await diff.getByText('shop/web:1.4.2').first().waitFor();
   });
 
-  it('plans a restore: what restarts, what is killed, and a backup of the present state before', async () => {
+  it('plans a restore, and sees what restarts, what is killed and the safety backup', async () => {
     const page = workbench.customEditorFrame();
     const heading = page.getByRole('heading', { name: 'Restore plan: prod' });
     await workbench.contextMenu(VIEW, /^before-change/, 'Restore…', heading);

@@ -52,7 +52,7 @@ function luminance(colour: string): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-describe('A person with files of backups, and no cluster', function () {
+describe('A person with backup files and no cluster', function () {
   this.timeout(240_000);
   let workbench: Workbench;
 
@@ -97,14 +97,14 @@ describe('A person with files of backups, and no cluster', function () {
     await workbench.pick(editor);
   };
 
-  describe('of Consul', () => {
+  describe('with a Consul snapshot', () => {
     before(async () => {
       await workbench.openBackupFile(OWN_NAME);
       await page().getByText('ACLToken').first().waitFor();
     });
 
     for (const theme of ['light', 'high-contrast', 'high-contrast-light', 'dark'] as Theme[]) {
-      it(`can read one in ${theme}`, async () => {
+      it(`can read the page in ${theme}`, async () => {
         await workbench.setTheme(theme);
         // The page gets the new theme later than the window.
         await page().locator(`body[data-vscode-theme-kind="vscode-${theme}"]`).waitFor();
@@ -129,7 +129,7 @@ describe('A person with files of backups, and no cluster', function () {
       );
     });
 
-    it('sorts what is in it from the keyboard', async () => {
+    it('sorts the record types with the keyboard', async () => {
       await page()
         .getByRole('button', { name: /^Count/ })
         .first()
@@ -144,15 +144,15 @@ describe('A person with files of backups, and no cluster', function () {
       await workbench.page.locator('.view-lines').getByText('Jest Snapshot v1').waitFor();
     });
 
-    it('is told what is wrong with a damaged one, and sees what can still be read', async () => {
+    it('sees what is wrong with a damaged snapshot, and what can still be read', async () => {
       await openWith('damaged.snap', CONSUL_EDITOR);
       await page().getByText('snapshot.truncated').first().waitFor();
       await page().getByText('Register').first().waitFor();
     });
   });
 
-  describe('of UCP or MKE', () => {
-    it('opens one whose name does not tell, and gives its passphrase', async () => {
+  describe('with a UCP or MKE backup', () => {
+    it('opens an encrypted backup with a generic file name, and enters its passphrase', async () => {
       await openWith('backup.tar', UCP_EDITOR);
       await page().getByRole('heading', { name: 'This backup is encrypted' }).waitFor();
       await page().getByRole('button', { name: 'Enter Passphrase…' }).click();
@@ -163,7 +163,7 @@ describe('A person with files of backups, and no cluster', function () {
       await page().getByText('With a passphrase (OpenPGP)').waitFor();
     });
 
-    it('sees that the vendor’s rule holds, and which certificates have expired', async () => {
+    it('sees that the vendor’s rule is met, and which certificates have expired', async () => {
       const rule = page().getByRole('table', { name: 'The vendor’s rule for valid backups' });
       assert.equal(await rule.getByRole('cell', { name: 'Holds' }).count(), 2);
       const certificates = page().getByRole('region', { name: 'Certificates' });
@@ -187,7 +187,7 @@ describe('A person with files of backups, and no cluster', function () {
       assert.equal(sorted.trim(), 'Size');
     });
 
-    it('finds files over all volumes, and looks into folders', async () => {
+    it('finds files in all volumes, and browses folders', async () => {
       const find = page().getByRole('searchbox', { name: 'Find in the contents' });
       const grid = page().getByRole('treegrid', { name: 'Contents' });
       await find.fill('key.pem');
@@ -205,7 +205,7 @@ describe('A person with files of backups, and no cluster', function () {
       await grid.getByRole('row', { name: /^ucp-kv\// }).waitFor();
     });
 
-    it('sees a key without its secret until it asks for that', async () => {
+    it('sees a private key masked until Show Secrets is clicked', async () => {
       const find = page().getByRole('searchbox', { name: 'Find in the contents' });
       await find.fill('server-certs/key.pem');
       const key = page().getByRole('row', { name: /^ucp-controller-server-certs\/key\.pem/ });
@@ -218,7 +218,7 @@ describe('A person with files of backups, and no cluster', function () {
       await workbench.runCommand('View: Close All Editors');
     });
 
-    it('is told what is wrong with one, and what to do', async () => {
+    it('sees what is wrong with an incomplete or unusable backup', async () => {
       await workbench.openFile('cut.ucp.tar');
       await page().getByRole('heading', { name: 'Incomplete' }).waitFor();
       await page().getByText('snapshot.truncated').waitFor();
@@ -231,7 +231,7 @@ describe('A person with files of backups, and no cluster', function () {
       await page().getByRole('cell', { name: 'missing or empty' }).waitFor();
     });
 
-    it('sees a file of another kind as what it is', async () => {
+    it('sees a Consul snapshot correctly when it is opened in the UCP editor', async () => {
       await openWith('other.tar', UCP_EDITOR);
       await page().getByText('Consul snapshot').first().waitFor();
       await page().getByText('ACLToken').first().waitFor();

@@ -10,7 +10,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const MASTER_TOKEN = '11111111-2222-3333-4444-555555555555';
 
-describe('A person who begins, with a Consul cluster', function () {
+describe('A new user with a Consul cluster', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let guarded: RunningConsul;
@@ -38,7 +38,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await Promise.all([consul.stop(), guarded.stop()]);
   });
 
-  it('finds a welcome that says what to do', async () => {
+  it('sees a welcome view with the first steps', async () => {
     await workbench.openView('Cluster Backup');
     await workbench.welcome().getByText('No cluster is configured yet').waitFor();
     const text = await workbench.welcome().innerText();
@@ -112,7 +112,7 @@ describe('A person who begins, with a Consul cluster', function () {
     assert.ok(!(await workbench.hasRow(VIEW, time)));
   });
 
-  it('drags a file onto the cluster, which takes it into its vault', async () => {
+  it('drags a file onto the cluster to import it into the backup folder', async () => {
     const name = 'from a friend.snap';
     await writeFile(join(workbench.workspace, name), 'a file of somebody');
     await workbench.openFile(name);
@@ -129,7 +129,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
-  it('shows the name of a file as text, where the editor makes links that run commands', async () => {
+  it('sees a file name that looks like a command link as plain text', async () => {
     const name = 'a [friend](command:workbench.action.quit).snap';
     await writeFile(join(workbench.workspace, name), 'a file of somebody');
     await workbench.openFile(name);
@@ -146,7 +146,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
-  it('cancels a long backup, and nothing of it stays', async () => {
+  it('cancels a long backup, and no partial file remains', async () => {
     const proxy = await startFaultProxy(consul.address);
     try {
       proxy.inject(
@@ -176,7 +176,7 @@ describe('A person who begins, with a Consul cluster', function () {
     }
   });
 
-  it('gets from a red row to the configuration, and from a failed backup to a good one', async () => {
+  it('opens the configuration from an error row, and retries a failed backup', async () => {
     await workbench.hideNotifications();
     await configure(prodWith({ address: 'unix:///nobody/consul.sock' }));
     await (await workbench.row(VIEW, /^Not reachable.*nobody/)).click();
@@ -227,7 +227,7 @@ describe('A person who begins, with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
-  it('is asked for a token where ACLs are enabled, and one that can only read does not pass', async () => {
+  it('is asked for a token when ACLs are enabled, and is warned about a read-only token', async () => {
     const put = (path: string, body: object) =>
       guarded.request('PUT', path, { body: JSON.stringify(body) });
     await put('/v1/acl/policy', { Name: 'reader', Rules: 'acl = "read" operator = "read"' });

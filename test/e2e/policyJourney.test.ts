@@ -72,7 +72,7 @@ describe('A person with a policy', function () {
   const page = () => workbench.customEditorFrame();
   const key = (name: string) => workbench.page.keyboard.press(name);
 
-  it('sees that a cluster has no policy, and gives it a usual one with the keyboard', async () => {
+  it('sees that a cluster has no policy, and selects a preset with the keyboard', async () => {
     await workbench.row(VIEW, /^prod.*no backup yet · healthy/);
     await statusIs('Backups: no policy');
     const nothing = page().getByText('No automatic backups yet.');
@@ -106,7 +106,7 @@ describe('A person with a policy', function () {
     await page().getByText('Every day, the newest 10 kept').first().waitFor();
   });
 
-  it('compares the file as it is and as it will be, and saves it with its remarks', async () => {
+  it('reviews the change to the configuration, and saves it with its comments', async () => {
     const before = await configuration();
     await page().getByRole('button', { name: 'Review the Change…' }).click();
     await page().getByRole('heading', { name: 'Review the change' }).waitFor();
@@ -134,7 +134,7 @@ describe('A person with a policy', function () {
     assert.equal(await page().getByRole('heading', { name: 'Saved', exact: true }).count(), 0);
   });
 
-  it('sees what the agent does, which runs beside the window', async () => {
+  it('sees the backups of an agent that runs outside the window', async () => {
     await workbench.runCommand('View: Close All Editors');
     await writePolicy({ schedules: [{ interval: '2s', count: 30 }] });
     const extensions = join(workbench.server.dataDir, 'extensions');
@@ -175,7 +175,7 @@ describe('A person with a policy', function () {
     ]);
   });
 
-  it('pins a backup, and prunes by a plan that gives its reasons', async () => {
+  it('pins a backup, and prunes with a plan that shows its reasons', async () => {
     const [pinned, ...others] = await backups();
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
     const time = oldest.slice(0, 'YYYY-MM-DD hh:mm:ss'.length);

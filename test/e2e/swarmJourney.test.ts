@@ -75,7 +75,7 @@ describe('A person with a Docker swarm', function () {
     assert.equal(files.filter((f) => f.endsWith('.swarm.tar')).length, 1);
   });
 
-  it('opens the backup and sees what is in it and what is not', async () => {
+  it('opens the backup, and sees what it contains and what it lacks', async () => {
     await (await workbench.row(VIEW, 'before-change')).click();
     await page().getByRole('heading', { name: 'Verified' }).waitFor();
     await page().getByText('value of 1 secret').first().waitFor();
@@ -88,7 +88,7 @@ describe('A person with a Docker swarm', function () {
     await workbench.runCommand('View: Close Editor');
   });
 
-  it('looks into a volume with the keyboard, and finds a file', async () => {
+  it('browses a volume with the keyboard, and finds a file', async () => {
     const grid = page().getByRole('treegrid');
     await page().getByRole('button', { name: 'Find the files of shop_data' }).click();
     await grid.getByRole('row', { name: /^readme\.txt.*mode 0640.*owner 1000:1000/ }).waitFor();
@@ -139,7 +139,7 @@ describe('A person with a Docker swarm', function () {
     assert.ok(await page().getByRole('button', { name: 'Restore…' }).isEnabled());
   });
 
-  it('chooses with the keyboard, gives a secret unseen, and is told what comes of it', async () => {
+  it('selects objects with the keyboard, enters a hidden secret, and sees the plan change', async () => {
     const queue = page().getByRole('checkbox', { name: /shop_queue/ });
     await queue.focus();
     await workbench.page.keyboard.press('Space');
@@ -166,7 +166,7 @@ describe('A person with a Docker swarm', function () {
     assert.ok(!(await page().locator('body').innerText()).includes('hush'));
   });
 
-  it('restores what the page shows, once it was confirmed', async () => {
+  it('restores what the plan shows after a confirmation', async () => {
     await page().getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
     assert.match(question, /Restore into cluster "next"\? .* create \d+ objects/);

@@ -46,7 +46,7 @@ describe('A person with Docker UCP', function () {
     assert.match(await hover.first().innerText(), /Version\s+3\.8\.1/);
   });
 
-  it('backs up on a manager: nothing stops, nothing is asked, and the swarm is offered', async () => {
+  it('backs up on a manager without a confirmation, and is offered a swarm backup', async () => {
     await workbench.contextMenu(
       VIEW,
       /^node1/,
@@ -64,7 +64,7 @@ describe('A person with Docker UCP', function () {
     await workbench.hideNotifications();
   });
 
-  it('opens the backup: the rule holds, volumes and certificates stand in it', async () => {
+  it('opens the backup, and sees the vendor’s rule, volumes and certificates', async () => {
     await workbench.expand(VIEW, /^Backups1/);
     await (await workbench.row(VIEW, 'before-upgrade')).click();
     await page().getByRole('heading', { name: 'Verified' }).waitFor();
@@ -77,7 +77,7 @@ describe('A person with Docker UCP', function () {
     await certificates.getByText('ucp.example.com').first().waitFor({ state: 'attached' });
   });
 
-  it('plans a restore over what is installed: uninstalling and the unlock key are asked', async () => {
+  it('plans a restore over an installed MKE, and is asked for the uninstall and the unlock key', async () => {
     await engine.docker('swarm', 'update', '--autolock=true');
     const key = (await engine.docker('swarm', 'unlock-key', '-q')).trim();
     const heading = page().getByRole('heading', { name: 'Restore plan: prod' });

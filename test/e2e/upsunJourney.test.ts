@@ -21,7 +21,7 @@ describe('A person with a project on Upsun', function () {
 
   after(() => site.stop());
 
-  it('adds it: the token typed, the project and its environments picked from lists', async () => {
+  it('adds the project by entering a token and selecting the project and its environments', async () => {
     const { apiAddress, authAddress, apiToken } = site.upsun;
     await workbench.runCommand('Cluster Backup: Add Cluster…');
     await workbench.pick('Upsun / Platform.sh');
@@ -51,7 +51,7 @@ describe('A person with a project on Upsun', function () {
     await workbench.hideNotifications();
   });
 
-  it('sees its environments, and of each backup what it is', async () => {
+  it('sees the environments and the state of each backup', async () => {
     await workbench.row(VIEW, /^shop.*healthy/);
     await workbench.expand(VIEW, /^Environments/);
     await workbench.row(VIEW, /^main.*production, active · newest backup 2 h old$/);
@@ -67,7 +67,7 @@ describe('A person with a project on Upsun', function () {
     assert.ok(!(await workbench.contextMenuEntries(VIEW, useless)).includes('Restore…'));
   });
 
-  it('backs up: the pause and the backup that goes for it are announced, progress is in percent', async () => {
+  it('backs up after a warning about the pause and the replaced backup, and sees the progress', async () => {
     const going = site.backups('main').at(-1)?.id ?? '';
     await workbench.contextMenu(
       VIEW,
@@ -95,7 +95,7 @@ describe('A person with a project on Upsun', function () {
     await workbench.hideNotifications();
   });
 
-  it('restores it to another environment, without its code, after a backup of what is there', async () => {
+  it('restores a backup to another environment, without code, after a safety backup', async () => {
     const page = workbench.customEditorFrame();
     await (await workbench.row(VIEW, site.backups('main')[0]?.id ?? '')).click();
     await page.getByRole('heading', { name: 'Details' }).waitFor();
@@ -147,7 +147,7 @@ describe('A person with a project on Upsun', function () {
     site.upsun.faults.clear();
   });
 
-  it('deletes a backup on the platform, for good', async () => {
+  it('permanently deletes a backup on the platform', async () => {
     const id = site.backups('staging').at(-1)?.id ?? '';
     await workbench.expand(VIEW, /^staging.*newest restorable/);
     await workbench.contextMenu(VIEW, id, 'Delete Backup…', workbench.dialog());
@@ -159,7 +159,7 @@ describe('A person with a project on Upsun', function () {
     await workbench.hideNotifications();
   });
 
-  it('sees how long backups are kept, and the platform’s default named as such', async () => {
+  it('sees how long backups are kept, and where the platform default applies', async () => {
     await workbench.runCommand('View: Close All Editors');
     const page = workbench.customEditorFrame();
     const policy = page.getByText('Every day × 7; 2 made by hand; 20 in total');
@@ -170,7 +170,7 @@ describe('A person with a project on Upsun', function () {
     await page.getByRole('tab', { name: /^Production/ }).click();
   });
 
-  it('changes it: previewed, compared, confirmed, and sent as it was shown', async () => {
+  it('previews, reviews and confirms a retention change, which is sent as shown', async () => {
     const page = workbench.customEditorFrame();
     await page.getByRole('button', { name: 'Add Schedule' }).click();
     const added = page.getByRole('group', { name: 'Schedule 2' });

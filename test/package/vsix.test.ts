@@ -13,7 +13,7 @@ describe('The packaged extension', () => {
     names = namesInZip(await readFile(packagedExtension));
   });
 
-  it('holds no source, test or build file', () => {
+  it('contains no source, test or build file', () => {
     const unwanted =
       /^extension\/(src|test|scripts|out|node_modules|\.ci|\.cache|\.vscode|test-output)\/|\.(ts|map)$|(package-lock|tsconfig)\.json$/;
     assert.deepEqual(
@@ -41,7 +41,7 @@ describe('The packaged extension', () => {
     assert.ok(![...loaded.keys()].some((file) => /openpgp|dockerode/.test(file)));
   });
 
-  it('has what a marketplace shows: an icon, all systems by name, pictures that are in the repository', async () => {
+  it('has an icon, all cluster types by name, and pictures that exist in the repository', async () => {
     const folder = await temporaryFolder('vsix');
     try {
       await run('unzip', ['-q', packagedExtension, '-d', folder.path]);
@@ -68,7 +68,7 @@ describe('The packaged extension', () => {
     }
   });
 
-  it('holds every file the manifest names', async () => {
+  it('contains every file that package.json names', async () => {
     const text = await readFile(join(repositoryRoot, 'package.json'), 'utf8');
     const manifest = JSON.parse(text) as { main: string; bin: Record<string, string> };
     for (const file of [manifest.main, ...Object.values(manifest.bin)]) {

@@ -15,7 +15,7 @@ import { activatedServices, configure, workspaceFolder } from '../../support/edi
 
 const { BENCH_FILE: file = '', BENCH_OUT: out = '' } = process.env;
 
-describe('The extension host under 1 GB', function () {
+describe('The extension host with a 1 GB backup', function () {
   this.timeout(600_000);
   const figures: Record<string, number> = {};
   let services: Services;

@@ -66,7 +66,7 @@ describe('The agent as a process', function () {
     (await readFile(join(at.folder, 'noted'), 'utf8').catch(() => '')).split('\n').filter(Boolean);
   const backups = async () => backupListSchema.parse(await at.json(['list'])).backups;
 
-  it('makes backups by itself, with hooks in their order, prunes, and tells its numbers', async () => {
+  it('makes scheduled backups, runs hooks in order, prunes, and serves metrics', async () => {
     await configure({
       ...everySeconds(2),
       before: [noting('first'), noting('second')],
@@ -108,7 +108,7 @@ describe('The agent as a process', function () {
     assert.match(agent.output(), /node: hook first saw \S+•••/);
   });
 
-  it('tells of a failure and of its end, to whoever can be told, and never the address', async () => {
+  it('notifies reachable webhooks of a failure and a recovery, and never logs their address', async () => {
     await configure({});
     const tls = await makeEngineCertificates(at.folder, ['IP:127.0.0.1'], noLog);
     const untrusted = await startWebhookReceiver({
@@ -175,7 +175,7 @@ describe('The agent as a process', function () {
     }
   });
 
-  it('makes no backup where a hook before it fails, and says why', async () => {
+  it('makes no backup if a before hook fails, and reports why', async () => {
     await configure({
       ...everySeconds(2),
       before: [{ command: [process.execPath, '-e', 'process.exit(7)'] }],
@@ -188,7 +188,7 @@ describe('The agent as a process', function () {
     assert.equal(await agent.end(), 0);
   });
 
-  it('follows its configuration: a cluster more, a mistake, a signal', async () => {
+  it('applies configuration changes, and keeps running when the configuration is invalid', async () => {
     await configure({ manualCount: 3 });
     agent = startAgent(at);
     await agent.waitForOutput(/prod: no schedules/);
@@ -212,7 +212,7 @@ describe('The agent as a process', function () {
     assert.equal(agent.child.exitCode, null);
   });
 
-  it('says at its start which secrets are missing, and looks after the others', async () => {
+  it('warns at startup about missing secrets, and backs up the other clusters', async () => {
     await configure(everySeconds(2), {
       locked: {
         system: 'consul',
@@ -250,7 +250,7 @@ describe('The agent as a process', function () {
     });
   }
 
-  it('ends with what to do where its address is in use, and without a configuration', async () => {
+  it('exits with a next step if its address is in use or there is no configuration', async () => {
     await configure({ manualCount: 3 });
     agent = startAgent(at);
     const [, address = ''] = await agent.waitForOutput(/Metrics and health: http:\/\/(\S+)/);
@@ -268,7 +268,7 @@ describe('The agent as a process', function () {
     assert.equal(wrong.code, 2);
   });
 
-  it('warns where others than this machine can read it, and only there', async () => {
+  it('warns only if it listens on an address that other machines can reach', async () => {
     const WARNING = /warn {2}Anyone .*can read .*states and names/;
     await configure({ manualCount: 3 });
     agent = startAgent(at, { args: ['--listen', '0.0.0.0:0'] });

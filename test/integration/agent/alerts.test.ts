@@ -78,22 +78,22 @@ describe('The alert rules for Prometheus', function () {
     'cluster_backup_backups{cluster="test"}': '7x40',
   };
 
-  it('are taken by Prometheus', async () => {
+  it('are accepted by promtool', async () => {
     const script = '"$1" check rules rules.yml 2>&1';
     const said = await run('sh', ['-c', script, 'sh', promtool], { cwd: folder.path });
     assert.match(said, /SUCCESS: 8 rules found/);
   });
 
-  it('say nothing while all is well', async () => {
+  it('raise no alert while all is well', async () => {
     assert.deepEqual(await raisedBy(WELL), []);
   });
 
-  it('see a dead agent, once, and one that does nothing', async () => {
+  it('raise one alert for a dead agent, and one for a stuck agent', async () => {
     assert.deepEqual(await raisedBy({}), ['BackupAgentGone']);
     assert.deepEqual(await raisedBy({ ...WELL, [TURN]: '0x40' }), ['BackupAgentStuck']);
   });
 
-  it('see a cluster that has vanished, a late backup, a problem and a location without copies', async () => {
+  it('raise alerts for a missing cluster, an overdue backup, a problem and missing copies', async () => {
     const { 'cluster_backup_backups{cluster="test"}': _, ...others } = WELL;
     assert.deepEqual(await raisedBy(others), ['BackupClusterGone test']);
     const late = { ...WELL, 'cluster_backup_overdue{cluster="prod"}': '1x40' };

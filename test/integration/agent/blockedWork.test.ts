@@ -13,7 +13,7 @@ import type { RunningAgent } from './support/runningAgent';
 
 const DIST = join(__dirname, '../../../../dist');
 
-describe('The agent that is kept from its work', function () {
+describe('The agent when its work is blocked', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let receiver: WebhookReceiver;
@@ -71,7 +71,7 @@ describe('The agent that is kept from its work', function () {
       AGENT_WAIT,
     );
 
-  it('backs up, encrypts and tells without its program’s folder, and tells that this has gone', async () => {
+  it('still backs up, encrypts and notifies after its program folder is deleted, and reports it', async () => {
     await configure({ schedules });
     await agent.waitForOutput(/prod: made prod-\S+ \(\d+ bytes, id \w{26}\)/);
     const told = await receiver.event('/told', 'programGone');
@@ -82,7 +82,7 @@ describe('The agent that is kept from its work', function () {
     assert.doesNotMatch(agent.output(), /Cannot find module/);
   });
 
-  it('goes on by what it read before of an entry with a typo, and tells it', async () => {
+  it('uses the previous settings of a cluster with a typo, and sends a notification', async () => {
     await configure({ schedules }, { adress: 'x' });
     await hasProblem({ cluster: 'prod', code: 'config.invalid' });
     assert.equal(await agent.metric('problem'), 1);
@@ -93,7 +93,7 @@ describe('The agent that is kept from its work', function () {
     await receiver.event('/told', 'recovered');
   });
 
-  it('tells of a vault that is gone', async () => {
+  it('reports a missing backup folder until it is back', async () => {
     await rename(at.vault, `${at.vault}.away`);
     agent.child.kill('SIGHUP');
     await hasProblem({ cluster: 'prod', code: 'vault.notMounted' });

@@ -11,7 +11,7 @@ import type { RunningAgent } from './support/runningAgent';
 
 const BEAT_MS = 1_000;
 
-describe('The agent beside another machine’s, on one vault', function () {
+describe('The agent that shares a backup folder with another machine', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -44,7 +44,7 @@ describe('The agent beside another machine’s, on one vault', function () {
     }, BEAT_MS);
   };
 
-  it('waits while that one holds the cluster, says who does, and goes on once it has died', async () => {
+  it('waits while the other machine has the lock, names it, and continues after it dies', async () => {
     const policy = { schedules: [{ interval: '1d', count: 3 }] };
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });
     await lockFromElsewhere();

@@ -23,7 +23,7 @@ const RATE = 10;
 /** Pause between two requests. */
 const PAUSE_MS = 10;
 
-describe('The agent while it checks a large backup', function () {
+describe('The agent while it verifies a large backup', function () {
   this.timeout(400_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let snapshot: string;
@@ -66,7 +66,7 @@ describe('The agent while it checks a large backup', function () {
     (await running?.metric('running')) === 1 || undefined;
 
   for (const isEncrypted of [false, true]) {
-    it(`answers all along, ${isEncrypted ? 'an encrypted one' : 'a plain one'}`, async () => {
+    it(`keeps responding, with ${isEncrypted ? 'an encrypted one' : 'a plain one'}`, async () => {
       const at = new CliWorkspace(join(folder.path, `place-${isEncrypted}`), {
         [SECRET]: PASSPHRASE,
       });

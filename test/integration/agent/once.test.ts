@@ -32,7 +32,7 @@ describe('The agent with --once', function () {
   // A yearly schedule, so that no scheduled time falls between two runs.
   const once = (env: Record<string, string> = {}) => at.run(['agent', '--once', '--json'], env);
 
-  it('does what is due, prunes, and ends', async () => {
+  it('makes the backups that are due, prunes, and exits', async () => {
     await configure({
       schedules: [{ interval: '1y', count: 2 }],
       manualCount: 1,
@@ -52,7 +52,7 @@ describe('The agent with --once', function () {
     assert.equal((await backups()).length, 2, 'a second run makes no second backup');
   });
 
-  it('ends with 1 where a hook after a backup failed, and the backup stays', async () => {
+  it('exits with 1 if an after hook fails, and keeps the backup', async () => {
     await configure({
       schedules: [{ interval: '1y', count: 2 }],
       after: [{ command: [process.execPath, '-e', 'process.exit(3)'] }],
@@ -63,7 +63,7 @@ describe('The agent with --once', function () {
     assert.equal((await backups()).length, 1);
   });
 
-  it('ends with 1 where something failed, after all the others', async () => {
+  it('exits with 1 if a cluster fails, after backing up the others', async () => {
     await configure(
       { schedules: [{ interval: '1y', count: 2 }] },
       {

@@ -101,7 +101,7 @@ describe('The real agent', function () {
     await folder.remove();
   });
 
-  it(`does what the policy says for ${SECONDS} seconds, killed, asleep and without its cluster`, async () => {
+  it(`follows the policy for ${SECONDS} seconds despite kills, pauses and a cluster outage`, async () => {
     const began = Date.now();
     const until = (part: number) => delay(Math.max(0, began + part * SECONDS * 1000 - Date.now()));
     const outages: Outage[] = [];

@@ -59,7 +59,7 @@ const kinds = {
   }),
 };
 
-describe('The agent as a service, printed', function () {
+describe('The service definition that "agent unit" prints', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let at: CliWorkspace;
@@ -111,7 +111,7 @@ describe('The agent as a service, printed', function () {
       return run('sh', ['-c', script, 'sh', analyze, ...args, 'verify', file], { env });
     };
 
-    it('is taken by systemd without a word, in all its forms', async () => {
+    it('passes the verification of systemd without warnings, in all variants', async () => {
       for (const args of [
         [],
         ['--credentials'],
@@ -130,7 +130,7 @@ describe('The agent as a service, printed', function () {
       assert.match(await verified(gone, '--user'), /nowhere/);
     });
 
-    it('runs this very program, writes to its folders only and names each secret', async () => {
+    it('runs this program, allows writing only to its folders, and names each secret', async () => {
       const unit = await printed('systemd');
       const home = join(at.folder, 'home').replaceAll('%', '%%');
       const config = at.config.replaceAll('%', '%%').replaceAll('$', '$$$$');
@@ -168,7 +168,7 @@ describe('The agent as a service, printed', function () {
       );
     });
 
-    it('names the folders of the user that it runs as, not those of who prints it', async () => {
+    it('uses the folders of the service user, not of the user who prints it', async () => {
       const { stdout } = await promisify(execFile)('getent', ['passwd', 'daemon']);
       const home = stdout.split(':')[5] ?? '';
       assert.notEqual(home, homedir());
@@ -218,7 +218,7 @@ describe('The agent as a service, printed', function () {
       assert.doesNotMatch(unit.out, /hidden/);
     });
 
-    it('says so where no cluster has a policy, and fails without a configuration', async () => {
+    it('notes that no cluster has a policy, and is not printed without a configuration', async () => {
       const bare = new CliWorkspace(join(folder.path, 'bare'));
       await bare.configure({ prod: { system: 'consul' } });
       const { code, out } = await bare.run(['agent', 'unit', 'systemd']);
@@ -231,7 +231,7 @@ describe('The agent as a service, printed', function () {
     });
   });
 
-  it('for a container, says what of the machine is not there', async () => {
+  it('lists the sockets and programs of this machine that a container lacks', async () => {
     const here = new CliWorkspace(join(folder.path, 'here'));
     const command = ['./flush-queues'];
     await here.configure({
@@ -269,7 +269,7 @@ describe('The agent as a service, printed', function () {
     );
   });
 
-  it('are the same for a configuration that Windows PowerShell saved, in UTF-16', async () => {
+  it('is the same for a configuration that Windows PowerShell saved in UTF-16', async () => {
     const before = [await printed('swarm'), await printed('kubernetes')];
     const utf8 = await readFile(at.config);
     await writeFile(at.config, Buffer.from(`\ufeff${utf8.toString()}`, 'utf16le'));
@@ -327,7 +327,7 @@ describe('The agent as a service, printed', function () {
       return { text, of, kinds: parsed.flatMap((document) => document?.kind ?? []) };
     };
 
-    it('is made of what Kubernetes knows, as its own program reads it', async () => {
+    it('contains only resources and fields that kubectl knows', async () => {
       const kubectl = await ensureDebianPackage('kubernetes-client', 'kubectl', noLog);
       const { of, kinds: printedKinds } = await documents('--image', 'registry.example/cb:1');
       assert.deepEqual(printedKinds, [
@@ -355,7 +355,7 @@ describe('The agent as a service, printed', function () {
       assert.ok(!JSON.stringify(await throughKubectl(odd)).includes('restartPolicies'));
     });
 
-    it('holds the configuration as it is, and puts all where the configuration looks for it', async () => {
+    it('contains the configuration unchanged, and mounts each file that it refers to', async () => {
       const { of } = await documents('--storage', '5Gi');
       const [map] = of('ConfigMap').map((one) => kinds.ConfigMap.parse(one));
       assert.equal(map?.data['cluster-backup.jsonc'], `${await readFile(at.config, 'utf8')}\n`);
@@ -382,7 +382,7 @@ describe('The agent as a service, printed', function () {
       assert.ok(text.includes(`=${join(homedir(), 'keys/client.pem')}`), 'the file here is named');
     });
 
-    it('refuses a size that is none', async () => {
+    it('refuses an invalid storage size', async () => {
       const { code, err } = await at.run(['agent', 'unit', 'kubernetes', '--storage', '5 disks']);
       assert.equal(code, 2);
       assert.match(err, /\[cli\.usage\]/);

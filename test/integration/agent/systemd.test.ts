@@ -123,7 +123,7 @@ describe('The agent as a service of systemd', function () {
   const state = (name: string) => join(at.folder, 'home', 'state', name);
   const partials = async () => (await at.vaultFiles()).filter((name) => name.includes('.partial'));
 
-  it('is started, and makes backups in spite of all that the unit forbids', async () => {
+  it('starts and makes backups within the restrictions of the unit', async () => {
     const unit = await install('--run-as', ACCOUNT.name);
     await machine.run('chown', '-R', ACCOUNT.name, MACHINE_PATHS.place);
     await inShell(
@@ -161,7 +161,7 @@ describe('The agent as a service of systemd', function () {
     assert.match(unit, /^ProtectSystem=strict$/m);
   });
 
-  it('is started again after it was killed in the middle of a backup, and clears up', async () => {
+  it('restarts after it is killed during a backup, and cleans up', async () => {
     await inTheMiddle();
     const killed = await property('MainPID');
     await machine.run('systemctl', 'kill', '--signal=SIGKILL', UNIT);
@@ -180,7 +180,7 @@ describe('The agent as a service of systemd', function () {
     assert.ok(activities.some(({ kind, state: s }) => kind === 'backup' && s === 'interrupted'));
   });
 
-  it('ends when it is stopped in the middle of a backup, and leaves nothing half', async () => {
+  it('exits cleanly when it is stopped during a backup, and leaves no partial file', async () => {
     await inTheMiddle();
     await machine.run('systemctl', 'stop', UNIT);
     proxy.inject(undefined);

@@ -15,7 +15,7 @@ import type { RunningAgent } from './support/runningAgent';
 /** Three times as many as Node has threads for files. */
 const HANGING = 12;
 
-describe('The agent beside dead shares', function () {
+describe('The agent with unresponsive network shares', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -62,7 +62,7 @@ describe('The agent beside dead shares', function () {
   const done = async (running: RunningAgent): Promise<number> =>
     (await running.metric('runs_total', '{cluster="prod",result="done"}')) ?? 0;
 
-  it('goes on while more file calls hang than Node has threads for, and ends when it is told to', async () => {
+  it('keeps working while more file calls hang than Node has threads, and still stops on request', async () => {
     const running = await hangingAgent('first');
     const before = await done(running);
     // One backup may have been at its last step, needing no more file calls.
@@ -73,7 +73,7 @@ describe('The agent beside dead shares', function () {
     assert.match(running.output(), /A file operation does not respond.*been 0/);
   });
 
-  it('ends by further signals, too', async () => {
+  it('also stops on a repeated signal', async () => {
     const running = await hangingAgent('second');
     await assertEndsWithSignal('SIGTERM', running, () => running.child.kill('SIGTERM'));
   });

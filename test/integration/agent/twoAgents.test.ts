@@ -84,7 +84,7 @@ describe('Two agents on one vault', function () {
       .parse(await at.json(['activities', '--limit', '500']))
       .activities.filter(({ by }) => by.endsWith('(agent)'));
 
-  it('make one backup at each moment between them, and one goes on where the other was killed', async () => {
+  it('make one backup per scheduled time, and one continues when the other is killed', async () => {
     const vault = openFolderVault(vaultOptions(workspaces[0].vault, silentLog));
     const observer = (observed = new VaultObserver(vault, 'prod', SCHEDULES));
     const [one, other] = await Promise.all(

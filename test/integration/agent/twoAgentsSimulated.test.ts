@@ -177,7 +177,7 @@ function momentsBetween(from: number, to: number): number[] {
   return moments;
 }
 
-describe('two agents, one vault, for a month', function () {
+describe('two agents on one backup folder for a simulated month', function () {
   this.timeout(180_000);
   let top: string;
   let town: AgentGroup;
@@ -192,7 +192,7 @@ describe('two agents, one vault, for a month', function () {
     await rm(top, { recursive: true, force: true });
   });
 
-  it('no planned moment has two backups, and none is left out while one of them lives', async () => {
+  it('make exactly one backup per scheduled time while at least one of them runs', async () => {
     const at = (day: number) => START + day * DAY + 3 * HOUR;
     town.start('left');
     town.start('right');
@@ -246,7 +246,7 @@ describe('two agents, one vault, for a month', function () {
     );
   });
 
-  it('one that was started anew makes no second backup for a moment whose own is gone, or dated ahead', async () => {
+  it('do not repeat a backup after a restart, even if it was deleted or is dated in the future', async () => {
     const at = (day: number) => START + day * DAY + 3 * HOUR;
     const clock = { now: () => new Date(town.machine.now()) };
     const vault = openFolderVault({ folder: town.folder, clock });

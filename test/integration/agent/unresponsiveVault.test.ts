@@ -14,7 +14,7 @@ import type { RunningAgent } from './support/runningAgent';
 /** Far more than the threads for file calls. */
 const CLUSTERS = 100;
 
-describe('The agent whose vault falls silent', function () {
+describe('The agent whose backup folder stops responding', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let receiver: WebhookReceiver;
@@ -74,7 +74,7 @@ describe('The agent whose vault falls silent', function () {
       AGENT_WAIT,
     );
 
-  it('tells it of every cluster, also at its start, and goes on when it answers', async () => {
+  it('reports the problem for every cluster, also at startup, and continues when it responds', async () => {
     const policy = {
       schedules: [{ interval: '1d', count: 3 }],
       notices: [{ webhook: `${receiver.origin}/told` }],

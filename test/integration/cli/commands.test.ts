@@ -75,7 +75,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(await listings(2, 'create', 'prod'), 1);
   });
 
-  it('backs up, lists, shows, labels, exports, deletes, and keeps a journal of it', async () => {
+  it('backs up, lists, shows, labels, exports and deletes, and writes the activity log', async () => {
     const made = await create('--label', 'first', '--mode', 'stale');
     const { manifest } = made;
     assert.equal(manifest.label, 'first');
@@ -119,7 +119,7 @@ describe('The command line against a real Consul', function () {
     );
   });
 
-  it('says how clusters are, also those that do not answer, in a bounded time', async () => {
+  it('reports the state of all clusters within a time limit, even if some do not respond', async () => {
     const connection = { system: 'consul', token: { env: 'TOKEN' } };
     const proxy = await startFaultProxy(consul.address);
     proxy.inject({ kind: 'silent' });
@@ -152,7 +152,7 @@ describe('The command line against a real Consul', function () {
     assert.ok(quick.clusters.every((c) => c.status === undefined && c.error === undefined));
   });
 
-  it('inspects as Consul does, backups and files', async () => {
+  it('inspects backups and files with the same results as Consul', async () => {
     const { path, manifest } = await create();
     const json = await at.run(['inspect', manifest.id, '--format', 'json']);
     const object = vendorObject.parse(JSON.parse(json.out));
@@ -211,7 +211,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(await inspect(backup.path, '--kvdetails', '--kvdepth', '2', '--json'), byId);
   });
 
-  it('verifies, and ends with 3 for what is damaged, saying what is wrong', async () => {
+  it('verifies a backup, and exits with 3 and the reason if it is damaged', async () => {
     const { path, manifest } = await create();
     const good = outputSchemas.verify.parse(await at.json(['verify', manifest.id]));
     assert.equal(good.storedSha256, manifest.sha256.stored);
@@ -245,7 +245,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(restore.code, 3);
   });
 
-  it('restores: plan, safety backup, the act, the check', async () => {
+  it('restores with a plan, a safety backup and a check afterwards', async () => {
     const { manifest } = await create();
     const { body } = await consul.request('GET', '/v1/kv/maintenance?raw');
     await consul.request('PUT', '/v1/kv/maintenance', { body: 'something else' });
@@ -282,7 +282,7 @@ describe('The command line against a real Consul', function () {
     assert.equal(outputSchemas.list.parse(await at.json(['list'])).backups.length, 2);
   });
 
-  it('checks with another token where the one in use does not come back', async () => {
+  it('checks the restore with another token if the current token is not in the backup', async () => {
     const { manifest } = await create();
     const reply = await consul.request('PUT', '/v1/acl/token', {
       body: JSON.stringify({ Policies: [{ Name: 'global-management' }] }),
@@ -302,7 +302,7 @@ describe('The command line against a real Consul', function () {
     assert.ok(!(out + err).includes(SecretID) && !(out + err).includes(MASTER));
   });
 
-  it('takes in what was dropped into the vault by hand', async () => {
+  it('imports a file that was copied into the backup folder by hand', async () => {
     const { path } = await create();
     await mkdir(join(at.vault, 'prod'), { recursive: true });
     const dropped = join(at.vault, 'prod', 'from-elsewhere.snap');

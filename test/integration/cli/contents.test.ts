@@ -18,7 +18,7 @@ const difference = z.strictObject({
   kind: z.string(),
 });
 
-describe('Looking inside a backup from the command line', function () {
+describe('Browsing a backup from the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -59,7 +59,7 @@ describe('Looking inside a backup from the command line', function () {
     await folder.remove();
   });
 
-  it('lists folders, and steers no terminal by what keys are called', async () => {
+  it('lists folders, and escapes terminal control characters in key names', async () => {
     const top = await at.run(['ls', id]);
     assert.match(top.out, /^PATH +KIND +HOLDS\nacl\/ +folder +\d+ entries\n/);
     const keys = await at.run(['ls', id, 'kv']);
@@ -120,7 +120,7 @@ describe('Looking inside a backup from the command line', function () {
     assert.match(err, /core\.unsupported/);
   });
 
-  it('gives a folder to others as text or JSON, without its secrets', async () => {
+  it('prints a folder as text or JSON, with secrets masked', async () => {
     await put('share/db/password', 'hunter2');
     await put('share/db/url', 'postgres://db');
     const { backup } = outputSchemas.create.parse(await at.json(['create', 'prod']));
@@ -143,7 +143,7 @@ describe('Looking inside a backup from the command line', function () {
     assert.ok(!all.out.includes(MASTER) && !all.out.includes('hunter2'));
   });
 
-  it('tells when a key was changed and deleted, over all backups', async () => {
+  it('shows when a key was changed and deleted, across all backups', async () => {
     await put('app/limits', '{"burst":60}');
     const second = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
     await consul.request('DELETE', '/v1/kv/app/limits');
@@ -196,7 +196,7 @@ describe('Looking inside a backup from the command line', function () {
     assert.deepEqual(await readdir(join(at.folder, 'home', 'state', 'scratch')), []);
   });
 
-  it('goes through a pipe from one vault into another cluster, and is still checked first', async () => {
+  it('restores a backup from a pipe, and verifies it first', async () => {
     await put('app/limits', 'changed');
     const piped = (from: string) =>
       execFileSync(
@@ -218,7 +218,7 @@ describe('Looking inside a backup from the command line', function () {
     );
   });
 
-  it('finds a text in the files of a volume, and says what it did not look into', async () => {
+  it('finds a text in the files of a volume, and reports what was not searched', async () => {
     const tar = await tarWith([
       { name: './etc/app.conf', content: 'url=postgres://db' },
       { name: './lib/data', content: Buffer.from('\0postgres://db') },

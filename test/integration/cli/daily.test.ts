@@ -8,7 +8,7 @@ import { freePort } from '../../programs/ports';
 import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 
-describe('The command line day by day', function () {
+describe('The command line in daily use', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -30,7 +30,7 @@ describe('The command line day by day', function () {
     await folder.remove();
   });
 
-  it('backs up all clusters, also behind one that is away', async () => {
+  it('backs up all clusters, even after one that is unreachable', async () => {
     const { code, out, err } = await at.run(['create', '--all', '--label', 'nightly', '--json']);
     assert.equal(code, 1, err);
     const { results } = z
@@ -56,7 +56,7 @@ describe('The command line day by day', function () {
     assert.equal((await at.run(['create', 'prod', '--all'])).code, 2);
   });
 
-  it('says so where the disk behind standard output is full', async () => {
+  it('reports a full disk when it writes to standard output', async () => {
     const [backup] = outputSchemas.list.parse(await at.json(['list', 'prod'])).backups;
     const full = openSync('/dev/full', 'w');
     const { result } = at.start(['export', backup?.manifest.id ?? '', '-'], {
@@ -67,7 +67,7 @@ describe('The command line day by day', function () {
     assert.match(err, /standard output.*full.*\[vault\.diskFull\]/);
   });
 
-  it('lists the newest, those since a time, and those with a label', async () => {
+  it('filters the list by count, time and label', async () => {
     await at.run(['create', 'prod', '--label', 'by-hand']);
     const ids = async (...options: string[]) =>
       outputSchemas.list
@@ -80,7 +80,7 @@ describe('The command line day by day', function () {
     assert.equal((await at.run(['list', '--since', 'soon'])).code, 2);
   });
 
-  it('has a doctor who says of each thing how it is and what to do', async () => {
+  it('shows the result and next step of each check in "doctor"', async () => {
     const { code, out, err } = await at.run(['doctor']);
     assert.equal(code, 1);
     assert.match(out, /^ok {4}configuration: .* has 3 clusters\.$/m);

@@ -6,10 +6,10 @@ import { temporaryFolder } from '../../programs/folders';
 
 const LEAVE = join(__dirname, '../../../src/cli/exit.js');
 
-describe('The end of the command line', function () {
+describe('The command line process', function () {
   this.timeout(60_000);
 
-  it('comes also where a thread hangs in a dead share', async () => {
+  it('exits even if a thread hangs on an unresponsive network share', async () => {
     const folder = await temporaryFolder('leave');
     try {
       // Opening a pipe without a writer hangs like a dead share.

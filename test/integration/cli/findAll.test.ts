@@ -60,7 +60,7 @@ describe('Searching all backups from the command line', function () {
   });
   after(() => folder.remove());
 
-  it('prints the periods of each path, and what it left out', async () => {
+  it('prints when each path matched, and what was not searched', async () => {
     const { code, out, err } = await at.run(['find', '--cluster', 'prod', 'db.old']);
     assert.equal(code, 0, err);
     assert.deepEqual(out.split('\n'), [

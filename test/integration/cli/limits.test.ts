@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
 
-describe('Input without an end', function () {
+describe('Input that never ends', function () {
   this.timeout(120_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   before(async () => (folder = await temporaryFolder('limits')));
   after(() => folder.remove());
 
-  it('does not keep the command line from ending, if it is the configuration', async () => {
+  it('does not keep a signal from stopping the command line while it reads the configuration', async () => {
     const at = new CliWorkspace(join(folder.path, 'place'));
     await at.configure({});
     const script = join(folder.path, 'hangs.cjs');

@@ -57,7 +57,7 @@ describe('Five hundred clusters on a busy machine', function () {
     await folder.remove();
   });
 
-  it('are all alive: each has its time from when it is asked', async () => {
+  it('are all reported without errors, because each timeout starts with its own request', async () => {
     const at = new CliWorkspace(folder.path);
     const clusters: Record<string, Record<string, unknown>> = {};
     for (let i = 0; i < CLUSTERS; i++) {

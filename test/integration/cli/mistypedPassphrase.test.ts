@@ -8,7 +8,7 @@ import { CliWorkspace } from './support/cliWorkspace';
 describe('A passphrase from the environment', function () {
   this.timeout(120_000);
 
-  it('has to open the newest backup, or the one before it does, or somebody says that it is new', async () => {
+  it('must open the newest backup, unless the previous passphrase does or it is declared new', async () => {
     const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('mistyped')]);
     try {
       const at = new CliWorkspace(folder.path);

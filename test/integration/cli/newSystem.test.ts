@@ -46,7 +46,7 @@ describe('A sixth system', function () {
     return out + err;
   };
 
-  it('is backed up, listed, shown and restored, though nobody else knows its name', async () => {
+  it('is backed up, listed, shown and restored without changes to other code', async () => {
     assert.match(await well('clusters'), /book +notebook +healthy/);
     await well('create', 'book', '--label', 'shopping');
     const { backups } = (await at.json(['list', 'book'])) as {
@@ -79,7 +79,7 @@ describe('A sixth system', function () {
     assert.doesNotMatch(out + err, /notes are missing/);
   });
 
-  it('says what is wrong with a backup of its own', async () => {
+  it('reports what is wrong with a damaged backup in its format', async () => {
     await writeFile(join(at.folder, 'cut.notes'), 'Notebook: 3 notes\nmilk\n');
     const { code, err } = await at.run(['inspect', './cut.notes']);
     assert.equal(code, 3);

@@ -18,7 +18,7 @@ const pruned = z.object({
 
 const LONG = { every: '30d' };
 
-describe('Policies by the command line as a process', function () {
+describe('The policy commands as a process', function () {
   this.timeout(400_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -32,7 +32,7 @@ describe('Policies by the command line as a process', function () {
     await folder.remove();
   });
 
-  it('pin, prune and check what is due, seen in the vault and by their exit codes', async () => {
+  it('pin, prune and verify what is due, with the right exit codes', async () => {
     const at = new CliWorkspace(join(folder.path, 'one'));
     const policy = { manualCount: 1, verify: { every: '1s' } };
     await at.configure({ prod: { system: 'consul', address: consul.address, policy } });

@@ -57,7 +57,7 @@ describe('The command line as a process', function () {
     );
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    it(`clears up and ends with 130 when ${signal} comes in the middle of a backup`, async () => {
+    it(`cleans up and exits with 130 when it gets ${signal} during a backup`, async () => {
       proxy.inject({ kind: 'stall', after: 3000 }, { when: isSnapshot });
       const { child, result } = at.start(['create', 'prod', '--json']);
       await isWriting();
@@ -74,7 +74,7 @@ describe('The command line as a process', function () {
     });
   }
 
-  it('refuses a second backup of the same cluster with 3, and ends at once on a second signal', async () => {
+  it('refuses a concurrent backup with exit code 3, and exits at once on a second signal', async () => {
     proxy.inject({ kind: 'stall', after: 3000 }, { when: isSnapshot });
     const { child, result } = at.start(['create', 'prod']);
     await isWriting();
@@ -86,7 +86,7 @@ describe('The command line as a process', function () {
     assert.equal((await result).code, 130);
   });
 
-  it('fails with 1 and keeps nothing when the cluster is gone or cuts the answer', async () => {
+  it('exits with 1 and stores nothing if the cluster is unreachable or cuts off the response', async () => {
     proxy.inject({ kind: 'cut', after: 3000 }, { when: isSnapshot });
     const cut = await at.run(['create', 'prod']);
     assert.equal(cut.code, 1, cut.err);
@@ -96,7 +96,7 @@ describe('The command line as a process', function () {
     assert.deepEqual(await at.vaultFiles(), []);
   });
 
-  it('takes an answer that ends early for damaged, whatever the status said', async () => {
+  it('stores no backup if the response ends early, whatever its status was', async () => {
     proxy.inject({ kind: 'end', after: 3000 }, { when: isSnapshot });
     const { code, err } = await at.run(['create', 'prod']);
     assert.notEqual(code, 0);
@@ -104,7 +104,7 @@ describe('The command line as a process', function () {
     assert.deepEqual(await at.vaultFiles(), []);
   });
 
-  it('encrypts so that gpg decrypts, and asks no passphrase on a command line', async () => {
+  it('encrypts so that gpg can decrypt, and never takes a passphrase as an argument', async () => {
     const gpg = await ensureGpg();
     await at.configure({
       prod: {
@@ -149,7 +149,7 @@ describe('The command line as a process', function () {
     assert.ok(!wrong.err.includes('another passphrase'));
   });
 
-  it('asks on a terminal: the secret unseen, the name of the cluster typed, a bar for the progress', async () => {
+  it('asks on a terminal for the hidden secret and the cluster name, and shows a progress bar', async () => {
     await at.configure({
       prod: {
         system: 'consul',
@@ -223,7 +223,7 @@ describe('The command line as a process', function () {
     assert.equal((await named.result).code, 0);
   });
 
-  it('works without stdin, stdout or stderr, and when the reader of a pipe leaves', async () => {
+  it('works without stdin, stdout or stderr, and when the reader of a pipe exits', async () => {
     const shell = (line: string) =>
       run('sh', ['-c', line], { cwd: at.folder, env: at.environment() });
     const cli = `'${process.execPath}' '${CLI}'`;

@@ -95,7 +95,7 @@ describe('The recovery sheet', function () {
     return { at, copies, rclone, follow };
   }
 
-  it('is tested on a machine without the files, programs and network of this one', async () => {
+  it('is tested on a machine without the files, programs and network of the test machine', async () => {
     const paths = [repositoryRoot, folder.path, process.execPath, '/root', '/home'];
     const { out } = await onBareMachine(
       { folder: folder.path, passphrase: '', programs: [], ports: [ssh.port] },
@@ -106,7 +106,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     assert.equal(out, `${ssh.port}\n`);
   });
 
-  it('restores a Consul by its commands alone: from the vault, a folder, SFTP and a bucket', async () => {
+  it('has commands that restore Consul from the backup folder, a copy folder, SFTP and a bucket', async () => {
     const { at, copies, rclone, follow } = await createVaultWithCopies('consul');
     const consul = await startConsul();
     const set = (value: string) => consul.request('PUT', '/v1/kv/a', { body: value });
@@ -257,7 +257,7 @@ secrets:
     }
   });
 
-  it("says that it can't restore DC/OS and Upsun", async () => {
+  it('says that it has no commands to restore DC/OS and Upsun', async () => {
     const at = new CliWorkspace(join(folder.path, 'hosted'));
     // Printing a sheet sends no request, so any server of this test will do.
     const address = s3.endpoint;

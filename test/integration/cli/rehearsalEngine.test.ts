@@ -31,7 +31,7 @@ async function startReadOnlyProxy({ socket, folder }: RunningEngine) {
   return { asked, host: `unix://${path}`, stop: () => server.close() };
 }
 
-describe('A rehearsal on an engine that the configuration names', function () {
+describe('A rehearsal on a configured engine', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let manager: RunningEngine;
@@ -77,7 +77,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
     await folder.remove();
   });
 
-  it('restores there, runs no service, and leaves the engine as it was', async () => {
+  it('restores to that engine, starts no container, and leaves the engine as it was', async () => {
     const before = await engineState();
     const { code, out, err } = await rehearseOn(box.host);
     assert.equal(code, 0, err);
@@ -87,7 +87,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
     assert.equal(await box.docker(...events, '--filter', 'type=container'), '');
   });
 
-  it('refuses every node of the cluster itself, and sends it nothing but questions', async () => {
+  it('refuses every node of the cluster itself, and sends it only read requests', async () => {
     for (const engine of [manager, worker]) {
       const witness = await startReadOnlyProxy(engine);
       try {
@@ -105,7 +105,7 @@ describe('A rehearsal on an engine that the configuration names', function () {
     }
   });
 
-  it('refuses an engine with volumes, and takes away what a rehearsal before has left', async () => {
+  it('refuses an engine with volumes, and cleans up after an earlier rehearsal', async () => {
     await box.docker('volume', 'create', 'somebodys');
     const used = await rehearseOn(box.host);
     assert.match(used.err, /it has volumes, such as somebodys/);

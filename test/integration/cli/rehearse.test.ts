@@ -66,7 +66,7 @@ describe('A rehearsed restore of Consul', function () {
     return { at, id: made.manifest.id, path: made.path };
   };
 
-  it('says that the backup can be restored and how long it took, and asks no other Consul', async () => {
+  it('reports success and the duration, and contacts no other Consul', async () => {
     const { at, id } = await backedUp('one');
     // From here on, the cluster itself is unreachable.
     await at.configure({ prod: { system: 'consul', address: env['CONSUL_HTTP_ADDR'] ?? '' } });
@@ -79,7 +79,7 @@ describe('A rehearsed restore of Consul', function () {
     assert.ok(drill.seconds > 0);
   });
 
-  it('fails with a backup that is damaged, and says so with it', async () => {
+  it('fails for a damaged backup, and records that in its manifest', async () => {
     const { at, id, path } = await backedUp('two');
     const file = await open(path, 'r+');
     await file.write(Buffer.from('damage'), 0, 6, 200);
@@ -91,7 +91,7 @@ describe('A rehearsed restore of Consul', function () {
     assert.equal(drill.result, 'damaged');
   });
 
-  it('needs a Consul to start, and says how to get one', async () => {
+  it('fails if there is neither a Consul program nor Docker', async () => {
     const { at, id } = await backedUp('three');
     const none = { PATH: '/nowhere', DOCKER_HOST: 'unix:///nowhere/docker.sock' };
     const { code, err } = await at.run(['rehearse', id], none);
@@ -99,7 +99,7 @@ describe('A rehearsed restore of Consul', function () {
     assert.match(err, /\[consul\.noScratch\]/);
   });
 
-  it('starts its image where there is no program, and says which one to pull', async () => {
+  it('uses the Consul image if there is no program, and names the image to pull', async () => {
     const { at, id } = await backedUp('five');
     const engine = await startEngine({ args: ['--userland-proxy=true'] });
     try {
@@ -175,7 +175,7 @@ async function packConsul(engine: RunningEngine, program: string, name: string):
 describe('A rehearsed restore of a swarm', function () {
   this.timeout(300_000);
 
-  it('brings definitions and volumes into an engine of its own, which is gone afterwards', async () => {
+  it('restores definitions and volumes into a temporary engine, and deletes that engine', async () => {
     const folder = await temporaryFolder('cli-rehearse-swarm');
     const engine = await startEngine({ hostname: 'manager1' });
     try {
@@ -238,7 +238,7 @@ describe('A rehearsed restore of a swarm', function () {
     }
   });
 
-  it('holds the volumes of all nodes in turn, and never touches what lies outside of them', async () => {
+  it('restores the volumes of each node in turn, and touches nothing outside of them', async () => {
     const folder = await temporaryFolder('cli-rehearse-nodes');
     const swarm = await startSwarm(2, { workers: 1 });
     try {

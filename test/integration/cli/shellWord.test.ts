@@ -5,8 +5,8 @@ import { shellWord } from '../../../src/text/escape';
 import { firstSeed } from '../../support/seed';
 import { outsideText } from '../../support/random/outsideText';
 
-describe('A word for the shell', () => {
-  it('is read by sh as the text that it was', async () => {
+describe('A word quoted for the shell', () => {
+  it('is read by sh as the original text', async () => {
     const texts = fc.sample(outsideText, { numRuns: 500, seed: firstSeed() });
     const script = `printf '%s\\0' ${texts.map(shellWord).join(' ')}`;
     const read = (await run('sh', ['-s'], { input: script })).split('\0').slice(0, -1);

@@ -21,7 +21,7 @@ describe('The start of the packaged command line', () => {
     return at.run(args, { NODE_OPTIONS: `--require=${file}` });
   }
 
-  it('tells in one sentence that Node.js is too old', async () => {
+  it('reports in one sentence that Node.js is too old', async () => {
     const manifest = await readFile(join(repositoryRoot, 'package.json'), 'utf8');
     const oldest = /"node": ">=(\d+\.\d+)\.0"/.exec(manifest)?.[1] ?? '';
     const mockVersion = (version: string) =>

@@ -50,7 +50,7 @@ describe('The command line against a real swarm', function () {
   const actions = ({ plan }: RestoreDocument) =>
     Object.fromEntries((plan.changes ?? []).map((c) => [c.id, c.chosen ? c.action : 'out']));
 
-  it('backs up, in words that know no index', async () => {
+  it('backs up and verifies without mentioning a Raft index', async () => {
     const made = await at.run(['create', 'prod', '--label', 'all']);
     assert.equal(made.code, 0, made.err);
     assert.match(made.out, /^Backed up "prod": .*Service 2/m);
@@ -89,7 +89,7 @@ describe('The command line against a real swarm', function () {
     await shop.engine.docker(...inside, 'rm', 'orders/new.txt');
   });
 
-  it('puts one file of a volume back, and touches no other', async () => {
+  it('restores one file of a volume, and changes no other file', async () => {
     const inside = ['run', '--rm', '-v', 'shop_data:/v', '-w', '/v/orders/2026', 'shell:1'];
     const was = await shop.engine.docker(...inside, 'cat', 'first.json');
     await shop.engine.docker(...inside, 'sh', '-c', 'echo spoilt > first.json; echo new > other');
@@ -106,7 +106,7 @@ describe('The command line against a real swarm', function () {
     await shop.engine.docker(...inside, 'rm', 'other');
   });
 
-  it('lists what there is, and takes part of it', async () => {
+  it('lists the contents of the swarm, and backs up a selected part', async () => {
     const { out } = await at.run(['contents', 'prod']);
     assert.match(out, /shop_web .*service\/shop_web/);
     assert.match(out, /volume\/node1\/shop_data/);
@@ -120,7 +120,7 @@ describe('The command line against a real swarm', function () {
     });
   });
 
-  it('compares with what is there', async () => {
+  it('compares a service in the backup with the current service', async () => {
     const compare = () => at.run(['compare', id, 'service/shop_queue', '--to', 'prod']);
     const same = await compare();
     assert.equal(same.code, 0, same.err);
@@ -133,7 +133,7 @@ describe('The command line against a real swarm', function () {
     assert.notEqual(gone.code, 0);
   });
 
-  it('plans onto an engine in no swarm: says what it needs, and with what', async () => {
+  it('plans a restore onto an engine outside a swarm, and names the options it needs', async () => {
     const blocked = await at.run(['restore', id, '--to', 'next', '--dry-run']);
     assert.equal(blocked.code, 3, blocked.err);
     assert.match(blocked.out, /BLOCKED: .* is in no swarm .*\[swarm\.notInSwarm\]/);
@@ -201,7 +201,7 @@ describe('The command line against a real swarm', function () {
     assert.match(told.out, /Nothing to do/);
   });
 
-  it('leaves a conflict alone, and restores it under a new name when told to', async () => {
+  it('skips a conflict, and restores the object under a new name on request', async () => {
     const { docker } = empty;
     await docker('service', 'update', '-d', '--env-add', 'LOCAL=1', 'shop_queue');
     const skipped = await at.run(['restore', id, '--to', 'next', '--dry-run', '--json']);
@@ -271,7 +271,7 @@ describe('The command line against a real swarm', function () {
     }
   });
 
-  it('refuses what the backup does not have, and finds nothing left undone', async () => {
+  it('refuses a stack that is not in the backup, and finds nothing to resume', async () => {
     const args = ['restore', id, '--to', 'next', '--yes', '--only', 'stack:shopp'];
     assert.equal((await at.run(args)).code, 2);
     const resumed = await at.run(['resume', 'next']);

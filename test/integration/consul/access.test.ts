@@ -11,7 +11,7 @@ import {
   save,
 } from './support';
 
-describe('Consul: the test of a token', function () {
+describe('Consul: the access test of a token', function () {
   this.timeout(120_000);
   let guarded: RunningConsul;
   let open: RunningConsul;
@@ -35,7 +35,7 @@ describe('Consul: the test of a token', function () {
     await adapter.testAccess(undefined, context());
   };
 
-  it('fails for a token that can only read, as its backup does', async () => {
+  it('fails for a read-only token, which cannot back up either', async () => {
     const rules = 'acl = "read" operator = "read" agent_prefix "" { policy = "read" }';
     const adapter = await adapterWith('reader', rules);
     assert.match((await refused(testAccess(adapter), 'consul.denied')).message, /acl = "write"/);

@@ -7,11 +7,11 @@ import { startConsul } from '../../programs/consul/server';
 import { run } from '../../programs/processes';
 import { adapterFor, closeAdapters, context, refused, save } from './support';
 
-describe('Consul: connections', function () {
+describe('Consul: a connection', function () {
   this.timeout(120_000);
   afterEach(closeAdapters);
 
-  describe('TLS, with a client certificate', () => {
+  describe('with TLS and a client certificate', () => {
     let consul: RunningConsul;
     let folder: string;
     let tls: { address: string; caFile: string; clientCert: string; clientKey: string };
@@ -38,7 +38,7 @@ describe('Consul: connections', function () {
       await save(adapterFor({ ...rest, caPath: folderOfCa }));
     });
 
-    it('takes what the environment says, as Consul’s own tool', async () => {
+    it('uses the same environment variables as the Consul CLI', async () => {
       const { createConsulAdapter } = await import('../../../src/systems/consul/adapter');
       const adapter = createConsulAdapter(
         { name: 'prod', system: 'consul', connection: {}, secrets: {} },
@@ -78,13 +78,13 @@ describe('Consul: connections', function () {
       assert.match(error.next, /tlsServerName/);
     });
 
-    it('says that a client certificate is wanted', async () => {
+    it('reports that a client certificate is required', async () => {
       const { clientCert: _, clientKey: __, ...rest } = named();
       const error = await refused(adapterFor(rest).status(context()), 'http.tlsClientCertificate');
       assert.match(error.next, /clientCert/);
     });
 
-    it('says that a client certificate of another CA is not taken', async () => {
+    it('reports that a client certificate from another CA is rejected', async () => {
       await run(consul.program, ['tls', 'ca', 'create', '-domain=other'], { cwd: folder });
       await run(
         consul.program,
@@ -107,19 +107,19 @@ describe('Consul: connections', function () {
       await refused(adapter.status(context()), 'http.tlsClientCertificate');
     });
 
-    it('does without verifying only when told to, and warns', async () => {
+    it('skips certificate verification only on request, and warns', async () => {
       const { caFile: _, ...rest } = tls;
       const status = await adapterFor({ ...rest, insecureSkipVerify: true }).status(context());
       assert.match(status.warnings.join(), /not verified/);
     });
 
-    it('says that the address wants https://', async () => {
+    it('reports that the address needs https://', async () => {
       const address = consul.address.replace('https:', 'http:');
       const error = await refused(adapterFor({ address }).status(context()), 'consul.notConsul');
       assert.match(error.next, /https:\/\//);
     });
 
-    it('says that a key file is no key', async () => {
+    it('reports a key file that contains no key', async () => {
       const file = join(folder, 'key.pem');
       await writeFile(file, 'nothing');
       await refused(
@@ -129,7 +129,7 @@ describe('Consul: connections', function () {
     });
   });
 
-  describe('a unix socket', () => {
+  describe('over a unix socket', () => {
     let consul: RunningConsul;
     let folder: string;
     before(async () => {
@@ -150,13 +150,13 @@ describe('Consul: connections', function () {
       assert.equal(report.format, 'consul');
     });
 
-    it('says that there is no such socket', async () => {
+    it('reports a socket that does not exist', async () => {
       const adapter = adapterFor({ address: `unix://${join(folder, 'none.sock')}` });
       const error = await refused(adapter.status(context()), 'http.unreachable');
       assert.match(error.message, /none\.sock/);
     });
 
-    it('says that an https:// address is none', async () => {
+    it('reports a TLS error for an https:// address of a server without TLS', async () => {
       const address = consul.address.replace('http:', 'https:');
       await refused(adapterFor({ address }).status(context()), 'http.tls');
     });

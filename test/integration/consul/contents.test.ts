@@ -186,7 +186,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
     );
   });
 
-  it('differ in what was written since, and in nothing else', async () => {
+  it('differ only in what was written after the snapshot', async () => {
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('another'));
     await requestOk(consul, 'PUT', '/v1/kv/maintenance', Buffer.from('off'));
     await requestOk(consul, 'DELETE', '/v1/kv/a/b');

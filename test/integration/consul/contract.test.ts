@@ -7,7 +7,7 @@ import { formatById } from '../../../src/systems/formats';
 import { adapterContract } from '../../contract/adapter';
 import { MASTER_TOKEN, adapterFor, requestOk } from './support';
 
-describe('Consul: the contract of adapters', function () {
+describe('Consul: the adapter contract', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let nowhere: number | undefined;

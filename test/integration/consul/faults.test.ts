@@ -23,7 +23,7 @@ const isSave = (method: string, path: string) =>
 const isRestore = (method: string, path: string) =>
   method === 'PUT' && path.startsWith('/v1/snapshot');
 
-describe('Consul: behind a connection that fails', function () {
+describe('Consul: over a faulty connection', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let proxy: FaultProxy;
@@ -48,14 +48,14 @@ describe('Consul: behind a connection that fails', function () {
   const adapter = (more = {}) => adapterFor({ address: proxy.address, ...more }, MASTER_TOKEN);
   const sent = (rule: typeof isSave) => proxy.requests.filter((r) => rule(r.method, r.path)).length;
 
-  it('passes everything when nothing is wrong', async () => {
+  it('backs up and restores when there is no fault', async () => {
     assert.ok(snapshot.length > 1_000_000);
     const before = sent(isRestore);
     await adapter().restore(uploadRequest(Readable.from([snapshot]), snapshot.length), context());
     assert.equal(sent(isRestore) - before, 1);
   });
 
-  it('a body that is cut half-way', async () => {
+  it('fails if the response is cut off', async () => {
     proxy.inject({ kind: 'cut', after: snapshot.length >> 1 }, { when: isSave });
     const error = await refused(save(adapter()), 'http.cut');
     assert.match(error.message, /after \d+ bytes/);
@@ -63,20 +63,20 @@ describe('Consul: behind a connection that fails', function () {
     await refused(save(adapter()), 'http.cut');
   });
 
-  it('a body that ends half-way as if it were whole: the check of the snapshot sees it', async () => {
+  it('detects a truncated snapshot in a response that ends normally', async () => {
     proxy.inject({ kind: 'end', after: snapshot.length >> 1 }, { when: isSave });
     await assert.rejects(save(adapter()), (error: { code?: string }) => {
       return error.code?.startsWith('snapshot.') === true;
     });
   });
 
-  it('a body that stalls', async () => {
+  it('fails if the response stalls', async () => {
     proxy.inject({ kind: 'stall', after: snapshot.length >> 1 }, { when: isSave });
     const error = await refused(save(adapter({ timeouts: { idle: 1 } })), 'http.stalled');
     assert.match(error.message, /almost no data .*\b1 second .*\d+ bytes/);
   });
 
-  it('a body that stalls, and a person who cancels', async () => {
+  it('can be cancelled while the response stalls', async () => {
     proxy.inject({ kind: 'stall', after: snapshot.length >> 1 }, { when: isSave });
     const stop = new AbortController();
     const source = await adapter().backup({ mode: 'consistent' }, context(stop.signal));
@@ -84,7 +84,7 @@ describe('Consul: behind a connection that fails', function () {
     await refused(source.stream.toArray(), 'core.cancelled');
   });
 
-  it('a snapshot that does not begin to come', async () => {
+  it('times out if the snapshot never starts', async () => {
     proxy.inject({ kind: 'silent' }, { when: isSave });
     await refused(
       adapter({ timeouts: { prepare: 1 } }).backup({ mode: 'consistent' }, context()),
@@ -92,7 +92,7 @@ describe('Consul: behind a connection that fails', function () {
     );
   });
 
-  it('a server that fails', async () => {
+  it('reports a server error with its message', async () => {
     proxy.inject(
       { kind: 'answer', status: 500, body: 'Raft error when taking snapshot: boom' },
       { when: isSave },
@@ -101,13 +101,13 @@ describe('Consul: behind a connection that fails', function () {
     assert.match(error.message, /status 500: Raft error when taking snapshot: boom/);
   });
 
-  it('a token that may not', async () => {
+  it('names the missing permission if the token is denied', async () => {
     proxy.inject({ kind: 'answer', status: 403, body: 'Permission denied' }, { when: isSave });
     const error = await refused(save(adapter()), 'consul.denied');
     assert.match(error.message, /acl = "write"/);
   });
 
-  it('a limit of requests: waits as asked, then gives up', async () => {
+  it('retries after a rate limit, and gives up if the limit persists', async () => {
     const busy = {
       kind: 'answer',
       status: 429,
@@ -120,14 +120,14 @@ describe('Consul: behind a connection that fails', function () {
     await refused(save(adapter()), 'consul.rateLimited');
   });
 
-  it('a limit of requests that the leader alone keeps, with another status', async () => {
+  it('recognises the leader’s rate limit, which has status 503', async () => {
     const body =
       'rate limit exceeded for operation that can only be performed by the leader, try again later';
     proxy.inject({ kind: 'answer', status: 503, body }, { when: isSave });
     await refused(save(adapter()), 'consul.rateLimited');
   });
 
-  it('a leader that is too new to answer: asked once more', async () => {
+  it('retries if a new leader is not ready yet', async () => {
     const busy = {
       kind: 'answer',
       status: 500,
@@ -139,7 +139,7 @@ describe('Consul: behind a connection that fails', function () {
     await refused(save(adapter()), 'consul.noLeader');
   });
 
-  it('a leader that is lost while it answers', async () => {
+  it('refuses a consistent backup without a leader, and adds notes to a stale backup', async () => {
     proxy.inject(
       { kind: 'headers', headers: { 'x-consul-knownleader': 'false' } },
       { when: isSave },
@@ -163,12 +163,12 @@ describe('Consul: behind a connection that fails', function () {
     await refused(save(adapter(), 'stale'), 'consul.staleTooOld');
   });
 
-  it('a datacenter that no server has a path to', async () => {
+  it('reports a datacenter that no server can reach', async () => {
     proxy.inject({ kind: 'answer', status: 500, body: 'No path to datacenter' }, { when: isSave });
     await refused(save(adapter({ datacenter: 'dc1' })), 'consul.wrongDatacenter');
   });
 
-  it('something else that answers', async () => {
+  it('reports a response that is not from Consul, and a redirect', async () => {
     proxy.inject({ kind: 'answer', status: 200, body: '<html>Sign in</html>' });
     const error = await refused(adapter().status(context()), 'consul.notConsul');
     assert.doesNotMatch(error.message, /html/);
@@ -182,7 +182,7 @@ describe('Consul: behind a connection that fails', function () {
     await refused(adapter().status(context()), 'http.redirected');
   });
 
-  it('a status that is reset once is asked again', async () => {
+  it('repeats a status request after a connection reset', async () => {
     proxy.inject({ kind: 'reset' }, { times: 1 });
     assert.equal((await adapter().status(context())).site?.name, 'dc1');
   });
@@ -199,7 +199,7 @@ describe('Consul: behind a connection that fails', function () {
       await refused(restore(), 'consul.rateLimited');
     });
 
-    it('when a proxy lets nothing of its size through', async () => {
+    it('when a proxy refuses its size', async () => {
       proxy.inject(
         { kind: 'answer', status: 413, body: '<html>Too large</html>' },
         { when: isRestore },
@@ -217,7 +217,7 @@ describe('Consul: behind a connection that fails', function () {
       assert.match(error.next, /Before you try again/);
     });
 
-    it('when the connection is reset before it had all of it', async () => {
+    it('when the connection is reset during the upload', async () => {
       proxy.inject({ kind: 'reset' }, { when: isRestore });
       const slow = async function* () {
         for (let at = 0; at < snapshot.length; at += 100_000) {
@@ -234,13 +234,13 @@ describe('Consul: behind a connection that fails', function () {
       );
     });
 
-    it('when no answer comes', async () => {
+    it('when there is no response', async () => {
       proxy.inject({ kind: 'silent' }, { when: isRestore });
       const error = await refused(restore({ timeouts: { apply: 1 } }), 'consul.restoreUnconfirmed');
       assert.match(error.message, /may or may not have been applied/);
     });
 
-    it('when a person cancels while the leader applies it', async () => {
+    it('when the user cancels while the leader applies it', async () => {
       proxy.inject({ kind: 'silent' }, { when: isRestore });
       const stop = new AbortController();
       const run = context(stop.signal);
@@ -260,7 +260,7 @@ describe('Consul: behind a connection that fails', function () {
     });
   });
 
-  it('a restore that is cancelled on its way replaces nothing', async () => {
+  it('replaces nothing if a restore is cancelled during the upload', async () => {
     const { report } = await save(adapter());
     await requestOk(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));
     const stop = new AbortController();
@@ -281,7 +281,7 @@ describe('Consul: behind a connection that fails', function () {
     assert.ok(report.totalSize > 0);
   });
 
-  it('lets go of everything when it is closed in the middle', async () => {
+  it('ends a running download when the adapter is closed', async () => {
     proxy.inject({ kind: 'stall', after: 1000 }, { when: isSave });
     const closing = adapter();
     const source = await closing.backup({ mode: 'consistent' }, context());

@@ -13,7 +13,7 @@ describe('Consul: random clusters, backed up and restored to an empty one', func
   this.timeout(120_000);
 
   for (const seed of seedsOf(2)) {
-    it(`contains the same afterwards (seed ${seed})`, async () => {
+    it(`have the same contents afterwards (seed ${seed})`, async () => {
       const folder = await temporaryFolder('consul-random');
       const options = {
         acl: { masterToken: MASTER_TOKEN },

@@ -16,7 +16,7 @@ import { expectStored } from '../../support/expectResult';
 const INTENTION = { SourceName: 'web', DestinationName: 'db', Action: 'deny' };
 const MANAGEMENT = 'f0f0f0f0-0000-4000-8000-000000000001';
 
-describe('Single things of a Consul backup', function () {
+describe('Single objects of a Consul backup', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let place: TestFolders;
@@ -71,7 +71,7 @@ describe('Single things of a Consul backup', function () {
     await consul.stop();
   });
 
-  it('come back alone: what is the same stays, and so does all else', async () => {
+  it('are restored without changing identical or other objects', async () => {
     await put('/v1/kv/app/a', 'changed');
     await consul.request('DELETE', '/v1/kv/app/b');
     await put('/v1/kv/app/new', 'new');
@@ -103,7 +103,7 @@ describe('Single things of a Consul backup', function () {
     assert.equal(again.possible, false);
   });
 
-  it('are not written over what somebody wrote since the plan', async () => {
+  it('are not restored if the cluster changed after the plan', async () => {
     await put('/v1/kv/app/a', 'later');
     const planned = await plan(only('kv/app/a'));
     await put(
@@ -132,7 +132,7 @@ describe('Single things of a Consul backup', function () {
     assert.match(results[0].message ?? '', /was changed after the plan/);
   };
 
-  it('are left as they are where somebody writes at the very moment', async () => {
+  it('are not overwritten if someone writes them at the same moment', async () => {
     await put('/v1/kv/app/a', 'before the plan');
     await isLeftAlone('kv/app/a', () => put('/v1/kv/app/a', 'after the plan'));
     assert.equal(await value('app/a'), 'after the plan');
@@ -145,7 +145,7 @@ describe('Single things of a Consul backup', function () {
     await policy('operator = "read"');
   });
 
-  it('say which permission is missing, and take no hidden key for one that is gone', async () => {
+  it('fail with the missing permission, and a hidden key is not treated as deleted', async () => {
     const Rules = 'key_prefix "other" { policy = "write" } key "app/b" { policy = "read" }';
     await put('/v1/acl/policy', JSON.stringify({ Name: 'narrow', Rules }));
     const made = await put('/v1/acl/token', JSON.stringify({ Policies: [{ Name: 'narrow' }] }));
@@ -166,7 +166,7 @@ describe('Single things of a Consul backup', function () {
     await adapter.close();
   });
 
-  it('are configuration entries and ACL policies, too', async () => {
+  it('include configuration entries and ACL policies', async () => {
     const { body: policies } = await consul.request('GET', '/v1/acl/policy/name/ops');
     const { ID } = JSON.parse(String(policies)) as { ID: string };
     await consul.request('DELETE', `/v1/acl/policy/${ID}`);
@@ -188,7 +188,7 @@ describe('Single things of a Consul backup', function () {
     );
   });
 
-  it('have any name and any size', async () => {
+  it('are restored with unusual names and large values', async () => {
     const odd = 'odd//ü %2F/x/';
     const txn = (verb: object) => put('/v1/txn', JSON.stringify([{ KV: { Key: odd, ...verb } }]));
     await txn({ Verb: 'set', Value: Buffer.alloc(380_000).toString('base64') });
@@ -229,13 +229,13 @@ describe('Single things of a Consul backup', function () {
     }
   });
 
-  it('are said not to come back alone where they can’t', async () => {
+  it('are marked in the plan if they cannot be restored on their own', async () => {
     const planned = await plan(only('node/'));
     assert.equal(planned.changes?.[0]?.action, 'cannot');
     assert.equal(planned.possible, false);
   });
 
-  it('an intention comes back as it was, whether it was changed or deleted', async () => {
+  it('include an intention, whether it was changed or deleted', async () => {
     const intentions = async () => {
       const { body } = await consul.request('GET', '/v1/connect/intentions');
       return JSON.parse(body.toString()) as ({ ID: string } & typeof INTENTION)[];

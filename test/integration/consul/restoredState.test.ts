@@ -17,7 +17,7 @@ import {
 
 type Saved = Awaited<ReturnType<typeof save>>;
 
-describe('Consul: what a restore brings back, and what it does not', function () {
+describe('Consul: the state after a restore', function () {
   this.timeout(180_000);
   let consul: RunningConsul;
 
@@ -53,7 +53,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
       context(),
     );
 
-  it('says with the backup which login method Consul left out', async () => {
+  it('names in the backup the login methods that Consul left out', async () => {
     const { notes, report } = await save(adapter());
     const missing = report.facts['missingAuthMethods'];
     const written = report.counts['ACLAuthMethod'] ?? 0;
@@ -81,7 +81,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
     }
   });
 
-  it('sees as many keys with another value', async () => {
+  it('detects a changed value even if the number of keys is the same', async () => {
     const before = await save(adapter());
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
     const own = adapter();
@@ -99,7 +99,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
     );
   });
 
-  it('names a lock whose owner has ended, and frees it as the plan says', async () => {
+  it('names a lock whose session has ended, and releases it as the plan says', async () => {
     const made = await requestOk(consul, 'PUT', '/v1/session/create', { Name: 'owner' });
     const { ID: session } = made as { ID: string };
     await requestOk(consul, 'PUT', `/v1/kv/leader?acquire=${session}`, Buffer.from('me'));
@@ -120,7 +120,7 @@ describe('Consul: what a restore brings back, and what it does not', function ()
     assert.equal(await owner(), undefined);
   });
 
-  it('a node of the same name registers itself again once its old entry is removed', async () => {
+  it('lets a node with the same name register again after its old entry is removed', async () => {
     const saved = await save(adapter());
     const rebuilt = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
     try {

@@ -23,7 +23,7 @@ const KEYS = new Map<string, Buffer>([
 ]);
 const keyPath = (key: string) => `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
 
-describe('Consul: save and restore, with everything in it', function () {
+describe('Consul: backup and restore of a cluster with all record types', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let operator: string;
@@ -61,7 +61,7 @@ describe('Consul: save and restore, with everything in it', function () {
   after(() => consul.stop());
   afterEach(closeAdapters);
 
-  it('says how the cluster is', async () => {
+  it('reports the status of the cluster', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     // A new leader takes about two seconds to check its servers.
     const status = await waitFor(
@@ -80,7 +80,7 @@ describe('Consul: save and restore, with everything in it', function () {
     assert.deepEqual(status.warnings, []);
   });
 
-  it('counts what the snapshot holds, name by name', async () => {
+  it('counts the same records in the cluster as in the snapshot', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report, version, notes } = await save(adapter);
     const inventory = await adapter.inventory(context());
@@ -95,7 +95,7 @@ describe('Consul: save and restore, with everything in it', function () {
     assert.ok((inventory.index ?? 0) >= (report.identity.index ?? Infinity));
   });
 
-  it('brings all of it back, byte for byte', async () => {
+  it('restores everything byte for byte', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { bytes, report } = await save(adapter);
     for (const key of KEYS.keys()) await requestOk(consul, 'DELETE', keyPath(key));
@@ -131,7 +131,7 @@ describe('Consul: save and restore, with everything in it', function () {
     );
   });
 
-  it('sees a cluster that does not hold what it should', async () => {
+  it('detects a cluster whose counts differ from the snapshot', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report } = await save(adapter);
     const more = { ...report, counts: { ...report.counts, KVS: 99 } };
@@ -142,7 +142,7 @@ describe('Consul: save and restore, with everything in it', function () {
     );
   });
 
-  it('plans: stable, known types, tokens that stay, the same CA', async () => {
+  it('plans a restore into the same cluster without warnings', async () => {
     const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
     const { report } = await save(adapter);
     const { items } = await adapter.planRestore(wholeRequest(report), context());
@@ -155,7 +155,7 @@ describe('Consul: save and restore, with everything in it', function () {
     ]);
   });
 
-  it('plans: the token of another cluster does not come back, its CA is another', async () => {
+  it('warns in the plan that another cluster has other tokens and another CA', async () => {
     const { report } = await save(adapterFor({ address: consul.address }, MASTER_TOKEN));
     const token = 'aaaaaaaa-2222-3333-4444-555555555555';
     const other = await startConsul({
@@ -173,8 +173,8 @@ describe('Consul: save and restore, with everything in it', function () {
     }
   });
 
-  describe('with fewer rights', () => {
-    it('backs up with acl = "write" alone, and leaves uncounted what it may not see whole', async () => {
+  describe('with fewer permissions', () => {
+    it('backs up with only acl = "write", and does not count what the token cannot fully read', async () => {
       const adapter = adapterFor({ address: consul.address }, operator);
       const { report } = await save(adapter);
       const { counts } = await adapter.inventory(context());
@@ -183,7 +183,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.equal(counts['ACLToken'], report.counts['ACLToken']);
     });
 
-    it('says which permission is missing', async () => {
+    it('names the missing permission', async () => {
       const anonymous = adapterFor({ address: consul.address });
       const error = await refused(
         anonymous.backup({ mode: 'consistent' }, context()),
@@ -196,7 +196,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.deepEqual((await anonymous.inventory(context())).counts, {});
     });
 
-    it('says that a token is not known', async () => {
+    it('reports an unknown token', async () => {
       const adapter = adapterFor(
         { address: consul.address },
         '99999999-2222-3333-4444-555555555555',
@@ -205,7 +205,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.match((await adapter.status(context())).warnings.join(), /does not know this token/);
     });
 
-    it('refuses a restore without the right, and says so', async () => {
+    it('refuses a restore without the permission, and changes nothing', async () => {
       const { bytes, report } = await save(adapterFor({ address: consul.address }, MASTER_TOKEN));
       const anonymous = adapterFor({ address: consul.address });
       await refused(
@@ -223,7 +223,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.equal(checks.find(({ name }) => name === 'KVS')?.found, KEYS.size);
     });
 
-    it('explains that the restore took the token away, and checks with another', async () => {
+    it('explains that the restore deleted the token, and checks with another token', async () => {
       const own = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { bytes, report } = await save(own);
       const made = await requestOk(consul, 'PUT', '/v1/acl/token', {
@@ -255,7 +255,7 @@ describe('Consul: save and restore, with everything in it', function () {
     });
   });
 
-  describe('what is refused', () => {
+  describe('refuses', () => {
     it('another datacenter', async () => {
       const adapter = adapterFor({ address: consul.address, datacenter: 'dc9' }, MASTER_TOKEN);
       const error = await refused(
@@ -271,7 +271,7 @@ describe('Consul: save and restore, with everything in it', function () {
       await refused(adapter.backup({ mode: 'other' }, context()), 'core.unsupported');
     });
 
-    it('something that is no snapshot, and nothing is replaced', async () => {
+    it('a file that is not a valid snapshot, and replaces nothing', async () => {
       const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { report, bytes } = await save(adapter);
       const error = await refused(
@@ -299,7 +299,7 @@ describe('Consul: save and restore, with everything in it', function () {
       assert.equal(checks.find(({ name }) => name === 'KVS')?.found, KEYS.size);
     });
 
-    it('a snapshot whose source failed: the cluster never gets a whole one', async () => {
+    it('a snapshot whose source fails during the upload, and replaces nothing', async () => {
       const adapter = adapterFor({ address: consul.address }, MASTER_TOKEN);
       const { report, bytes } = await save(adapter);
       await requestOk(consul, 'PUT', '/v1/kv/newer', Buffer.from('since'));

@@ -30,7 +30,7 @@ function replaceExamples(script: string, values: Readonly<Record<string, string>
   }, script);
 }
 
-describe('Consul: the page’s commands, done by hand', function () {
+describe('Consul: the manual commands in the documentation', function () {
   this.timeout(180_000);
   let folder: string;
   let consul: RunningConsul | undefined;
@@ -43,7 +43,7 @@ describe('Consul: the page’s commands, done by hand', function () {
     await rm(folder, { recursive: true, force: true });
   });
 
-  it('restore an encrypted backup, and leave nothing readable anywhere', async () => {
+  it('restore an encrypted backup, and leave no decrypted file behind', async () => {
     const gpg = await ensureGpg();
     consul = await startConsul({ acl: { masterToken: MASTER_TOKEN } });
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
@@ -96,7 +96,7 @@ describe('Consul: the page’s commands, done by hand', function () {
     assert.ok(!(await readdir(folder)).some((name) => name.startsWith('tmp.')));
   });
 
-  it('bring back a leader where two of three servers are gone for good', async () => {
+  it('recover a leader after two of three servers are permanently lost', async () => {
     consul = await startConsul({ servers: 3 });
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('kept'));
     const left = await consul.waitForLeader();

@@ -27,7 +27,7 @@ describe('Consul: three servers', function () {
   const adapter = (index: number, more = {}) =>
     adapterFor({ address: consul.addresses[index], ...more }, MASTER_TOKEN);
 
-  it('is healthy with all of them', async () => {
+  it('is healthy when all servers run', async () => {
     const status = await waitFor(
       'all servers to be voters',
       async () => {
@@ -42,14 +42,14 @@ describe('Consul: three servers', function () {
     assert.equal(report.servers?.length, 3);
   });
 
-  it('tells how far behind a follower was', async () => {
+  it('notes how far behind the follower was that made a stale backup', async () => {
     const leader = await consul.waitForLeader();
     const { notes, report } = await save(adapter((leader + 1) % 3), 'stale');
     assert.match(notes.join(), /^([^,]*last heard [^,]*leader \d+ ms[^,]*)?$/);
     assert.ok((report.counts['KVS'] ?? 0) >= 1);
   });
 
-  it('with its leader stopped: consistent is refused, stale works', async () => {
+  it('refuses a consistent backup but makes a stale one after the leader is stopped', async () => {
     const leader = await consul.waitForLeader();
     survivor = (leader + 1) % 3;
     await consul.stopServer(leader);
@@ -77,7 +77,7 @@ describe('Consul: three servers', function () {
     assert.match(notes.join(), /The cluster was degraded/);
   });
 
-  it('with no quorum: says so quickly, still gives a stale backup, and refuses one that is too old', async () => {
+  it('reports lost quorum quickly, and makes a stale backup unless it is too old', async () => {
     const other = [0, 1, 2].find(
       (index) => index !== survivor && consul.pids()[index] !== undefined,
     );

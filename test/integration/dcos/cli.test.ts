@@ -57,7 +57,7 @@ describe('The command line against the mock of DC/OS', function () {
   const create = async (label: string) =>
     hostedOutputSchemas.create.parse(await json(['create', 'prod', '--label', label])).hosted;
 
-  it('lets doctor report a platform without backups, with the command that makes one', async () => {
+  it('reports in doctor a platform without backups, with the command that makes one', async () => {
     const found = await runDoctor(at);
     assert.equal(found('backups').state, 'bad');
     assert.match(found('rehearsal').message, /can't be rehearsed/);
@@ -65,7 +65,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.notEqual((await runDoctor(at))('backups').state, 'bad');
   });
 
-  it('says what a backup does, makes one, lists, filters and shows it', async () => {
+  it('shows the plan of a backup, then creates, lists, filters and shows the backup', async () => {
     const { plan } = hostedOutputSchemas.createPlan.parse(
       await json(['create', 'prod', '--dry-run']),
     );
@@ -104,7 +104,7 @@ describe('The command line against the mock of DC/OS', function () {
     await call(['hosted', 'show', 'prod', 'no-such-backup'], 2);
   });
 
-  it('plans a restore, and carries it out once it is confirmed, with the state before kept', async () => {
+  it('plans a restore, and runs it after a confirmation and a safety backup', async () => {
     const before = structuredClone(server.groups);
     const { id } = await create('good-day');
     server.groups = { id: '/', apps: [{ id: '/late' }] };
@@ -136,7 +136,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(out, /^Restore \d+: done.*\n +Time +\d{4}-\d\d-\d\d .* (ago|\(just now)\)$/m);
   });
 
-  it('deletes what is confirmed, and only that', async () => {
+  it('deletes only the confirmed backup', async () => {
     const other = server.addBackup('night-long');
     const id = server.addBackup('night');
     const dry = hostedOutputSchemas.delete.parse(
@@ -165,7 +165,7 @@ describe('The command line against the mock of DC/OS', function () {
     );
   });
 
-  it('tells the cause of a failure as the service does, and ends with 1; with 3 where it may not', async () => {
+  it('reports the cause of a failure and exits with 1, or with 3 for a refusal', async () => {
     server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
     const failed = await call(['create', 'prod', '--label', 'broken', '--json'], 1);
     const told = failed.err.split('\n').filter((text) => text.includes('"type":"error"'));
@@ -204,7 +204,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(out, /^\+.*sleep 1/m);
   });
 
-  it('works on a cluster once at a time; who comes second is told', async () => {
+  it('refuses a second operation on a cluster while one is running', async () => {
     server.settings.backup = { looks: 100, milliseconds: 0 };
     const first = at.start(['create', 'prod', '--label', 'first-one']);
     await until('it to be looked at', () => count(POLL) > 0);
@@ -226,7 +226,7 @@ describe('The command line against the mock of DC/OS', function () {
       RESTORE,
     ],
   ] as const) {
-    it(`killed in the middle of ${name}: nothing is asked for twice, and the next run says how it is`, async () => {
+    it(`sends no request twice if killed during ${name}, and the next run reports its state`, async () => {
       server.addBackup('good-day');
       server.settings.backup = server.settings.restore = { looks: 6, milliseconds: 0 };
       const { child, result } = at.start([...args]);
@@ -266,7 +266,7 @@ describe('The command line against the mock of DC/OS', function () {
 
   // In its own block, because mocha would run a bare test before the other blocks.
   describe('afterwards', () => {
-    it('leaves no password, no token and no key in what was printed, nor in any file', async () => {
+    it('leaves no password or token in the output or in any file', async () => {
       const files = await readdir(folder.path, { recursive: true, withFileTypes: true });
       const texts = await Promise.all(
         files

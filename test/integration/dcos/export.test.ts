@@ -19,7 +19,7 @@ interface Listed {
   };
 }
 
-describe('DC/OS mock: Marathon’s groups exported, by the command line', function () {
+describe('DC/OS: the Marathon export on the command line', function () {
   this.timeout(120_000);
   let mockServer: DcosMock;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -58,7 +58,7 @@ describe('DC/OS mock: Marathon’s groups exported, by the command line', functi
   const compare = (source: string, id: string, cluster = 'prod') =>
     at.run(['compare', source, id, '--to', cluster]);
 
-  it('holds what a person wrote and nothing that Marathon adds; nothing restarts', async () => {
+  it('contains the definitions without the fields that Marathon adds, and restarts nothing', async () => {
     const { path, manifest } = await make('prod');
     const text = await readFile(path, 'utf8');
     const { groups, ...about } = JSON.parse(text) as Record<string, unknown>;
@@ -81,7 +81,7 @@ describe('DC/OS mock: Marathon’s groups exported, by the command line', functi
     );
   });
 
-  it('is the same as what is there, until that is changed', async () => {
+  it('equals the cluster until the cluster is changed', async () => {
     const { path, manifest: _manifest } = await make('prod');
     const ids = ['marathonGroup//', 'marathonGroup//shop', 'marathonApp//shop/web'];
     for (const id of [...ids, 'marathonPod//shop/cache']) {
@@ -140,7 +140,7 @@ describe('DC/OS mock: Marathon’s groups exported, by the command line', functi
     assert.equal((await at.run(['verify', copy])).code, 3);
   });
 
-  it('is encrypted as a backup is, and opened to compare', async () => {
+  it('is encrypted like a backup, and is decrypted for a comparison', async () => {
     const { path } = await make('sealed');
     assert.match(path, /\.marathon\.json\.gpg$/);
     assert.ok(!(await readFile(path)).includes('shop/web'));
@@ -150,13 +150,13 @@ describe('DC/OS mock: Marathon’s groups exported, by the command line', functi
     assert.match(inspected.out, /marathonApp\/\/shop\/web/, inspected.err);
   });
 
-  it('stands in the contents, with how many tasks run', async () => {
+  it('has its apps listed by "contents", with the number of running tasks', async () => {
     const { out } = await at.run(['contents', 'prod']);
     assert.match(out, /marathonApp\/\/shop\/web/);
     assert.match(out, /3 of 3 running/);
   });
 
-  it('says what Marathon refuses, or does not tell in a form that is known', async () => {
+  it('fails with the reason if Marathon denies access or responds in an unknown format', async () => {
     const denied = await at.run(['create', 'blind', '--mode', 'export']);
     assert.equal(denied.code, 3, denied.err);
     assert.match(denied.err, /dcos:adminrouter:service:marathon/);

@@ -58,7 +58,7 @@ const operationCases: OperationCase[] = [
   },
 ];
 
-describe('DC/OS: faults of the mock', function () {
+describe('DC/OS: with faults of the service', function () {
   this.timeout(120_000);
   let site: DcosFixture;
   let id: string;
@@ -95,7 +95,7 @@ describe('DC/OS: faults of the mock', function () {
     describe(deed.name, () => {
       const { line, changes, run, isDone } = deed;
 
-      it('logs in anew where its token runs out in the middle', async () => {
+      it('logs in again if the token expires', async () => {
         await site.list();
         const logins = count(LOGIN);
         site.server.injectFault({ kind: 'tokensRunOut' }, { line, times: 1 });
@@ -106,7 +106,7 @@ describe('DC/OS: faults of the mock', function () {
         assert.equal(count(LOGIN), logins + 1);
       });
 
-      it('waits as long as Retry-After asks, and says so where that is too long', async () => {
+      it('waits for Retry-After, and fails if the wait is too long', async () => {
         const { server } = site;
         server.injectFault({ kind: 'limited', retryAfter: 1 }, { line, times: 1 });
         const began = Date.now();
@@ -122,13 +122,13 @@ describe('DC/OS: faults of the mock', function () {
         assert.equal(server.backups.length, 1);
       });
 
-      it('takes a slow answer', async () => {
+      it('accepts a slow response', async () => {
         site.server.injectFault({ kind: 'slow', milliseconds: 300 }, { line });
         await run(site, id);
         assert.ok(isDone(site, id));
       });
 
-      it('says that a page of HTML is no answer of DC/OS, and shows nothing of it', async () => {
+      it('reports an HTML page as an invalid response, without showing its content', async () => {
         site.server.injectFault({ kind: 'html', status: 200 }, { line });
         const found = await run(site, id, await site.withTimeouts({ silence: 2 })).then(
           () => undefined,
@@ -145,7 +145,7 @@ describe('DC/OS: faults of the mock', function () {
         if (changes) assert.equal(count(line), 1);
       });
 
-      it('says who may not, and which permission it takes', async () => {
+      it('names the denied user and the required permission', async () => {
         const { viewer } = site.server;
         const fields = { user: viewer.user, password: { secret: 'password' } };
         const of = await site.cluster(fields, { password: viewer.password });
@@ -156,7 +156,7 @@ describe('DC/OS: faults of the mock', function () {
 
       if (!changes) return;
 
-      it('is not repeated where its answer is lost, and is found', async () => {
+      it('is not repeated if the response is lost, and its result is found', async () => {
         site.server.injectFault({ kind: 'cut', when: 'after' }, { line, times: 1 });
         assert.equal(await times(deed), 1);
         assert.ok(isDone(site, id));
@@ -167,7 +167,7 @@ describe('DC/OS: faults of the mock', function () {
         assert.ok(isDone(site, id));
       });
 
-      it('is not repeated where it never got there, and that is said', async () => {
+      it('is not repeated if the request never arrived, and fails', async () => {
         site.server.injectFault({ kind: 'cut', when: 'before' }, { line });
         const before = count(line);
         const codes = { create: 'http.reset', restore: 'dcos.restoreUnconfirmed' };
@@ -180,7 +180,7 @@ describe('DC/OS: faults of the mock', function () {
         assert.deepEqual(site.server.backups[0]?.restores, undefined);
       });
 
-      it('gives the words of the service that fails or refuses', async () => {
+      it('reports the message of the service when it fails or refuses', async () => {
         const { server } = site;
         const body = '{"errors":["the leader of Marathon is unknown","try later"]}';
         server.injectFault({ kind: 'answer', status: 500, body }, { line });
@@ -198,7 +198,7 @@ describe('DC/OS: faults of the mock', function () {
     });
   }
 
-  it('list: waits out failures that may pass, and gives the words of those that don’t', async () => {
+  it('list: retries temporary failures, and reports permanent ones', async () => {
     const { server } = site;
     server.injectFault({ kind: 'html', status: 503 }, { line: LIST, times: 2 });
     assert.equal((await site.list()).backups.length, 1);
@@ -224,7 +224,7 @@ describe('DC/OS: faults of the mock', function () {
     ['create', () => site.create('made-now'), CREATE],
     ['restore', () => site.restore(id), RESTORE],
   ] as const) {
-    it(`${name}: goes on through a restart of Marathon, lost connections, failures and a login`, async () => {
+    it(`${name}: continues despite a Marathon restart, lost connections, errors and a new login`, async () => {
       const { server } = site;
       server.settings.away = { requests: 7, milliseconds: 0, service: true };
       server.settings.backup = server.settings.restore = { looks: 6, milliseconds: 0 };
@@ -248,7 +248,7 @@ describe('DC/OS: faults of the mock', function () {
     });
   }
 
-  it('create: an older backup of the same label is not taken for the one whose answer was lost', async () => {
+  it('create: does not mistake an older backup with the same label for the new one', async () => {
     const { server } = site;
     const older = server.addBackup('made-now');
     server.injectFault({ kind: 'cut', when: 'before' }, { line: CREATE, times: 1 });
@@ -257,7 +257,7 @@ describe('DC/OS: faults of the mock', function () {
     assert.notEqual((await site.create('made-now')).id, older);
   });
 
-  it('ends where a status never changes, and names it', async () => {
+  it('stops waiting if the status never changes, and names that status', async () => {
     const of = await site.withTimeouts({ silence: 1 });
     site.server.injectBackupFault({ kind: 'stuck' });
     const made = await expectError(site.create('stuck-one', of), 'dcos.silent');
@@ -271,14 +271,14 @@ describe('DC/OS: faults of the mock', function () {
     await expectError(site.create('another', of), 'dcos.busy');
   });
 
-  it('ends where DC/OS is not heard of any more', async () => {
+  it('stops waiting if DC/OS no longer responds', async () => {
     site.server.injectFault({ kind: 'html', status: 502 }, { line: POLL });
     const of = await site.withTimeouts({ silence: 2 });
     const error = await expectError(site.create('unheard-of', of), 'dcos.silent');
     assert.match(error.message, /No response about the backup unheard-of.*status 502/);
   });
 
-  it('ends where a backup vanishes, and is patient where masters take turns', async () => {
+  it('fails if a backup disappears, but tolerates masters that respond in turn', async () => {
     const two = await DcosFixture.make({ masters: 2, backup: { looks: 3, milliseconds: 0 } });
     try {
       two.server.injectBackupFault({ kind: 'stuck' });
@@ -306,7 +306,7 @@ describe('DC/OS: faults of the mock', function () {
     ],
     ['restore', RESTORE, (abort: AbortSignal) => site.restore(id, undefined, site.context(abort))],
   ] as const) {
-    it(`${name}: can be cancelled while it is followed, and says that the service goes on`, async () => {
+    it(`${name}: can be cancelled while it is followed, and says that the service continues`, async () => {
       const { server } = site;
       server.settings.backup = server.settings.restore = { looks: 30, milliseconds: 0 };
       const abort = new AbortController();
@@ -324,7 +324,7 @@ describe('DC/OS: faults of the mock', function () {
       await expectError(site.create('another'), 'dcos.busy');
     });
 
-    it(`${name}: cancelled while it is asked for, says that it may have begun`, async () => {
+    it(`${name}: says that it may have started if it is cancelled during the request`, async () => {
       site.server.injectFault({ kind: 'slow', milliseconds: 5000 }, { line });
       const abort = new AbortController();
       const running = run(abort.signal);

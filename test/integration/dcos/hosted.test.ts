@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expectError } from '../../support/expectError';
 import { CREATE, DELETE, DcosFixture, LIST, POLL, RESTORE } from './fixture';
 
-describe('DC/OS: backups of the mock’s service', function () {
+describe('DC/OS: backups of the backup service', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 
@@ -14,7 +14,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     await site.remove();
   });
 
-  it('are made by a label, followed to their end and listed with all the service says', async () => {
+  it('are created with a label, followed until they finish, and listed with all details', async () => {
     const made = await site.create('nightly');
     assert.equal(made.name, 'nightly');
     assert.match(made.id, /^nightly-[0-9a-f-]{36}$/);
@@ -38,14 +38,14 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.deepEqual(await site.list(), { backups: [made], warnings: [] });
   });
 
-  it('get a label from the time where none is given, since the service needs one', async () => {
+  it('get a label from the time if none is given', async () => {
     const made = await site.create();
     assert.match(made.name, /^cb-\d{8}T\d{6}Z$/);
     await expectError(site.create('.ab'), 'core.badLabel');
     assert.equal(site.requestsMatching(CREATE).length, 1);
   });
 
-  it('are listed newest first, to the nanosecond, with what is not finished and what failed', async () => {
+  it('are listed newest first, to the nanosecond, including failed ones', async () => {
     const at = (fraction: string) => ({ timestamp: `2020-01-01T00:00:00.${fraction}Z` });
     const { server } = site;
     server.addBackup('second', at('000000002'));
@@ -65,7 +65,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.match(String(backups[0].restore), /failed/);
   });
 
-  it('are told apart where one label begins as another', async () => {
+  it('are not confused if one label is a prefix of another', async () => {
     const { server } = site;
     const other = server.addBackup('night-long');
     const made = await site.create('night');
@@ -81,7 +81,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.equal(sent.headers['content-length'], String(sent.body.length));
   });
 
-  it('are not missed where they were deleted from here, and are where another master answers', async () => {
+  it('cause a warning if another master does not list them, but not after they were deleted', async () => {
     await site.remove();
     site = await DcosFixture.make({ masters: 2 });
     const kept = await site.create('kept');
@@ -98,7 +98,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.deepEqual((await site.list()).warnings, []);
   });
 
-  it('are restored, with a plan first and a backup of the present state before it', async () => {
+  it('are restored after a plan and a safety backup', async () => {
     const { server } = site;
     const before = structuredClone(server.groups);
     const { id } = await site.create('good-day');
@@ -129,7 +129,7 @@ describe('DC/OS: backups of the mock’s service', function () {
   for (const restores of ['object', 'array', 'none'] as const) {
     for (const ownStatus of ['staysReady', 'tells'] as const) {
       if (restores === 'none' && ownStatus === 'staysReady') continue;
-      it(`are followed through a restore: restores as ${restores}, own status ${ownStatus}`, async () => {
+      it(`are followed during a restore: restores as ${restores}, own status ${ownStatus}`, async () => {
         Object.assign(site.server.settings, { restores, ownStatus });
         const { id } = await site.create('good-day');
         const before = structuredClone(site.server.groups);
@@ -148,7 +148,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     }
   }
 
-  it('say what is not known of a restore that the service tells nothing of', async () => {
+  it('report a restore as unconfirmed if the service shows no status for it', async () => {
     Object.assign(site.server.settings, { restores: 'none', ownStatus: 'staysReady' });
     const id = site.server.addBackup('good-day');
     const error = await expectError(
@@ -159,7 +159,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.equal(site.requestsMatching(RESTORE).length, 1);
   });
 
-  it('are not restored where they are not whole, unknown, or another is at work', async () => {
+  it('are not restored if they are not ready or unknown, or the service is busy', async () => {
     const { server } = site;
     const failed = server.addBackup('broken', { status: 'STATUS_ERROR' });
     const plan = await site.plan(failed);
@@ -184,7 +184,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.equal(site.requestsMatching(RESTORE).length, 0);
   });
 
-  it('are not made while another is: by whoever, named, in the plan and again when it begins', async () => {
+  it('are not created while another backup runs, which the plan and the error name', async () => {
     const busy = site.server.addBackup('running', { status: 'STATUS_BACKING_UP' });
     const error = await expectError(site.create('one-more'), 'dcos.busy');
     assert.match(error.message, new RegExp(busy));
@@ -197,7 +197,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.equal(site.requestsMatching(CREATE).length, 0);
   });
 
-  it('are not made twice at a time from here', async () => {
+  it('are not created twice at the same time from this machine', async () => {
     site.server.injectBackupFault({ kind: 'stuck' });
     const abort = new AbortController();
     const running = site.create('first', undefined, site.context(abort.signal));
@@ -208,7 +208,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     await expectError(running, 'core.cancelled');
   });
 
-  it('announce what a backup does to Marathon, and what an export does not', async () => {
+  it('warn that Marathon restarts, which an export does not', async () => {
     const cluster = await site.cluster();
     const announced = async (mode: string) =>
       (await site.operations.planBackup({ cluster, mode }, site.context())).items;
@@ -230,7 +230,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.deepEqual(site.requestsMatching(/^(POST \/system|DELETE)/), []);
   });
 
-  it('warn of another version, and of the last one that could be restored', async () => {
+  it('warn about another DC/OS version, and before the last restorable one is deleted', async () => {
     const { server } = site;
     const old = server.addBackup('old-one', { dcos_version: '1.13' });
     const { items } = await site.plan(old);
@@ -252,7 +252,7 @@ describe('DC/OS: backups of the mock’s service', function () {
     assert.deepEqual(await removal(old), []);
   });
 
-  it('tell how the cluster is, and what Marathon holds', async () => {
+  it('come with a cluster status that is degraded if Marathon does not respond', async () => {
     const cluster = await site.cluster();
     const status = () => site.operations.status({ cluster }, site.context());
     assert.deepEqual(await status(), {

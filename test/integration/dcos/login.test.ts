@@ -5,7 +5,7 @@ import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { expectError } from '../../support/expectError';
 import { DcosFixture, LIST, LOGIN, PASSWORD } from './fixture';
 
-describe('DC/OS: logging in at the mock', function () {
+describe('DC/OS: the login', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 
@@ -34,7 +34,7 @@ describe('DC/OS: logging in at the mock', function () {
   const lists = async (of: ResolvedCluster) =>
     assert.equal((await site.list(of)).backups.length, 1);
 
-  it('is done by user and password, once for all that follows', async () => {
+  it('works with user and password, and is reused for later requests', async () => {
     site.server.revokeTokens();
     const of = await byPassword();
     await lists(of);
@@ -45,7 +45,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.ok(site.requestsMatching(LIST).every(({ auth }) => auth === 'token'));
   });
 
-  it('is done by a service account, its key given or in a file', async () => {
+  it('works with a service account whose key is a secret or a file', async () => {
     const { id, privateKey } = site.server.service;
     await lists(
       await cluster({ serviceAccount: id, privateKey: { secret: 'key' } }, { key: privateKey }),
@@ -66,7 +66,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.match(error.next, /clock/);
   });
 
-  it('is not needed with a token of one’s own, which says so when it runs out', async () => {
+  it('is not needed with a configured token, whose expiry is reported', async () => {
     const { server } = site;
     const { user } = server.admin;
     const token = await server.token(user, 3600);
@@ -89,7 +89,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.equal(logins(), 0);
   });
 
-  it('is done anew before a token runs out', async () => {
+  it('is renewed before the token expires', async () => {
     site.server.revokeTokens();
     // The lifetime is within the renewal margin, so the token is replaced before each request.
     site.server.settings.tokenSeconds = 30;
@@ -102,7 +102,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.ok(site.requestsMatching(LIST).length <= 4, String(site.requestsMatching(LIST).length));
   });
 
-  it('is done anew once after a 401, and not for ever', async () => {
+  it('is repeated only once after a 401', async () => {
     const of = await byPassword();
     await lists(of);
     const before = logins();
@@ -113,7 +113,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.equal(site.requestsMatching(LIST).length, asked + 2);
   });
 
-  it('is waited for where the login itself fails for a while', async () => {
+  it('is retried after a temporary failure', async () => {
     site.server.revokeTokens();
     site.server.injectFault({ kind: 'html', status: 503 }, { line: LOGIN, times: 2 });
     await lists(await byPassword());
@@ -125,7 +125,7 @@ describe('DC/OS: logging in at the mock', function () {
     await expectError(site.list(await byPassword()), 'dcos.notDcos');
   });
 
-  it('is refused with what is wrong, and without the password', async () => {
+  it('fails with the reason, without showing the password', async () => {
     const error = await expectError(site.list(await byPassword('not that one')), 'dcos.badLogin');
     assert.match(error.message, /"bootstrapuser"/);
     assert.ok(!error.message.includes('not that one'));
@@ -136,7 +136,7 @@ describe('DC/OS: logging in at the mock', function () {
     await expectError(site.list(both), 'dcos.badConnection');
   });
 
-  it('is not begun where the certificate is not that of the CA', async () => {
+  it('is not attempted if the certificate is not signed by the CA', async () => {
     const { admin, otherCaFile } = site.server;
     const fields = { user: admin.user, password: PASSWORD };
     const secrets = { password: admin.password };
@@ -155,7 +155,7 @@ describe('DC/OS: logging in at the mock', function () {
     assert.deepEqual(site.server.requests, []);
   });
 
-  it('leaves no secret in journal, log, state or errors', async () => {
+  it('leaves no secret in the activity log, log, state or errors', async () => {
     const { server } = site;
     server.revokeTokens();
     const of = await byPassword();
@@ -193,7 +193,7 @@ describe('DC/OS: the open edition', function () {
   });
   after(() => site.remove());
 
-  it('is told as such, by whatever its routers answer', async () => {
+  it('is recognised, and blocks the operations of the backup service', async () => {
     for (const ask of [() => site.list(), () => site.create('nightly'), () => site.plan('any')]) {
       const error = await expectError(ask(), 'dcos.openEdition');
       assert.match(error.message, /open edition of DC\/OS 1\.13\.5/);

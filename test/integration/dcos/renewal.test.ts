@@ -3,7 +3,7 @@ import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { expectError } from '../../support/expectError';
 import { CREATE, DcosFixture, LOGIN, POLL, RESTORE } from './fixture';
 
-describe('DC/OS: tokens that run out while something is followed', function () {
+describe('DC/OS: a token that expires while an operation is followed', function () {
   this.timeout(120_000);
   let site: DcosFixture;
   let id: string;
@@ -20,7 +20,7 @@ describe('DC/OS: tokens that run out while something is followed', function () {
     ['create', CREATE, (of: ResolvedCluster) => site.create('made-now', of)],
     ['restore', RESTORE, (of: ResolvedCluster) => site.restore(id, of)],
   ] as const) {
-    it(`${name}: says that the service goes on where a token runs out that can't be renewed`, async () => {
+    it(`${name}: fails if the token cannot be renewed, and says that the service continues`, async () => {
       const { server } = site;
       server.settings.backup = server.settings.restore = { looks: 30, milliseconds: 0 };
       const token = await server.token(server.admin.user);
@@ -34,7 +34,7 @@ describe('DC/OS: tokens that run out while something is followed', function () {
     });
   }
 
-  it('a token that holds for a moment only is renewed as often as it takes', async () => {
+  it('is renewed as often as needed', async () => {
     const { server } = site;
     server.revokeTokens();
     server.settings.tokenSeconds = 2;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { expectError } from '../../support/expectError';
 import { CREATE, DELETE, DcosFixture } from './fixture';
 
-describe('DC/OS: the mock’s service by a schedule', function () {
+describe('DC/OS: a schedule with the backup service', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 
@@ -21,7 +21,7 @@ describe('DC/OS: the mock’s service by a schedule', function () {
     );
   const names = async () => (await site.list()).backups.map(({ name }) => name);
 
-  it('makes one backup for a planned moment, under a name that tells the schedule', async () => {
+  it('makes one backup per scheduled time, with the schedule in its name', async () => {
     const since = new Date();
     const made = await run(since);
     assert.match(made?.id ?? '', /^auto-1d-\d{12}-/);
@@ -34,7 +34,7 @@ describe('DC/OS: the mock’s service by a schedule', function () {
     assert.equal(site.requestsMatching(CREATE).length, 1);
   });
 
-  it('prunes there what schedules made, and nothing that a person made', async () => {
+  it('prunes scheduled backups on the platform, and keeps manual ones', async () => {
     const { server } = site;
     const day = (n: number) => ({ timestamp: `2026-01-0${n}T02:00:00.000000001Z` });
     server.addBackup('by-hand', day(1));
@@ -50,7 +50,7 @@ describe('DC/OS: the mock’s service by a schedule', function () {
     assert.deepEqual(await names(), ['auto-1d-260104020000', 'by-hand']);
   });
 
-  it('fails as the service says, and the next try makes another', async () => {
+  it('fails when the service fails, and makes a new backup on the next attempt', async () => {
     const since = new Date();
     site.server.injectBackupFault({ kind: 'fails', reason: 'no space left on device' });
     await expectError(run(since), 'dcos.backupFailed');

@@ -4,7 +4,7 @@ import { countInventory } from '../../../src/systems/dcos/status';
 import { expectError } from '../../support/expectError';
 import { DcosFixture, LIST, POLL } from './fixture';
 
-describe('DC/OS: answers that nobody expects', function () {
+describe('DC/OS: unexpected responses', function () {
   this.timeout(120_000);
   let site: DcosFixture;
 
@@ -14,7 +14,7 @@ describe('DC/OS: answers that nobody expects', function () {
   });
   afterEach(() => site.remove());
 
-  it('of the list are taken as they come: ids, markup, depth, one that is told twice', async () => {
+  it('may list odd IDs, markup, deep nesting and duplicates', async () => {
     const { server } = site;
     const odd = 'a/../b?x=1&y #z<b>[l](command:x)`|';
     const deep = `${'['.repeat(50_000)}${']'.repeat(50_000)}`;
@@ -39,7 +39,7 @@ describe('DC/OS: answers that nobody expects', function () {
     await expectError(site.list(), 'dcos.notDcos');
   });
 
-  it('may be a thousand backups, each once and in its order', async () => {
+  it('may list a thousand backups, which are shown once each and in order', async () => {
     const { server } = site;
     const stamp = (at: number) => `2020-01-01T00:00:00.${String(at).padStart(9, '0')}Z`;
     for (let at = 1; at < 1000; at++) server.addBackup(`label-${at}`, { timestamp: stamp(at * 7) });
@@ -53,7 +53,7 @@ describe('DC/OS: answers that nobody expects', function () {
     assert.equal((await site.list()).backups.length, 999);
   });
 
-  it('of groups that lie too deep end in nothing worse than no count and no export', async () => {
+  it('with groups nested too deeply give no counts and no export, but no crash', async () => {
     const { server } = site;
     const body = `${'{"groups":['.repeat(20_000)}{}${']}'.repeat(20_000)}`;
     server.injectFault({ kind: 'answer', status: 200, body }, { line: /marathon\/v2\/groups/ });

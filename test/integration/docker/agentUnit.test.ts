@@ -50,7 +50,7 @@ describe('The agent as a service of a real swarm', function () {
     return out;
   };
 
-  it('is built, deployed, healthy, and has what it needs', async () => {
+  it('is built, deployed and healthy, and has its secrets, files and volumes', async () => {
     const [engine] = swarm.engines;
     assert.ok(engine);
     const docker = (...args: string[]) => engine.docker(...args);

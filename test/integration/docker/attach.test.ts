@@ -16,7 +16,7 @@ import { waitFor } from '../../programs/wait';
 const MEGABYTE = 1024 * 1024;
 const MEGABYTES = 100;
 
-describe('A connection of both directions with a container', function () {
+describe('A two-way connection to a container', function () {
   this.timeout(300_000);
   let tls: RunningEngine;
   let plain: RunningEngine;
@@ -87,7 +87,7 @@ describe('A connection of both directions with a container', function () {
   });
 
   for (const [way, open] of Object.entries(ways)) {
-    it(`brings all that goes in back out, and ends with its input (${way})`, async () => {
+    it(`returns all input as output, and ends when the input ends (${way})`, async () => {
       const connection = await attached(await open(), 'cat; echo over >&2');
       const block = randomBytes(MEGABYTE);
       const sent = createHash('sha256');
@@ -118,7 +118,7 @@ describe('A connection of both directions with a container', function () {
     });
   }
 
-  it('holds back whoever gives, and whoever takes', async () => {
+  it('applies backpressure in both directions', async () => {
     const docker = await connect({ host: tls.host });
     // Without a reader, the container can't write, so it stops reading too.
     const connection = await attached(docker, 'cat');
@@ -148,7 +148,7 @@ describe('A connection of both directions with a container', function () {
     connection.destroy();
   });
 
-  it('gives the engine’s own words when it says no', async () => {
+  it('reports the message of the engine when it refuses', async () => {
     const docker = await connect({ host: tls.host });
     const attempt = docker.attach('/containers/nobody/attach', {
       query: { stream: true },
@@ -159,7 +159,7 @@ describe('A connection of both directions with a container', function () {
   });
 
   for (const way of ['a unix socket', 'TLS'] as const) {
-    it(`ends when it is cancelled, before and in the middle (${way})`, async () => {
+    it(`ends when it is cancelled, before or during a transfer (${way})`, async () => {
       const docker = await ways[way]();
       const request = { purpose: 'try', signal: AbortSignal.abort() };
       await assert.rejects(docker.attach('/containers/x/attach', request), {
@@ -175,7 +175,7 @@ describe('A connection of both directions with a container', function () {
       );
     });
 
-    it(`fails when the engine is killed in the middle (${way})`, async () => {
+    it(`fails when the engine is killed during a transfer (${way})`, async () => {
       const docker = await ways[way]();
       const connection = await attached(docker, 'echo begun; sleep 1000');
       let begun = false;

@@ -75,7 +75,7 @@ describe('The connection with a Docker engine', function () {
   });
   after(() => engine.stop());
 
-  it('asks, reads streams and sends them over a unix socket', async () => {
+  it('sends requests, downloads and uploads over a unix socket', async () => {
     const docker = await connect({ host: engine.host });
     assert.equal(docker.where, engine.host);
     const newest = await engine.docker('version', '--format', '{{.Server.APIVersion}}');
@@ -104,7 +104,7 @@ describe('The connection with a Docker engine', function () {
     assert.equal(await readFile(written, 'utf8'), 'hello\n');
   });
 
-  it('reads a large answer in blocks, as slowly as is liked, and heeds a cancel and silence', async () => {
+  it('reads a large response at the reader’s pace, and stops on a cancel or a stall', async () => {
     const idle = 2;
     const docker = await connect({ host: engine.host, timeouts: { idle } });
     const sumOf = async ({ body }: { body: Readable }, pause = 0) => {
@@ -140,7 +140,7 @@ describe('The connection with a Docker engine', function () {
     }
   });
 
-  it("gives the engine's own words when it says no", async () => {
+  it('reports the message of the engine when it refuses', async () => {
     const docker = await connect({ host: engine.host });
     const question = docker.json('/containers/nobody/json', {
       purpose: 'look at a container',
@@ -170,7 +170,7 @@ describe('The connection with a Docker engine', function () {
     assert.ok(long.destroyed);
   });
 
-  it('speaks TLS with certificates, and tells apart what is wrong with them', async () => {
+  it('uses TLS with certificates, and distinguishes the certificate errors', async () => {
     const entry = tlsEntry();
     const docker = await connect(entry);
     assert.equal(await nameOf(docker), engine.hostname);
@@ -191,7 +191,7 @@ describe('The connection with a Docker engine', function () {
     assert.equal(await nameOf(named), engine.hostname);
   });
 
-  it('tells who may not open the socket from where there is none', async () => {
+  it('distinguishes a denied socket from a missing one', async () => {
     assert.equal(await codeOf(nameOf(await connect({ host: '/none.sock' }))), 'docker.unreachable');
     const docker = await connect({ host: engine.host });
     await docker.apiVersion(signal);
@@ -204,7 +204,7 @@ describe('The connection with a Docker engine', function () {
     }
   });
 
-  it("finds the engine by the docker command's own contexts, by the environment and by a client bundle", async () => {
+  it('finds the engine through Docker contexts, the environment and a client bundle', async () => {
     const config = join(engine.folder, 'docker-config');
     const { tls, port } = engine;
     assert.ok(tls);
@@ -240,7 +240,7 @@ describe('The connection with a Docker engine', function () {
     assert.equal((await asked({ clientBundle: bundle }))[0], 'tcp');
   });
 
-  it('lets go of a stream, a question and an upload when it is cancelled in the middle', async () => {
+  it('ends a download, a request and an upload when they are cancelled', async () => {
     const docker = await connect({ host: engine.host });
     const pipes = openPipes();
     const [reading, asking, sending] = [
@@ -282,7 +282,7 @@ describe('The connection with a Docker engine', function () {
     assert.equal(await codeOf(archive(docker, AbortSignal.abort())), 'core.cancelled');
   });
 
-  it("cuts an upload off when its source fails, with the source's own error", async () => {
+  it('aborts an upload with the error of its source', async () => {
     const docker = await connect({ host: engine.host });
     const source = Readable.from(
       (function* () {
@@ -298,7 +298,7 @@ describe('The connection with a Docker engine', function () {
     await assert.rejects(upload, /the disk broke/);
   });
 
-  it('uses a connection again, and takes as long over a stream as its reader likes', async () => {
+  it('reuses a connection, and does not time out while the reader is slow', async () => {
     const idle = 4;
     const docker = await connect({ host: engine.host, timeouts: { idle } });
     await nameOf(docker);
@@ -315,7 +315,7 @@ describe('The connection with a Docker engine', function () {
     assert.ok(bytes > volumeMegabytes * megabyte.length);
   });
 
-  it('gives an engine up that falls silent, or never answers', async () => {
+  it('times out if the engine stalls or never responds', async () => {
     // The timeouts leave room for the successful requests on a slow machine.
     const docker = await connect({ host: engine.host, timeouts: { idle: 2, headers: 10 } });
     const { body } = await docker.stream('/events', { purpose: 'listen', signal });
@@ -336,7 +336,7 @@ describe('The connection with a Docker engine', function () {
     assert.equal(await nameOf(docker), engine.hostname);
   });
 
-  it('fails when the engine is killed in the middle of a stream, and asks the next one afresh', async () => {
+  it('fails when the engine is killed during a stream, and reconnects after its restart', async () => {
     const docker = await connect({ host: engine.host });
     const { body } = await archive(docker);
     const rest = codeOf(bytesOf(body));
@@ -357,7 +357,7 @@ describe('The connection with a Docker engine', function () {
     });
     after(() => server.stop());
 
-    it('asks, reads streams and sends them, to the usual socket or a named one', async () => {
+    it('sends requests, downloads and uploads, to the default socket or a named one', async () => {
       const docker = await connect({ host: address() }, server.env);
       assert.equal(await nameOf(docker), engine.hostname);
       const { body } = await archive(docker);
@@ -392,7 +392,7 @@ describe('The connection with a Docker engine', function () {
       );
     });
 
-    it("gives ssh's own reason when there is no engine over there, no such user or no server", async () => {
+    it('reports the reason from ssh if the engine, user or server is missing', async () => {
       const reason = async (host: string): Promise<string> => {
         const docker = await connect({ host }, server.env);
         const error: unknown = await nameOf(docker).then(

@@ -13,7 +13,7 @@ const run = promisify(execFile);
 /** Has the production settings. The other encryptor hashes less. */
 const productionEncryptor = createEncryptor();
 
-describe('GnuPG and we', function () {
+describe('GnuPG', function () {
   this.timeout(180_000);
   let home: string;
   let gpgPath: string;
@@ -51,7 +51,7 @@ describe('GnuPG and we', function () {
   });
 
   for (const size of sizes) {
-    it(`reads what we encrypt with a passphrase: ${size} bytes`, async () => {
+    it(`decrypts what we encrypt with a passphrase: ${size} bytes`, async () => {
       const plain = randomBytes(size);
       const request = { kind: 'passphrase' as const, passphrase };
       const { stream } = await (size === 1 ? productionEncryptor : encryptor).encrypt(
@@ -80,7 +80,7 @@ describe('GnuPG and we', function () {
     'AES-192, a simple salt': ['--cipher-algo', 'AES192', '--s2k-mode', '1'],
   };
   for (const [way, args] of Object.entries(ways)) {
-    it(`writes with a passphrase what we read: ${way}`, async () => {
+    it(`encrypts with a passphrase what we can decrypt: ${way}`, async () => {
       for (const size of args.length > 2 ? sizes.slice(0, -1) : sizes) {
         // Half random and half zeros: partly compressible.
         const plain = Buffer.concat([
@@ -118,7 +118,7 @@ describe('GnuPG and we', function () {
   describe('with keys', () => {
     const kinds = { rsa: ['rsa2048', 'rsa2048'], curve25519: ['ed25519', 'cv25519'] } as const;
     for (const [kind, [primary, sub]] of Object.entries(kinds)) {
-      it(`read each other: ${kind}`, async () => {
+      it(`decrypts our messages, and we decrypt its messages: ${kind}`, async () => {
         const user = `${kind} <${kind}@example.org>`;
         const withPass = [...loopback, file('key-pass')];
         await gpg(...withPass, '--quick-gen-key', user, primary, 'sign', '1y');

@@ -20,7 +20,7 @@ type Kind = keyof typeof kinds;
 /** The kinds of keys that we can encrypt for. */
 const toWriteFor: readonly string[] = ['rsa', 'curve25519', 'nist'] satisfies Kind[];
 
-describe('OpenPGP programs and we', function () {
+describe('Other OpenPGP programs', function () {
   this.timeout(180_000);
   const plain = randomBytes(70_000);
   let folder: string;
@@ -71,7 +71,7 @@ describe('OpenPGP programs and we', function () {
     assert.ok((await programs.read('out')).equals(plain), program);
   }
 
-  describe('all three open what we encrypt', () => {
+  describe('decrypt what we encrypt', () => {
     it('with a passphrase', async () => {
       const file = await encryptWithOurs({ kind: 'passphrase', passphrase });
       await gives('gpg', '--output', 'out', '--decrypt', file);
@@ -92,7 +92,7 @@ describe('OpenPGP programs and we', function () {
       });
     }
 
-    it('except for keys that gpg does not know, and that is said before', async () => {
+    it('except gpg for keys that it does not support, which causes a warning', async () => {
       await programs.sq(
         'key',
         'generate',
@@ -119,7 +119,7 @@ describe('OpenPGP programs and we', function () {
     });
   });
 
-  describe('we open what they encrypt', () => {
+  describe('encrypt files that we decrypt', () => {
     const ways: Record<string, ['gpg' | 'newerGpg', ...string[]]> = {
       'gpg 2.2, 3DES': ['gpg', '--cipher-algo', '3DES'],
       'gpg 2.4, OCB': ['newerGpg', '--force-ocb'],
@@ -150,7 +150,7 @@ describe('OpenPGP programs and we', function () {
       await assertDecrypts('theirs', await secret('rsa.sec'));
     });
 
-    it('Sequoia, for a key and with a passphrase', async () => {
+    it('with Sequoia, for a key and with a passphrase', async () => {
       const encrypt = ['encrypt', '--without-signature', '--output', 'theirs'];
       await programs.sq(...encrypt, '--for-file', 'curve25519.pub', 'plain');
       await assertDecrypts('theirs', await secret('curve25519.sec'));
@@ -169,7 +169,7 @@ describe('OpenPGP programs and we', function () {
       });
     }
 
-    it('or say which cipher it is that can’t be read', async () => {
+    it('except with an unsupported cipher, which the error names', async () => {
       for (const [cipher, name] of Object.entries({
         TWOFISH: /Twofish/,
         CAMELLIA256: /Camellia/,
@@ -185,7 +185,7 @@ describe('OpenPGP programs and we', function () {
       }
     });
 
-    it('armoured, with text behind it, but no second message', async () => {
+    it('in ASCII armour with trailing text, but not with a second message', async () => {
       await programs.gpg('--armor', '--output', 'theirs', '--symmetric', 'plain');
       const theirs = (await programs.read('theirs')).toString();
       await programs.write('theirs', `${theirs}\n-- \nBob\n`);
@@ -194,7 +194,7 @@ describe('OpenPGP programs and we', function () {
       await assert.rejects(assertDecrypts('theirs', { passphrase }), { code: 'openpgp.damaged' });
     });
 
-    it('with private keys as people export them', async () => {
+    it('with private keys in the forms that gpg exports', async () => {
       const encrypt = ['--output', 'theirs', '--recipient', mailOf('rsa')];
       await programs.gpg(...encrypt, '--symmetric', '--encrypt', 'plain');
       await assertDecrypts('theirs', { passphrase });

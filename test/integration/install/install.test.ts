@@ -20,7 +20,7 @@ async function commandsOf(title: string): Promise<string> {
   return block;
 }
 
-describe('On a server, by the commands of its page', function () {
+describe('The program on a server, with the documented commands', function () {
   this.timeout(900_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let clone: string;
@@ -78,7 +78,7 @@ describe('On a server, by the commands of its page', function () {
     });
   }
 
-  it('is installed from a git address, and is the program alone', async () => {
+  it('is installed from a git address, without other packages', async () => {
     assert.match(await sh(await commandsOf('Install')), /^\d+\.\d+\.\d+$/m);
     const modules = join(top, 'opt/cluster-backup/node_modules');
     const installed = await readdir(modules);
@@ -121,7 +121,7 @@ describe('On a server, by the commands of its page', function () {
     assert.equal(after.split('\n').length, before.split('\n').length + 1);
   });
 
-  it('goes on while it is upgraded, and is started anew', async () => {
+  it('keeps running during an upgrade, and is restarted', async () => {
     const script = `
       cluster-backup agent --no-listen > agent.log 2>&1 & first=$!
       sleep 2

@@ -13,7 +13,7 @@ import { assertFails } from '../../unit/core/mocks';
 import { clusterAt, createTestFolders, operationsIn } from './support';
 import type { TestFolders } from './support';
 
-describe('an operation asks its caller for what has to be done', function () {
+describe('an operation with callbacks', function () {
   this.timeout(200_000);
   let consul: RunningConsul;
   let place: TestFolders;
@@ -41,7 +41,7 @@ describe('an operation asks its caller for what has to be done', function () {
     before,
   });
 
-  it('before a backup: under the lock, and only for the window that makes it', async () => {
+  it('calls the before callback under the lock, and only in the window that makes the backup', async () => {
     const since = new Date();
     const calls: string[] = [];
     const before = (name: string) => async () => {
@@ -60,7 +60,7 @@ describe('an operation asks its caller for what has to be done', function () {
     assert.equal((await vault().list('prod')).length, 1);
   });
 
-  it('and makes none where that fails, with its own error', async () => {
+  it('makes no backup if the before callback fails, and reports that error', async () => {
     const message = 'The hook "stop" ended with exit code 7.';
     const before = () => Promise.reject(agentErrors.hookFailed({ message }));
     await assertFails(
@@ -72,7 +72,7 @@ describe('an operation asks its caller for what has to be done', function () {
     await (await vault().lock('prod', 'test')).release();
   });
 
-  it('and comes to its end after that when it is cancelled', async () => {
+  it('waits for the before callback to end when it is cancelled', async () => {
     const stop = new AbortController();
     let hasEnded = false;
     const before = async (signal: AbortSignal) => {
@@ -89,7 +89,7 @@ describe('an operation asks its caller for what has to be done', function () {
     assert.deepEqual(await vault().list('prod'), []);
   });
 
-  it('and to put the files of a deleted one into the trash', async () => {
+  it('moves the files of a deleted backup to the trash through a callback', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
       client.call('backup', { cluster, origin: { kind: 'manual' } }, { own: true }),

@@ -21,7 +21,7 @@ import { expectFilePlan, expectStored } from '../../support/expectResult';
 const manual = { kind: 'manual' } as const;
 const isSnapshot = (_method: string, path: string): boolean => path.startsWith('/v1/snapshot');
 
-describe('operations on a real Consul', function () {
+describe('an operation on a real Consul', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let place: TestFolders;
@@ -53,7 +53,7 @@ describe('operations on a real Consul', function () {
   const source = (backup: Backup) =>
     ({ kind: 'backup', vault: place.vault, id: backup.manifest.id }) as const;
 
-  it('backs up, checks on the way, and keeps manifest and file for the owner only', async () => {
+  it('backs up, verifies while writing, and makes the file readable only by its owner', async () => {
     const updates: ProgressUpdate[] = [];
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
@@ -81,7 +81,7 @@ describe('operations on a real Consul', function () {
     assert.deepEqual(listed?.manifest, manifest);
   });
 
-  it('encrypts with a passphrase; gpg alone opens it, and only with the right one', async () => {
+  it('encrypts with a passphrase, so that only that passphrase opens it, also in gpg', async () => {
     const gpg = await ensureGpg();
     const secrets = { 'encryption.passphrase': 'correct horse battery' };
     const fields = { encryption: { passphrase: { secret: 'x' } } };
@@ -133,7 +133,7 @@ describe('operations on a real Consul', function () {
     assert.doesNotMatch(logs.join() + JSON.stringify(backup.manifest), /correct horse/);
   });
 
-  it('says that a file was changed after it was written, and keeps that in the manifest', async () => {
+  it('reports a file that was changed after it was written, and records that in the manifest', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
       client.call('backup', { cluster, origin: manual }, { own: true }),
@@ -244,7 +244,7 @@ describe('operations on a real Consul', function () {
     }
   });
 
-  it('counts nothing as a backup that the cluster cut short, though it said 200', async () => {
+  it('stores no backup if the response is cut off after status 200', async () => {
     const proxy = await startFaultProxy(consul.address);
     try {
       proxy.inject({ kind: 'cut', after: 600 }, { when: isSnapshot });
@@ -261,7 +261,7 @@ describe('operations on a real Consul', function () {
     }
   });
 
-  it('adopts a file dropped into the vault, also a damaged one, and one that is encrypted', async () => {
+  it('imports files dropped into the backup folder, including damaged and encrypted ones', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
       client.call('backup', { cluster, origin: manual }, { own: true }),
@@ -293,7 +293,7 @@ describe('operations on a real Consul', function () {
     assert.deepEqual(again.adopted, []);
   });
 
-  it('exports the stored bytes, and not those of a file that was changed', async () => {
+  it('exports the stored bytes, and refuses a file that was changed', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
       client.call('backup', { cluster, origin: manual }, { own: true }),
@@ -311,7 +311,7 @@ describe('operations on a real Consul', function () {
     );
   });
 
-  it('looks inside, adds keys up by prefix, and prints what the vendor prints', async () => {
+  it('inspects a backup, sums keys by prefix, and prints the same JSON as Consul', async () => {
     const cluster = await clusterAt(place, consul.address);
     const backup = await expectStored(
       client.call('backup', { cluster, origin: manual }, { own: true }),
@@ -338,7 +338,7 @@ describe('operations on a real Consul', function () {
     assert.equal(json.TotalSize, told.report.totalSize);
   });
 
-  it('keeps a journal of what ran, how it ended and why', async () => {
+  it('records in the activity log what ran, how it ended and why', async () => {
     const cluster = await clusterAt(place, consul.address);
     await client.call('backup', { cluster, label: 'journal', origin: manual }, { own: true });
     const gone = await clusterAt(place, 'http://127.0.0.1:1');

@@ -82,7 +82,7 @@ describe('an operation killed at any step', function () {
     };
   }
 
-  it('leaves no backup, or a whole one', async () => {
+  it('leaves either no backup or an intact one', async () => {
     const seen = new Set<number>();
     let before = 0;
     const { first: from, stride } = everyNthStep(4);
@@ -101,7 +101,7 @@ describe('an operation killed at any step', function () {
     assert.deepEqual([...seen].sort(), [0, 1]);
   });
 
-  it('leaves a deleted backup, or one that is whole', async () => {
+  it('leaves a backup either deleted or intact', async () => {
     const client = operationsIn(place);
     const cluster = await clusterAt(place, consul.address);
     const make = () => client.call('backup', { cluster, origin: { kind: 'manual' } });
@@ -121,7 +121,7 @@ describe('an operation killed at any step', function () {
     await client.dispose();
   });
 
-  it('leaves nothing of a file that was taken in, or all of it', async () => {
+  it('leaves an imported file either absent or complete', async () => {
     const large = randomBytes((1 << 20) + 1);
     await writeFile(join(place.folder, 'large.snap'), large);
     const seen = new Set<string>();
@@ -141,7 +141,7 @@ describe('an operation killed at any step', function () {
     assert.deepEqual([...seen], ['', 'large.snap', 'large.snap,large.snap.manifest.json']);
   });
 
-  it('leaves the cluster as it was or as the backup has it, and the safety backup whole', async () => {
+  it('leaves the cluster either unchanged or restored, and the safety backup intact', async () => {
     const client = operationsIn(place);
     const cluster = await clusterAt(place, consul.address);
     const first = await expectStored(

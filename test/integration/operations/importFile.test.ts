@@ -12,7 +12,7 @@ import type { TestFolders } from './support';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1/vault/prod/latest.snap');
 
-describe('A file from elsewhere that is taken into a vault', () => {
+describe('A file that is imported into a backup folder', () => {
   let place: TestFolders;
   let operations: Operations;
   let path: string;
@@ -37,7 +37,7 @@ describe('A file from elsewhere that is taken into a vault', () => {
     );
   const files = () => readdir(join(place.vault, 'prod'));
 
-  it('is a backup of that cluster at once, and never takes the place of another', async () => {
+  it('becomes a backup of that cluster at once, and never replaces another backup', async () => {
     await copyFile(STORED, path);
     const updates: ProgressUpdate[] = [];
     const { manifest } = await take((update) => updates.push(update));
@@ -49,7 +49,7 @@ describe('A file from elsewhere that is taken into a vault', () => {
     assert.deepEqual(await files(), there);
   });
 
-  it('leaves nothing where it is cancelled, while it is copied or checked', async () => {
+  it('leaves nothing behind if the import is cancelled while copying or verifying', async () => {
     await writeFile(path, randomBytes((1 << 20) + 1));
     for (const phase of ['Copying', 'Importing']) {
       const abort = new AbortController();

@@ -15,7 +15,7 @@ const STORED = join(repositoryRoot, 'test/support/stored/version1/vault');
 /** How long a file must be unchanged before it is imported. */
 const SETTLE_MS = 2_100;
 
-describe('A snapshot that another program writes over each night, in the vault', function () {
+describe('A snapshot in the backup folder that another program overwrites each night', function () {
   this.timeout(60_000);
   let place: TestFolders;
   let operations: Operations;
@@ -51,7 +51,7 @@ describe('A snapshot that another program writes over each night, in the vault',
       context,
     );
 
-  it('is the backup that it is by now, and says what it was', async () => {
+  it('becomes a new backup, with a note about the backup it replaced', async () => {
     const before = await dropped();
     await openFolderVault(vaultOptions(place.vault, silentLog)).update(before.id, (manifest) => ({
       ...manifest,
@@ -69,7 +69,7 @@ describe('A snapshot that another program writes over each night, in the vault',
     assert.deepEqual((await tidy()).adopted, []);
   });
 
-  it('is not damaged for a check that comes first', async () => {
+  it('is not reported as damaged if it is verified before it is imported again', async () => {
     const { id } = await dropped();
     await copyFile(other, latest);
     await delay(SETTLE_MS);
@@ -79,7 +79,7 @@ describe('A snapshot that another program writes over each night, in the vault',
     assert.equal((await dropped()).verification?.result, 'ok');
   });
 
-  it('stays the backup that it was where it was only touched, or cut', async () => {
+  it('keeps its backup ID if it was only touched or truncated', async () => {
     const before = await dropped();
     await utimes(latest, new Date(), new Date());
     await delay(SETTLE_MS);

@@ -19,7 +19,7 @@ import { expectStored } from '../../support/expectResult';
 describe('a prune killed at any step', function () {
   this.timeout(300_000);
 
-  it('leaves each backup whole or gone, and the next one finishes', async () => {
+  it('leaves each backup intact or deleted, and the next prune finishes the job', async () => {
     const policy = { manualCount: 2 };
     for (let step = 1; ; step++) {
       assert.ok(step < 40, 'the steps come to an end');
@@ -58,7 +58,7 @@ describe('a prune killed at any step', function () {
   });
 });
 
-describe('what a policy has done to a real Consul', function () {
+describe('a policy on a real Consul', function () {
   this.timeout(200_000);
   let consul: RunningConsul;
   let place: TestFolders;
@@ -84,7 +84,7 @@ describe('what a policy has done to a real Consul', function () {
     since: since.toISOString(),
   });
 
-  it('makes one backup for a planned moment, however many ask for it', async () => {
+  it('makes one backup per scheduled time, however many processes request it', async () => {
     const since = new Date();
     const other = operationsIn(place);
     const asks = await Promise.allSettled(
@@ -113,7 +113,7 @@ describe('what a policy has done to a real Consul', function () {
     await other.dispose();
   });
 
-  it('prunes with one activity, and with none where nothing goes', async () => {
+  it('records a prune as one activity, and none if nothing is deleted', async () => {
     const cluster = await clusterAt(place, consul.address);
     for (let n = 0; n < 3; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
@@ -135,7 +135,7 @@ describe('what a policy has done to a real Consul', function () {
     );
   });
 
-  it('tells in the journal where a guard holds it up', async () => {
+  it('records in the activity log that a guard stopped a prune', async () => {
     const cluster = await clusterAt(place, consul.address);
     for (let n = 0; n < 3; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
@@ -158,7 +158,7 @@ describe('what a policy has done to a real Consul', function () {
     assert.equal(await prunes(), 2, 'another guard is news');
   });
 
-  it('is no activity while somebody else works on the cluster', async () => {
+  it('records no prune activity while another process has the lock of the cluster', async () => {
     const cluster = await clusterAt(place, consul.address);
     for (let n = 0; n < 2; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
@@ -171,7 +171,7 @@ describe('what a policy has done to a real Consul', function () {
     assert.equal((await client.call('prune', where)).removed.length, 1);
   });
 
-  it('checks on schedule at a rate, and tells damage as the failure of an activity', async () => {
+  it('verifies on schedule at a limited rate, and records damage as a failed activity', async () => {
     const cluster = await clusterAt(place, consul.address);
     const { manifest, path } = await expectStored(
       client.call('backup', { cluster, origin: { kind: 'manual' } }),
@@ -193,7 +193,7 @@ describe('what a policy has done to a real Consul', function () {
     assert.equal((await vault().get(manifest.id))?.manifest.verification?.result, 'damaged');
   });
 
-  it('checks by the stored bytes where the private key is elsewhere', async () => {
+  it('verifies the stored bytes if the private key is not available', async () => {
     const { publicKey } = await openpgp.generateKey({ userIDs: [{ name: 'Away' }] });
     const keyFile = join(place.folder, 'away.asc');
     await writeFile(keyFile, publicKey);

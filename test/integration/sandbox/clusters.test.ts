@@ -65,7 +65,7 @@ describe('The clusters of npm start', function () {
     await assert.rejects(runCli(sandbox, 'diff', consul), /key 1 added, 2 changed/);
   });
 
-  it('reach the controller of the UCP mock, as a restore must', async () => {
+  it('reach the controller of the UCP mock, as a restore requires', async () => {
     assert.match(await runCli(sandbox, 'recover', 'ucp-mock'), /MKE 3\.8\.1 is healthy/);
   });
 

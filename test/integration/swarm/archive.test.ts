@@ -12,7 +12,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const exec = promisify(execFile);
 
-describe('swarm archives and the tools of others', function () {
+describe('swarm backups and standard tools', function () {
   this.timeout(300_000);
   let folder: string;
   let remove: () => Promise<void>;
@@ -60,7 +60,7 @@ line'`,
     'pax sparse of the first kind': '--format=posix -S --sparse-version=0.1',
   };
   for (const [what, options] of Object.entries(forms)) {
-    it(`take in, and give back whole: ${what}`, async () => {
+    it(`store a tar file and return it unchanged: ${what}`, async () => {
       const place = what.replace(/\W/g, '');
       await shell(`tar -c ${options} --numeric-owner -C tree -f ${place}.tar .`);
       const tar = await readFile(join(folder, `${place}.tar`));
@@ -97,7 +97,7 @@ line'`,
     });
   }
 
-  it('are inspected and verified by the command line, encrypted by gpg as well', async () => {
+  it('are inspected and verified on the command line, also when gpg encrypted them', async () => {
     const place = new CliWorkspace(join(folder, 'cli'));
     await mkdir(place.folder);
     const plain = await swarmArchive(await smallCluster());
@@ -159,7 +159,7 @@ line'`,
     assert.equal((await place.run(['inspect', './x.swarm.tar', '--kvdetails'])).code, 2);
   });
 
-  it('are taken apart by the commands of the documentation', async () => {
+  it('can be unpacked with the commands in the documentation', async () => {
     const place = join(folder, 'docs');
     const home = join(folder, 'h');
     for (const path of [place, home]) await mkdir(path);
@@ -188,7 +188,7 @@ line'`,
     assert.ok(out.includes(cluster.stacks?.['shop'] ?? '?'));
   });
 
-  it('of any size take the same memory', async () => {
+  it('use the same amount of memory at any size', async () => {
     const child = join(__dirname, '../../support/snapshots/archiveChild.js');
     const file = join(folder, 'big.swarm.tar');
     const { stdout } = await exec(process.execPath, [child, file, String(300 << 20), '20000']);

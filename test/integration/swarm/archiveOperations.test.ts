@@ -14,7 +14,7 @@ import { membersOf } from '../../support/snapshots/swarmDamage';
 import { createTestFolders, silentLog } from '../operations/support';
 import type { TestFolders } from '../operations/support';
 
-describe('swarm archives in the operations', function () {
+describe('swarm backups in the operations', function () {
   this.timeout(300_000);
   let place: TestFolders;
   let operations: Operations;
@@ -46,7 +46,7 @@ describe('swarm archives in the operations', function () {
     return { ...(document as ArchiveFindings & { verification: Verification }), error };
   };
 
-  it('are read with all that is in them', async () => {
+  it('are opened with their manifest, stacks and definitions', async () => {
     const opened = await open(archive);
     assert.equal(opened.error, undefined);
     assert.equal(opened.verification.result, 'ok');
@@ -74,7 +74,7 @@ describe('swarm archives in the operations', function () {
     assert.ok(!JSON.stringify(opened).includes('aGVsbG8='), 'data of a config');
   });
 
-  it('give the texts of their definitions, for which their volumes are not read', async () => {
+  it('return the text of a definition without reading the volumes', async () => {
     const cut = membersOf(archive).find(({ name }) => name.startsWith('volumes/'));
     await open(archive.subarray(0, (cut?.at ?? 0) + 512));
     const source = { kind: 'file', path: join(place.folder, 'x.swarm.tar') } as const;
@@ -93,7 +93,7 @@ describe('swarm archives in the operations', function () {
     }
   });
 
-  it('show what is left of a damaged one', async () => {
+  it('show the readable part if they are damaged', async () => {
     const cut = membersOf(archive).find(({ name }) => name.startsWith('volumes/node1/data'));
     const opened = await open(archive.subarray(0, (cut?.at ?? 0) + 512 + 2000));
     assert.equal(opened.error?.code, 'snapshot.truncated');
@@ -118,7 +118,7 @@ describe('swarm archives in the operations', function () {
     assert.equal(nothing.manifest, undefined);
   });
 
-  it('are adopted and verified as what they are', async () => {
+  it('are imported and verified in their own format', async () => {
     const folder = join(place.vault, 'prod');
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'dropped.swarm.tar'), archive);

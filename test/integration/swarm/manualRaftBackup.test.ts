@@ -27,7 +27,7 @@ async function commandsAfter(text: string): Promise<string> {
   return found;
 }
 
-describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it', function () {
+describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-recovery.md', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;
@@ -101,7 +101,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     assert.notEqual(await id(), swarm);
   }
 
-  it('is copied for root alone, and gives the real swarm', async () => {
+  it('is copied to a file that only root can read, which restores the original swarm', async () => {
     const nodes = await follow(await commandsAfter('## By hand, without autolock'), '');
     assert.match(nodes, /node1/);
     const { stdout } = await run('sh', ['-c', 'ls swarm-*.tar'], { cwd: engine.folder });
@@ -156,7 +156,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     assert.equal(await id(), swarm);
   });
 
-  it('is rebuilt on the manager that is left, and the others join again', async () => {
+  it('is rebuilt on the remaining manager, and the other managers rejoin', async () => {
     const other = await startEngine({ hostname: 'node2' });
     try {
       const token = async () =>
@@ -190,7 +190,7 @@ describe('Docker Swarm: the Raft state by hand, as docs/swarm-recovery.md has it
     }
   });
 
-  it('comes out of a backup, and gives the real swarm', async () => {
+  it('is extracted from a backup, and restores the original swarm', async () => {
     const saved = await save(station.adapter({ host: engine.host }), {
       mode: 'live',
       scope: { parts: ['raft'] },

@@ -26,7 +26,7 @@ async function holdRaft({ dataRoot }: RunningEngine): Promise<string> {
 
 const AUTOLOCK: SwarmOptions = { initArgs: ['--autolock'] };
 
-describe('The walk back from lost quorum', function () {
+describe('Docker Swarm: recovery from lost quorum', function () {
   this.timeout(600_000);
 
   // Engines repeatedly take 10 to 20 seconds to notice a lost leader, so all scenarios run in parallel.
@@ -49,13 +49,13 @@ describe('The walk back from lost quorum', function () {
   }
 
   scenario(
-    'brings the services back on the manager that is left, and the others into it',
+    'restores the services on the remaining manager, and rejoins the other managers',
     3,
     {},
     all,
   );
   scenario(
-    'does so with autolock on, where force-new-cluster alone loses the manager',
+    'also works with autolock on, where force-new-cluster alone loses the manager',
     ...([3, AUTOLOCK, withAutolock] as const),
   );
   scenario(
@@ -101,19 +101,24 @@ describe('The walk back from lost quorum', function () {
       await until((r) => r.state === 'healthy');
     },
   );
-  scenario('has no use for a worker', 2, { workers: 1 }, async ({ read, take, swarm }) => {
-    const worker = swarm.workers[0] as RunningEngine;
-    const walk = await read([worker]);
-    assert.equal(walk.state, 'lost');
-    assert.equal(stepOf(walk, 'forceNewCluster').state, 'waiting');
-    assert.match(stepOf(walk, 'forceNewCluster').reason ?? '', /A worker can’t be used/);
-    assert.match(JSON.stringify(stepOf(walk, 'look').facts), /"worker, /);
-    await assert.rejects(take('forceNewCluster', { engine: worker.host }, [worker]), {
-      code: 'recovery.notNow',
-    });
-    const both = await read();
-    assert.equal(both.state, 'healthy', both.summary);
-  });
+  scenario(
+    'does not use a worker for the rebuild',
+    2,
+    { workers: 1 },
+    async ({ read, take, swarm }) => {
+      const worker = swarm.workers[0] as RunningEngine;
+      const walk = await read([worker]);
+      assert.equal(walk.state, 'lost');
+      assert.equal(stepOf(walk, 'forceNewCluster').state, 'waiting');
+      assert.match(stepOf(walk, 'forceNewCluster').reason ?? '', /A worker can’t be used/);
+      assert.match(JSON.stringify(stepOf(walk, 'look').facts), /"worker, /);
+      await assert.rejects(take('forceNewCluster', { engine: worker.host }, [worker]), {
+        code: 'recovery.notNow',
+      });
+      const both = await read();
+      assert.equal(both.state, 'healthy', both.summary);
+    },
+  );
 });
 
 async function all(

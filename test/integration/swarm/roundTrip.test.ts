@@ -11,7 +11,7 @@ import { createService, inVolume, specOf } from './support/adapterFixture';
 
 const FILES = 'find . -exec stat -c "%n %F %a %u:%g %s %Y" {} + | sort; cat orders/first';
 
-describe('Docker Swarm: back up, change, restore, compare', function () {
+describe('Docker Swarm: a round trip', function () {
   this.timeout(240_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -42,7 +42,7 @@ describe('Docker Swarm: back up, change, restore, compare', function () {
     await folder.remove();
   });
 
-  it('has everything as it was', async () => {
+  it('restores volumes, services and configs as they were', async () => {
     const files = await inVolume(engine, 'data', FILES);
     const spec = await specOf(engine, 'web');
     const configId = async () => (await engine.docker('config', 'ls', '--quiet')).trim();

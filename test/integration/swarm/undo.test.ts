@@ -236,7 +236,7 @@ describe('Docker Swarm: undo', function () {
     assert.deepEqual(await swarm.read(), state('hello'));
   });
 
-  it('gives services their ports back after a swap, or keeps their current ports', async () => {
+  it('restores swapped ports of two services, or keeps their current ports on a conflict', async () => {
     const state = (a: number, b: number): SimpleState => ({
       configs: {},
       services: { a: { value: '1', port: a }, b: { value: '1', port: b } },
@@ -319,7 +319,7 @@ describe('Docker Swarm: undo', function () {
   });
 
   for (const seed of seedsOf(1)) {
-    it(`leaves what the model expects, with a second writer (seed ${seed})`, async () => {
+    it(`matches a model, with a second writer (seed ${seed})`, async () => {
       const draw = new SeededRandom(seed);
       const before = changeRandomly(EMPTY, draw, 0.9);
       const after = changeRandomly(before, draw, 0.7);

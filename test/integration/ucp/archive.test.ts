@@ -34,7 +34,7 @@ interface UcpDocument {
   rule: UcpRule;
 }
 
-describe('backups of UCP and MKE, opened', function () {
+describe('UCP and MKE backup files', function () {
   this.timeout(300_000);
   let place: TestFolders;
   let home: string;
@@ -97,7 +97,7 @@ describe('backups of UCP and MKE, opened', function () {
     await place.remove();
   });
 
-  it('show the same, however they are stored', async () => {
+  it('show the same contents, however they are stored', async () => {
     const plain = await open('plain.tar', archive);
     assert.equal(plain.error, undefined);
     assert.equal(plain.verification.result, 'ok');
@@ -118,7 +118,7 @@ describe('backups of UCP and MKE, opened', function () {
     }
   });
 
-  it('show what could be read of a damaged one, and say what is wrong', async () => {
+  it('show the readable part and the error if they are damaged', async () => {
     const half = archive.length >> 1;
     const cut = await open('cut.tar', archive.subarray(0, half - (half % 512)));
     assert.equal(cut.error?.code, 'snapshot.truncated');
@@ -142,7 +142,7 @@ describe('backups of UCP and MKE, opened', function () {
     assert.equal(swarm.product.id, 'swarm');
   });
 
-  it('are verified whatever they are called', async () => {
+  it('are verified whatever their file name is', async () => {
     for (const [name, bytes] of stored) {
       const path = await write(name, bytes);
       const source = { kind: 'file' as const, path };
@@ -152,7 +152,7 @@ describe('backups of UCP and MKE, opened', function () {
     }
   });
 
-  it('are adopted by a vault, which leaves alone what is something else', async () => {
+  it('are imported from the backup folder, and other files are ignored', async () => {
     const folder = join(place.vault, 'prod');
     await mkdir(folder, { recursive: true });
     for (const [name, bytes] of stored) await writeFile(join(folder, name), bytes);
@@ -209,7 +209,7 @@ describe('backups of UCP and MKE, opened', function () {
     assert.equal((await openPath(path)).product.title, 'UCP or MKE backup');
   });
 
-  it('of a hundred thousand files need no more memory than small ones', async () => {
+  it('need little memory even with 100,000 files', async () => {
     const child = join(__dirname, '../../support/snapshots/ucpChild.js');
     const [files, bytes] = [100_000, 300 << 20];
     const { stdout } = await exec(process.execPath, [child, String(files), String(bytes)]);
@@ -230,7 +230,7 @@ describe('backups of UCP and MKE, opened', function () {
       for (const [name, bytes] of stored) await write(name, bytes);
     });
 
-    it('are printed for people and for machines, encrypted or not', async () => {
+    it('are printed as text and as JSON, encrypted or not', async () => {
       for (const name of stored.keys()) {
         const { code, out, err } = await at.run(
           ['inspect', `./${name}`].concat('--passphrase-env', 'PW'),
@@ -264,7 +264,7 @@ describe('backups of UCP and MKE, opened', function () {
       }
     });
 
-    it('say what is wrong, with a code and a next step', async () => {
+    it('fail with an error code and a next step if they are invalid', async () => {
       await write('cut.tar', archive.subarray(0, 20_000));
       await write('few.tar', await tarWith(ucpMembers().slice(0, 9)));
       await write('not.ucp.tar', await tarWith([{ name: 'etc/hosts', content: 'x' }]));

@@ -27,7 +27,7 @@ interface Inspected {
   HostConfig: { LogConfig: { Type: string }; Binds: string[] };
 }
 
-describe('Backing up UCP and MKE by their own container', function () {
+describe('UCP with the vendor’s backup container', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: UcpFixture;
@@ -100,7 +100,7 @@ describe('Backing up UCP and MKE by their own container', function () {
         assert.deepEqual(await site.parts(), before);
       });
 
-      it('says before it starts what happens', async () => {
+      it('shows in the plan what the backup does', async () => {
         const { items, on } = await planBackupOf(
           ucpDefinition,
           site.adapter(),
@@ -116,7 +116,7 @@ describe('Backing up UCP and MKE by their own container', function () {
         assert.ok(items.every(({ severity }) => severity !== 'blocker'));
       });
 
-      it('runs without a tty, a log or a passphrase to be seen; a second one is refused; cancelled, it is gone', async () => {
+      it('runs without a TTY, log or visible passphrase, refuses a second run, and can be cancelled', async () => {
         const before = await site.parts();
         const { backup, stop } = await hanging();
         const { text, of } = await inspect();
@@ -164,7 +164,7 @@ describe('Backing up UCP and MKE by their own container', function () {
 
   describe('encrypted by the product', () => {
     for (const version of ['3.1.16', '3.8.1']) {
-      it(`is stored as it comes and opens with GnuPG and tar alone (${version})`, async () => {
+      it(`is stored unchanged, and opens with only GnuPG and tar (${version})`, async () => {
         await site.install(version);
         const cluster = site.cluster({ encryptedBy: 'product' }, us);
         const backup = await expectStored(
@@ -177,7 +177,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       });
     }
 
-    it('is damaged where its message is cut short, and is not kept', async () => {
+    it('is not stored if the encrypted message is truncated', async () => {
       await site.install('3.8.1');
       await setFault(engine, 'cutMessage');
       const cluster = site.cluster({ encryptedBy: 'product' }, us);
@@ -188,7 +188,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.assertClean();
     });
 
-    it('is said to show its passphrase, and refuses what it can’t be asked', async () => {
+    it('warns that the passphrase is visible, and refuses a missing or short passphrase', async () => {
       await site.install('3.8.1');
       const fields = { encryptedBy: 'product' };
       const plan = (encryption: object) =>
@@ -215,8 +215,8 @@ describe('Backing up UCP and MKE by their own container', function () {
     });
   });
 
-  describe('plain', () => {
-    it('is a tar as the product gave it', async () => {
+  describe('without encryption', () => {
+    it('is stored as the plain tar file that the product wrote', async () => {
       await site.install('3.8.1');
       const { path, manifest } = await expectStored(
         site.operations.backup({ cluster: site.cluster(), origin }, testContext()),
@@ -232,7 +232,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       assert.ok(plan?.items.some(({ code }) => code === 'ucp.notEncrypted'));
     });
 
-    it('is made by a schedule with nobody to ask, once for its moment', async () => {
+    it('is backed up by a schedule without prompts, once per scheduled time', async () => {
       await site.install('3.8.1');
       const since = new Date().toISOString();
       const run = { cluster: site.cluster(), schedule: '1d', since };
@@ -242,7 +242,7 @@ describe('Backing up UCP and MKE by their own container', function () {
     });
   });
 
-  describe('that goes wrong', () => {
+  describe('with a fault', () => {
     const halfWay: [UcpFault, code: string, words: RegExp] = [
       'exit1HalfWay',
       'ucp.failed',
@@ -268,7 +268,7 @@ describe('Backing up UCP and MKE by their own container', function () {
     };
 
     for (const how of faults) {
-      it(`says so, and leaves nothing: ${how[0]}`, () => fails('3.8.1', how));
+      it(`reports the failure, and leaves nothing behind: ${how[0]}`, () => fails('3.8.1', how));
     }
 
     it('is not misled by a noisy log', async () => {
@@ -289,7 +289,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.assertClean();
     });
 
-    it('refuses beside somebody else’s run, which it leaves alone', async () => {
+    it('refuses to start while another UCP container runs, and leaves that container alone', async () => {
       await site.install('3.8.1');
       await engine.docker(
         'run',
@@ -312,7 +312,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.assertClean();
     });
 
-    it('refuses a manager that it does not know, and an engine without UCP', async () => {
+    it('refuses an unknown manager, and an engine without UCP', async () => {
       await site.install('3.8.1');
       const cluster = site.cluster({}, us);
       const attempt = site.operations.backup({ cluster, origin, on: 'elsewhere' }, testContext());
@@ -324,9 +324,9 @@ describe('Backing up UCP and MKE by their own container', function () {
       );
     });
 
-    it('starts again what it had stopped (3.1)', () => fails('3.1.16', halfWay));
+    it('restarts the containers that the backup had stopped (3.1)', () => fails('3.1.16', halfWay));
 
-    it('is ended when it stays silent', async () => {
+    it('stops a backup container that produces no output', async () => {
       await site.install('3.1.16');
       await setFault(engine, 'hang');
       const cluster = site.cluster({ timeouts: { silence: 12 } }, us);
@@ -338,7 +338,7 @@ describe('Backing up UCP and MKE by their own container', function () {
       await site.assertClean();
     });
 
-    it('is kept where it only has fewer files than usual, and says so', async () => {
+    it('keeps a backup that only has fewer files than usual, with a note', async () => {
       await site.install('3.1.16', { files: 1 });
       const cluster = site.cluster({}, us);
       const { manifest } = await expectStored(

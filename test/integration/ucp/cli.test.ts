@@ -27,7 +27,7 @@ interface Document {
   certificates: { path: string }[];
 }
 
-describe('The command line and UCP, from the backup to the plan of its restore', function () {
+describe('The command line with UCP', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -73,7 +73,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
         await site.remove();
       });
 
-      it(`says, takes, verifies, inspects, exports and plans (encrypted: ${cluster})`, async () => {
+      it(`backs up, verifies, inspects, exports and plans a restore (encrypted: ${cluster})`, async () => {
         const told = await json(['create', cluster, '--dry-run']);
         assert.equal(told.plan.on, 'manager1');
         assert.deepEqual(
@@ -114,7 +114,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
         }
       });
 
-      it(`refuses to plan with what is no whole backup (encrypted: ${cluster})`, async () => {
+      it(`refuses to plan a restore from an incomplete backup (encrypted: ${cluster})`, async () => {
         const whole = join(folder.path, `${cluster}-${version}`);
         await copyFile(whole, join(folder.path, 'cut.tar'));
         await truncate(join(folder.path, 'cut.tar'), 20_000);
@@ -137,7 +137,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
         assert.ok(err.includes('[openpgp.wrongPassphrase]'), err);
       });
 
-      it('tells why the product failed, without its passphrase', async () => {
+      it('reports why the product failed, without the passphrase', async () => {
         await setFault(engine, 'exit1HalfWay');
         try {
           const { err } = await call(['create', 'theirs'], 1);
@@ -151,7 +151,7 @@ describe('The command line and UCP, from the backup to the plan of its restore',
 
   // In its own block, because mocha would run a bare test before the other blocks.
   describe('afterwards', () => {
-    it('leaves the passphrase in nothing that was printed and in no file', async () => {
+    it('leaves the passphrase in no output and in no file', async () => {
       const forms = [PASSPHRASE, JSON.stringify(PASSPHRASE).slice(1, -1)];
       assert.ok(output.includes('Step 3 of 4'), 'the product’s own log was printed');
       for (const form of forms) {

@@ -24,7 +24,7 @@ const OURS = 'the phrase of our own';
 const THEIRS = 'the phrase of the product';
 const VERSION = '3.2.5';
 
-describe('UCP: backups that lie on another manager than the one that is asked', function () {
+describe('UCP: a backup that is stored on another manager', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let asked: RunningEngine;
@@ -85,7 +85,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
   const onManager = (script: string, ...args: string[]) =>
     runInNode(other.node, 'sh', '-ec', script, 'sh', folder, ...args);
 
-  it('is fetched through that manager’s engine, encrypted by us on the way, and verified', async () => {
+  it('is downloaded through that manager’s engine, encrypted by us, and verified', async () => {
     const of = await cluster({ encryption: { passphrase: { secret: 'ours' } } });
     const made = await make(of);
     assert.equal(made.encrypted, false);
@@ -114,7 +114,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     assert.equal(manifest.sha256.content, there.split(' ')[0]);
   });
 
-  it('is stored as the product encrypted it, opened on the way, with its own passphrase', async () => {
+  it('is stored as the product encrypted it, and needs its own passphrase to be verified', async () => {
     const of = await cluster({
       encryptedBy: 'product',
       encryption: { passphrase: { secret: 'theirs' } },
@@ -145,7 +145,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     assert.equal((await fetch(plain, THEIRS)).manifest.encryption.kind, 'passphrase');
   });
 
-  it('is made, listed and fetched while the main engine of the entry is down', async () => {
+  it('is made, listed and downloaded while the main engine of the cluster is down', async () => {
     const of = await cluster({ host: `unix://${site.folder}/no-engine.sock` });
     const made = await make(of);
     const { backups } = await site.operations.listHosted({ cluster: of }, context());
@@ -155,7 +155,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     assert.equal(manifest.source?.['node'], other.hostname);
   });
 
-  it('says that the file is gone, that it is cut, or that it is none; nothing of it is kept', async () => {
+  it('is not downloaded if its file is missing, truncated or not a backup', async () => {
     const of = await cluster();
     const made = await make(of);
     const fetch = () => site.operations.fetchHosted({ cluster: of, id: made.id }, context());
@@ -173,7 +173,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     );
   });
 
-  it('is not fetched where no engine of that manager is listed, and says so beforehand', async () => {
+  it('cannot be downloaded if that manager’s engine is not configured, as the list shows', async () => {
     const made = await make(await cluster());
     const alone = await cluster({ engines: undefined });
     const [listed] = (await site.operations.listHosted({ cluster: alone }, context())).backups;
@@ -188,7 +188,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     assert.match(error.message, new RegExp(other.hostname));
   });
 
-  it('can be cancelled in the middle: nothing is left in the vault and on the engine', async () => {
+  it('leaves nothing in the backup folder or on the engine if the download is cancelled', async () => {
     const of = await cluster();
     const made = await make(of);
     await onManager('head -c 200000000 /dev/zero >> "$1/$2"', made.name);
@@ -212,7 +212,7 @@ describe('UCP: backups that lie on another manager than the one that is asked', 
     assert.deepEqual(removed, []);
   });
 
-  it('killed in the middle, leaves a container that the next start removes, and nothing in the vault', async () => {
+  it('leaves only a container, which the next start removes, if the download is killed', async () => {
     const of = await cluster();
     const made = await make(of);
     await onManager('head -c 50000000 /dev/zero >> "$1/$2"', made.name);

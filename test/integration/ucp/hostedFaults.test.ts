@@ -15,7 +15,7 @@ const BACKUPS = /\/api\/ucp\/backups$/;
 const ONE = /^GET \/api\/ucp\/backup\//;
 const CREATE = /^POST \/api\/ucp\/backup$/;
 
-describe('UCP: backups over the HTTP API of the mock server', function () {
+describe('UCP: the backup client for the HTTP API', function () {
   this.timeout(300_000);
   let site: HostedFixture;
   let server: UcpApiServer;
@@ -53,7 +53,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
   const list = async (of?: ResolvedCluster): Promise<HostedBackup[]> =>
     (await site.operations.listHosted({ cluster: of ?? (await cluster()) }, context())).backups;
 
-  it('makes one, follows it to its end and lists it; no token and no password stands anywhere', async () => {
+  it('makes a backup, follows it until it finishes, and lists it without token or password', async () => {
     const made = await create(undefined, undefined, 'nightly');
     assert.equal(made.state, 'ready');
     assert.match(made.name, /^prod-\d{8}T\d{6}Z-nightly\.tar$/);
@@ -76,7 +76,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.ok(!JSON.stringify([made, listed]).includes(server.admin.password));
   });
 
-  it('gives the passphrase to a product that is to encrypt', async () => {
+  it('sends the passphrase if the product encrypts the backup', async () => {
     const encryption = { passphrase: { secret: 'phrase' } };
     const made = await create(await cluster({ encryptedBy: 'product', encryption }));
     assert.equal(made.encrypted, true);
@@ -86,7 +86,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.ok(!JSON.stringify(made).includes('long enough'));
   });
 
-  it('says what the product finds wrong with a request, without the passphrase', async () => {
+  it('reports why the product refused a request, without the passphrase', async () => {
     const encryption = { passphrase: { secret: 'phrase' } };
     const of = await site.cluster(entry({ encryptedBy: 'product', encryption }), {
       password: server.admin.password,
@@ -97,7 +97,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.ok(!error.message.includes('too short'));
   });
 
-  it('never takes a name that is there already', async () => {
+  it('never reuses an existing file name', async () => {
     const now = new Date('2026-11-21T12:00:00Z');
     const run = () => ({ ...context(), clock: { now: () => now } });
     const first = await create(undefined, run());
@@ -113,7 +113,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     );
   });
 
-  it('lists newest first, and shows what is not finished as such', async () => {
+  it('lists backups newest first, and marks unfinished ones', async () => {
     await create();
     server.hold(true);
     const running = create();
@@ -128,7 +128,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await running;
   });
 
-  it('names the backup that is running already, and begins no other', async () => {
+  it('names a backup that is already running, and starts no other', async () => {
     server.hold(true);
     const running = create();
     running.catch(() => undefined);
@@ -148,7 +148,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await running;
   });
 
-  it('gives the reason of one that failed', async () => {
+  it('reports the reason of a failed backup', async () => {
     server.injectBackupFault({ kind: 'fails', shortError: 'no space left on device' });
     const error = await expectError(create(), 'ucp.hostedFailed');
     assert.match(error.message, /no space left on device/);
@@ -158,12 +158,12 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.notEqual(failed.fetch, true);
   });
 
-  it('needs a folder, before anything is asked', async () => {
+  it('fails without apiFolder before it sends any request', async () => {
     await expectError(create(await cluster({ apiFolder: undefined })), 'ucp.noFolder');
     assert.deepEqual(server.requests, []);
   });
 
-  it('gets a token anew, once, where it runs out in the middle', async () => {
+  it('logs in again, only once, if the token expires', async () => {
     server.injectFault({ kind: 'tokenRunsOut' }, { line: ONE, times: 1 });
     assert.equal((await create()).state, 'ready');
     const logins = server.requests.filter(({ line }) => line === 'POST /auth/login').length;
@@ -175,7 +175,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.equal(asked.filter((line) => line === 'POST /auth/login').length, 2);
   });
 
-  it('waits out lost connections, failures and pages of HTML while it follows', async () => {
+  it('keeps following a backup despite lost connections, errors and HTML pages', async () => {
     server.hold(true);
     const running = create();
     running.catch(() => undefined);
@@ -196,7 +196,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.equal((await running).state, 'ready');
   });
 
-  it('finds the backup where the answer to its beginning was lost', async () => {
+  it('finds the backup if the response to its start request was lost', async () => {
     server.injectFault({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
     assert.equal((await create()).state, 'ready');
     assert.equal(server.backups.length, 1);
@@ -205,7 +205,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.equal(server.backups.length, 1);
   });
 
-  it('gives up where nothing is heard or nothing changes for as long as the entry says', async () => {
+  it('gives up after the configured time without a response or a status change', async () => {
     server.injectBackupFault({ kind: 'stuck' });
     const impatient = { timeouts: { silence: 1 } };
     const stuck = await expectError(create(await cluster(impatient)), 'ucp.hostedSilent');
@@ -216,7 +216,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.match(silent.message, /out of order/);
   });
 
-  it('does as a limit of requests says, and gives up where it says too much', async () => {
+  it('waits for a rate limit, and gives up if the wait is too long', async () => {
     const limit = (seconds: string) =>
       ({ kind: 'answer', status: 429, headers: { 'retry-after': seconds } }) as const;
     server.injectFault(limit('1'), { line: CREATE, times: 1 });
@@ -245,7 +245,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await test(await cluster());
   });
 
-  it('tells who may not, wrong passwords, pages of HTML and failures apart', async () => {
+  it('distinguishes denied users, wrong passwords, HTML pages and server errors', async () => {
     const wrong = await expectError(list(await cluster({}, 'not the password')), 'ucp.apiLogin');
     assert.ok(!wrong.message.includes('not the password'));
     const viewer = await cluster({ apiUser: server.user.user }, server.user.password);
@@ -266,14 +266,14 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await expectError(list(await cluster({ timeouts: { headers: 0.5 } })), 'http.timeout');
   });
 
-  it('verifies the certificate, whatever is said of the engine’s', async () => {
+  it('verifies the certificate of the API, whatever the settings of the engine are', async () => {
     const other = await cluster({ apiCaFile: server.otherCaFile });
     await expectError(list(other), 'http.tlsUntrusted');
     await expectError(list(await cluster({ apiCaFile: undefined })), 'http.tlsUntrusted');
     assert.deepEqual(server.requests, []);
   });
 
-  it('takes a client bundle: its certificate, its authority and its address', async () => {
+  it('uses the certificate, CA and address of a client bundle', async () => {
     const bundle = await site.cluster({ clientBundle: server.bundle, apiFolder: folder });
     assert.equal((await create(bundle)).state, 'ready');
     assert.ok(!server.requests.some(({ line }) => line.includes('login')));
@@ -284,7 +284,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     await expectError(list(await site.cluster({ host: 'unix:///nowhere' })), 'ucp.apiConnection');
   });
 
-  it('says that 3.2 is needed where the product is older', async () => {
+  it('reports that version 3.2 is required if the product is older', async () => {
     const older = await startUcpApi({ folder: join(site.folder, 'older'), version: '3.1.9' });
     try {
       const of = await cluster({ apiAddress: older.address, apiCaFile: older.caFile });
@@ -295,7 +295,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     }
   });
 
-  it('can be cancelled while it follows, says that the product goes on, and frees the cluster', async () => {
+  it('can be cancelled, says that the product continues, and releases the lock', async () => {
     server.hold(true);
     const abort = new AbortController();
     const running = create(undefined, context(abort.signal));
@@ -311,7 +311,7 @@ describe('UCP: backups over the HTTP API of the mock server', function () {
     assert.equal((await create()).state, 'ready');
   });
 
-  it('are made where their mode says: one for the vault asks nothing of the API', async () => {
+  it('uses the API only in mode api, not in mode container', async () => {
     const of = await cluster();
     await assert.rejects(site.operations.backup({ cluster: of, mode: 'container' }, context()));
     assert.deepEqual(server.requests, []);

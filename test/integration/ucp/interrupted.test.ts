@@ -13,7 +13,7 @@ import { UcpFixture, expectError } from './fixture';
 const CHILD = join(__dirname, '../../support/crash/ucpChild.js');
 const origin = { kind: 'manual' } as const;
 
-describe('A backup of UCP that is cut off', function () {
+describe('An interrupted UCP backup', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: UcpFixture;
@@ -78,9 +78,12 @@ describe('A backup of UCP that is cut off', function () {
     assert.deepEqual(await site.parts(), before);
   };
 
-  it('by a killed process is told, finished and can be taken again (3.1)', killedProcess('3.1.16'));
+  it(
+    'is reported and cleaned up after its process is killed, and can be repeated (3.1)',
+    killedProcess('3.1.16'),
+  );
 
-  it('by a killed engine fails, and the next start finishes it', async () => {
+  it('fails if the engine is killed, and the next start cleans up', async () => {
     await site.install('3.1.16');
     const before = await site.parts();
     await setFault(engine, 'hang');
@@ -107,9 +110,12 @@ describe('A backup of UCP that is cut off', function () {
     assert.deepEqual(await site.parts(), before);
   });
 
-  it('by a killed process is told, finished and can be taken again (3.8)', killedProcess('3.8.1'));
+  it(
+    'is reported and cleaned up after its process is killed, and can be repeated (3.8)',
+    killedProcess('3.8.1'),
+  );
 
-  it('is not called so while it runs', async () => {
+  it('is not confused with a backup that is still running', async () => {
     await site.install('3.8.1');
     await setFault(engine, 'hang');
     const stop = new AbortController();
@@ -127,7 +133,7 @@ describe('A backup of UCP that is cut off', function () {
     await site.assertClean();
   });
 
-  it('by an answer that is lost leaves no container, though the engine had made it', async () => {
+  it('leaves no container if the response to creating the container was lost', async () => {
     await site.install('3.8.1');
     const at = join(site.place.folder, 'cut.sock');
     const between = await loseAnswer(engine.host, at, '/containers/create');

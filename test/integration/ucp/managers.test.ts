@@ -31,7 +31,7 @@ describe('UCP on three managers', function () {
     await swarm.stop();
   });
 
-  it('lists them, with the leader and who takes the backup', async () => {
+  it('lists the managers, with the leader and the one that makes the backup', async () => {
     const [group] = await listContents(ucpDefinition, site.adapter(engines()), testContext());
     const items = group?.items ?? [];
     assert.deepEqual(
@@ -54,7 +54,7 @@ describe('UCP on three managers', function () {
     );
   });
 
-  it('knows those of whom the entry has no engine, and refuses them', async () => {
+  it('lists managers whose engine is not configured, and refuses to back up on them', async () => {
     const [group] = await listContents(ucpDefinition, site.adapter(), testContext());
     assert.equal(group?.items.filter(({ outOfReach }) => outOfReach === true).length, 2);
     const attempt = site.operations.backup(
@@ -64,7 +64,7 @@ describe('UCP on three managers', function () {
     await expectError(attempt, 'ucp.noManager');
   });
 
-  it('takes the backup where it was asked for, or says where', async () => {
+  it('backs up on the requested manager, or on the one that the plan names', async () => {
     const adapter = site.adapter(engines());
     const plan = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
     assert.equal(plan?.candidates?.length, 3);
@@ -127,7 +127,7 @@ describe('UCP on three managers', function () {
     ]);
   });
 
-  it('is degraded, and avoids the one whose controller is down', async () => {
+  it('is degraded if a controller is down, and avoids that manager', async () => {
     const adapter = site.adapter(engines());
     const plan = await planBackupOf(ucpDefinition, adapter, { mode: 'container' }, testContext());
     const ill = swarm.engines.find(({ hostname }) => hostname === plan?.on);
@@ -147,7 +147,7 @@ describe('UCP on three managers', function () {
     }
   });
 
-  it('says that an update is under way where the managers differ', async () => {
+  it('reports an update in progress if the managers have different versions', async () => {
     const [, , third] = swarm.engines;
     assert.ok(third !== undefined);
     const other = await UcpFixture.make(third);

@@ -16,7 +16,7 @@ import { followDisasterRecovery } from '../cli/support/docsCommands';
 const VERSION = '3.2.6';
 const PASSPHRASE = 'correct horse battery';
 
-describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
+describe('A manual restore of UCP with the commands of docs/ucp.md', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: UcpFixture;
@@ -32,7 +32,7 @@ describe('A restore of UCP by hand, as docs/ucp.md has it', function () {
     await engine.stop();
   });
 
-  it('takes the product away, and brings all of it back; also by docs/disaster-recovery.md', async () => {
+  it('uninstalls the product and restores everything, also with docs/disaster-recovery.md', async () => {
     const page = await readFile(join(repositoryRoot, 'docs', 'ucp.md'), 'utf8');
     const section =
       page.split(/^### /m).find((text) => text.startsWith('Restoring without Cluster Backup\n')) ??

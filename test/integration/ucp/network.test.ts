@@ -17,7 +17,7 @@ import { expectStored } from '../../support/expectResult';
 const VERSION = '3.1.16';
 const origin = { kind: 'manual' } as const;
 
-describe('UCP at an engine that is reached over the network', function () {
+describe('UCP on an engine that is reached over the network', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let ssh: RunningSshServer;

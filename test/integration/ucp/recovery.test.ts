@@ -12,7 +12,7 @@ import { expectFilePlan } from '../../support/expectResult';
 
 const VERSION = '3.2.6';
 
-describe('The walk back from lost quorum with the mock of UCP', function () {
+describe('UCP: recovery from lost quorum', function () {
   this.timeout(900_000);
 
   let swarm: RunningSwarm;
@@ -34,7 +34,7 @@ describe('The walk back from lost quorum with the mock of UCP', function () {
     return found;
   };
 
-  it('leads from two killed managers of three to a healthy UCP', async () => {
+  it('leads to a healthy UCP after two of three managers are killed', async () => {
     const [one, two, three] = swarm.engines as [RunningEngine, RunningEngine, RunningEngine];
     await installUcp(two, VERSION);
     // The surviving manager is not the entry's main engine.

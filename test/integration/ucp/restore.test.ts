@@ -25,7 +25,7 @@ const VERSION = '3.2.6';
 const IMAGE = `docker/ucp:${VERSION}`;
 const UNINSTALL = { answers: { uninstall: VERSION } };
 
-describe('A restore of UCP into the mock', function () {
+describe('A restore of UCP', function () {
   this.timeout(300_000);
 
   let engine: RunningEngine;
@@ -66,7 +66,7 @@ describe('A restore of UCP into the mock', function () {
   const filesWith = (text: string): Promise<string> =>
     run('sh', ['-c', 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]', 'sh', text, place.folder]);
 
-  it('uninstalls first where that was said, after a safety backup, and brings all back', async () => {
+  it('makes a safety backup, uninstalls on request, and restores everything', async () => {
     const blocked = await site.plan(backup, { safetyBackup: true });
     assert.deepEqual(blockersOf(blocked), ['ucp.installed']);
     assert.equal(blocked.possible, false);
@@ -90,7 +90,7 @@ describe('A restore of UCP into the mock', function () {
     );
   });
 
-  it('plans what differs from the newest backup, as UCP can’t be looked into', async () => {
+  it('compares with the newest backup in the plan, because a running UCP cannot be read', async () => {
     await inVolume(engine, 'ucp-kv', 'echo later >later');
     const newer = await site.backUp();
     const { differences, comparedWith } = await site.plan(backup, { safetyBackup: true });
@@ -105,7 +105,7 @@ describe('A restore of UCP into the mock', function () {
     await inVolume(engine, 'ucp-kv', 'rm later');
   });
 
-  it('restores on a manager without UCP what we encrypted', async () => {
+  it('restores a backup that we encrypted onto a manager without UCP', async () => {
     const fields = { encryption: { passphrase: { secret: 'x' } } };
     const sealed = await site.backUp(fields);
     await remove();
@@ -115,14 +115,14 @@ describe('A restore of UCP into the mock', function () {
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('restores what the product encrypted, opened by us', async () => {
+  it('restores a backup that the product encrypted', async () => {
     const fields = { encryption: { passphrase: { secret: 'x' } }, encryptedBy: 'product' };
     const sealed = await site.backUp(fields);
     await site.restore(sealed, { fields, choices: UNINSTALL });
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('blocks another version, and forces it only where that was accepted', async () => {
+  it('blocks a different version, and forces it only if that was accepted', async () => {
     await importUcp(engine, '3.2.4');
     const answers = { uninstall: VERSION, image: 'docker/ucp:3.2.4' };
     const blocked = await site.plan(backup, { choices: { answers } });
@@ -135,7 +135,7 @@ describe('A restore of UCP into the mock', function () {
     await site.restore(backup, { choices: { answers: { uninstall: '3.2.4' } } });
   });
 
-  it('says what the product says where it refuses a file that nobody knows the version of', async () => {
+  it('reports the product’s refusal of a file whose version is unknown', async () => {
     await importUcp(engine, '3.1.7');
     await remove();
     const file: SourceRef = { kind: 'file', path: join(engine.folder, 'without-manifest.tar') };
@@ -153,7 +153,7 @@ describe('A restore of UCP into the mock', function () {
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('does not begin where the uninstallation does not end', async () => {
+  it('does not start if the uninstall never ends', async () => {
     await setFault(engine, 'uninstallNeverEnds');
     const fields = { timeouts: { uninstall: 25, healthy: 60 } };
     const wish = { choices: UNINSTALL, fields };
@@ -164,7 +164,7 @@ describe('A restore of UCP into the mock', function () {
     await engine.docker('service', 'rm', 'ucp-uninstall-agent');
   });
 
-  it('does not begin where the product gives its uninstallation up', async () => {
+  it('does not start if the product aborts the uninstall', async () => {
     await setFault(engine, 'uninstallTooLong');
     const error = await fails(site.restore(backup, { choices: UNINSTALL }), 'ucp.uninstallTimeout');
     assert.match(error.message, /took too long/);
@@ -172,7 +172,7 @@ describe('A restore of UCP into the mock', function () {
     await engine.docker('service', 'rm', 'ucp-uninstall-agent');
   });
 
-  it('says what is there after it failed half-way, and the next plan goes on from there', async () => {
+  it('reports the remaining state after a failure, and the next plan continues from there', async () => {
     await setFault(engine, 'restoreFailsHalfWay');
     const error = await fails(site.restore(backup, { choices: UNINSTALL }), 'ucp.restoreFailed');
     assert.match(error.message, /unable to restore etcd/);
@@ -187,7 +187,7 @@ describe('A restore of UCP into the mock', function () {
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('can be cancelled while the product restores, and says how things stand', async () => {
+  it('can be cancelled while the product restores, and reports the state', async () => {
     await remove();
     await setFault(engine, 'hang');
     const abort = new AbortController();
@@ -207,7 +207,7 @@ describe('A restore of UCP into the mock', function () {
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('killed in the middle, the next start removes its container and says how things stand', async () => {
+  it('is cleaned up and reported by the next start if it was killed', async () => {
     await remove();
     await setFault(engine, 'hang');
     const other = new RestoreSite(place, [engine]);
@@ -234,7 +234,7 @@ describe('A restore of UCP into the mock', function () {
     assert.equal(await volumeChecksums(engine), sums);
   });
 
-  it('ends a product that stays silent, and says that nothing was restored', async () => {
+  it('stops a product that produces no output, and says that nothing was restored', async () => {
     await remove();
     await setFault(engine, 'hang');
     const fields = { timeouts: { silence: 5, uninstall: 120, healthy: 120 } };
@@ -245,7 +245,7 @@ describe('A restore of UCP into the mock', function () {
     await site.restore(backup);
   });
 
-  it('can be cancelled while the product is uninstalled, and says what to look for', async () => {
+  it('can be cancelled during the uninstall, and says what to check', async () => {
     await setFault(engine, 'uninstallNeverEnds');
     const abort = new AbortController();
     const running = site.restore(backup, { choices: UNINSTALL, signal: abort.signal });
@@ -290,7 +290,7 @@ describe('A restore of UCP into the mock', function () {
     assert.match(error.next, /The restore itself has finished/);
   });
 
-  it('asks for the unlock key where autolock is on', async () => {
+  it('asks for the unlock key if autolock is on', async () => {
     await engine.docker('swarm', 'update', '--autolock=true');
     try {
       const blocked = await site.plan(backup, { choices: UNINSTALL });
@@ -317,7 +317,7 @@ describe('A restore of UCP into the mock', function () {
     }
   });
 
-  it('is blocked by an engine that waits for its unlock key, which the walk back asks for', async () => {
+  it('is blocked by a locked engine until the recovery unlocks it', async () => {
     await engine.docker('swarm', 'update', '--autolock=true');
     const unlockKey = (await engine.docker('swarm', 'unlock-key', '-q')).trim();
     await engine.stopDaemon();
@@ -340,7 +340,7 @@ describe('A restore of UCP into the mock', function () {
     await engine.docker('swarm', 'update', '--autolock=false');
   });
 
-  it('makes a swarm on an engine that is in none, and adds names to the certificate', async () => {
+  it('creates a swarm on an engine without one, and adds names to the certificate', async () => {
     const other = await startEngine({ hostname: 'node2' });
     const elsewhere = new RestoreSite(place, [other]);
     try {

@@ -13,7 +13,7 @@ import { expectStored } from '../../support/expectResult';
 const VERSION = '3.2.6';
 const origin = { kind: 'manual' } as const;
 
-describe('UCP at the engine of a worker', function () {
+describe('UCP on the engine of a worker', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let manager: RunningEngine;
@@ -34,7 +34,7 @@ describe('UCP at the engine of a worker', function () {
     await place.remove();
   });
 
-  it('is not backed up there, and is where a manager is listed beside it', async () => {
+  it('is not backed up on the worker, but on a manager that is also configured', async () => {
     const alone = site.operations.backup({ cluster: site.cluster(), origin }, testContext());
     const error = await expectError(alone, 'ucp.notInstalled');
     assert.match(error.message, new RegExp(worker.hostname));
@@ -47,7 +47,7 @@ describe('UCP at the engine of a worker', function () {
     await site.assertClean(1);
   });
 
-  it('is not restored there, and is on the manager that is listed beside it', async () => {
+  it('is not restored on the worker, but on a manager that is also configured', async () => {
     const on = new RestoreSite(place, [manager]);
     const at = new RestoreSite(place, [worker]);
     try {

@@ -6,7 +6,7 @@ import { countingProxy } from './countingProxy';
 import { UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';
 
-describe('Upsun: backups of the mock, listed, made and deleted', function () {
+describe('Upsun: the adapter for backups on the platform', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));
@@ -15,7 +15,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
   const until = (what: string, isSo: () => boolean) =>
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 10 });
 
-  it('lists those of all environments, newest first, with all that is known of them', async () => {
+  it('lists the backups of all environments, newest first, with all details', async () => {
     const cluster = await site.cluster();
     const { backups, warnings } = await site.operations.listHosted({ cluster }, site.context());
     assert.deepEqual(warnings, []);
@@ -41,7 +41,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.ok(site.sent(/environments\/feature%2Fcheckout\/backups$/).length > 0);
   });
 
-  it('asks many environments a few at a time', async () => {
+  it('queries many environments a few at a time', async () => {
     const state = site.mockServer.project();
     const { id: project } = state.project;
     for (let n = 0; n < 40; n++) {
@@ -64,7 +64,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     }
   });
 
-  it('shows the others where one environment fails, and fails where all do', async () => {
+  it('lists the other environments if one fails, and fails if all fail', async () => {
     const failing = { kind: 'answer', status: 500, body: '{"message":"no luck"}' } as const;
     site.mockServer.faults.answers(failing, { line: /environments\/staging\/backups$/ });
     const cluster = await site.cluster();
@@ -76,7 +76,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     await site.refused(site.operations.listHosted({ cluster }, site.context()), 'upsun.apiFailed');
   });
 
-  it('shows only the environments that the entry names, and says which is not there', async () => {
+  it('lists only the configured environments, and warns about one that does not exist', async () => {
     const cluster = await site.cluster({ environments: ['feature/checkout', 'gone'] });
     const { backups, warnings } = await site.operations.listHosted({ cluster }, site.context());
     assert.deepEqual([...new Set(backups.map(({ group }) => group))], ['feature/checkout']);
@@ -87,7 +87,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     ['consistent', true],
     ['live', false],
   ] as const) {
-    it(`makes one in mode ${mode}, followed to its end, with progress and log`, async () => {
+    it(`makes a backup in mode ${mode}, and follows it with progress and log`, async () => {
       const run = site.context();
       const cluster = await site.cluster();
       const made = await expectHosted(
@@ -119,7 +119,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     });
   }
 
-  it('backs up the main environment in the first mode when nothing is said; a label is left out', async () => {
+  it('backs up the main environment in the first mode by default, and ignores a label', async () => {
     const run = site.context();
     const made = await expectHosted(
       site.operations.backup({ cluster: await site.cluster(), label: 'nightly' }, run),
@@ -129,7 +129,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.ok(run.lines.some((line) => /label "nightly" is left out/.test(line)));
   });
 
-  it('shows one that is being made', async () => {
+  it('lists a backup that is in progress', async () => {
     site.mockServer.hold(true);
     const cluster = await site.cluster();
     const making = expectHosted(site.operations.backup({ cluster, mode: 'live' }, site.context()));
@@ -145,7 +145,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.equal((await making).id, newest.id);
   });
 
-  it('names the backup that will go, and it goes', async () => {
+  it('names in the plan the backup that the new one will replace', async () => {
     const { settings } = site.mockServer.project();
     settings.data_retention = {
       production: { max_backups: 20, default_config: { manual_count: 2, schedule: [] } },
@@ -169,7 +169,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.ok(!(await site.list()).some(({ id }) => id === oldest?.id));
   });
 
-  it('plans: what stops, what is not known, who could be backed up', async () => {
+  it('shows in the plan the pause, an unknown limit and the possible environments', async () => {
     const cluster = await site.cluster();
     const plan = await site.operations.planBackup({ cluster, mode: 'consistent' }, site.context());
     assert.equal(plan.on, 'main');
@@ -189,7 +189,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.ok(!live.items.some(({ code }) => code === 'upsun.paused'));
   });
 
-  it('offers to activate an inactive environment, and does it first where that is agreed', async () => {
+  it('offers to activate an inactive environment, and does so first if the user agrees', async () => {
     const cluster = await site.cluster();
     const on = 'feature/old-idea';
     const plan = await site.operations.planBackup({ cluster, mode: 'live', on }, site.context());
@@ -214,7 +214,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.equal(site.mockServer.environment(on).status, 'active');
   });
 
-  it('offers to resume a paused environment, and does it first where that is agreed', async () => {
+  it('offers to resume a paused environment, and does so first if the user agrees', async () => {
     const cluster = await site.cluster();
     const on = 'feature/checkout';
     const environment = site.mockServer.environment(on);
@@ -230,7 +230,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.equal(environment.status, 'active');
   });
 
-  it('waits while another activity runs, and says so before', async () => {
+  it('waits while another activity runs, and warns about that in the plan', async () => {
     const main = site.mockServer.environment('main');
     main.is_dirty = true;
     const cluster = await site.cluster();
@@ -256,7 +256,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.equal((await making).state, 'ready');
   });
 
-  it('says that the role is missing where the platform offers no backup', async () => {
+  it('reports a missing role if the platform offers no backup action', async () => {
     // The environment is active but has no backup link, as for a user without the role.
     site.mockServer.environment('main').status = 'active';
     const proxy = await countingProxy(site.mockServer.apiAddress, /./, (text) =>
@@ -283,7 +283,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     }
   });
 
-  it('refuses an environment that is not there', async () => {
+  it('refuses an environment that does not exist', async () => {
     const cluster = await site.cluster();
     const run = site.context();
     const plan = site.operations.planBackup({ cluster, mode: 'live', on: 'nowhere' }, run);
@@ -291,7 +291,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.match(error.message, /feature\/checkout/);
   });
 
-  it('deletes one, and says before when it is the last that can be restored', async () => {
+  it('deletes a backup, and warns first if it is the last restorable one', async () => {
     const cluster = await site.cluster();
     const { backups } = site.mockServer.project();
     const one = backups.find(({ environment }) => environment === 'feature/checkout');
@@ -317,7 +317,7 @@ describe('Upsun: backups of the mock, listed, made and deleted', function () {
     assert.ok(!found.items.some(({ code }) => code === 'upsun.lastRestorable'));
   });
 
-  it('deletes nothing where another backup went meanwhile, and it is now the last', async () => {
+  it('deletes nothing if the backup became the last restorable one after the plan', async () => {
     const cluster = await site.cluster();
     const state = site.mockServer.project();
     const added = makeBackup({ environment: 'staging', created_at: platformTimestamp() });

@@ -8,7 +8,7 @@ import { expectHosted } from '../../support/expectResult';
 const CREATE = /^POST \/projects\/.*\/backup$/;
 const LOOK = /^GET \/projects\/\w+\/activities\/\w+$/;
 
-describe('Upsun: what can go wrong with the mock', function () {
+describe('Upsun: the adapter with faults of the platform', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   const start = async (options: Parameters<typeof UpsunFixture.start>[0] = {}) => {
@@ -31,7 +31,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 10 });
   const begun = () => site.sent(CREATE).length;
 
-  it('a token that is not taken is told as such', async () => {
+  it('reports a rejected token without showing it', async () => {
     await start();
     const cluster = await site.cluster({}, 'no-such-token-at-all');
     const error = await site.refused(
@@ -42,7 +42,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.match(error.message, /Invalid API token/);
   });
 
-  it('an access token that runs out in the middle is got anew, once', async () => {
+  it('renews an expired access token, only once', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'tokenRunsOut' }, { line: LOOK, times: 1 });
     assert.equal((await create()).state, 'ready');
@@ -58,7 +58,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     await assert.rejects(error);
   });
 
-  it('tokens that hold for a shorter time than an activity takes are renewed on the way', async () => {
+  it('renews tokens that expire during an activity', async () => {
     // A new token must last until it is used, even on a busy machine.
     await start({ step: 2000, tokenSeconds: 3 });
     assert.equal((await create()).state, 'ready');
@@ -68,7 +68,7 @@ describe('Upsun: what can go wrong with the mock', function () {
   const tokens = () =>
     site.mockServer.requests.filter(({ line }) => line.startsWith('POST /oauth2/token')).length;
 
-  it('429 is waited for as long as it says, and then it is done once', async () => {
+  it('waits as long as a 429 asks, and then makes only one backup', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: CREATE, times: 1 });
     const before = Date.now();
@@ -78,7 +78,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(activities('environment.backup'), 1);
   });
 
-  it('429 while it is followed is waited for too', async () => {
+  it('also waits for a 429 while it follows an activity', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: LOOK, times: 1 });
     const asked = () => site.mockServer.requests.filter(({ line }) => LOOK.test(line)).length;
@@ -88,7 +88,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.ok(asked() >= 2);
   });
 
-  it('429 that asks for longer than we wait by ourselves is told', async () => {
+  it('fails if a 429 asks for too long a wait', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'limited', seconds: 120 }, { line: /\/environments$/ });
     const error = await site.refused(create(), 'upsun.limited');
@@ -96,7 +96,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(begun(), 0);
   });
 
-  it('500 at the request is no reason to ask again: the activities tell that nothing was begun', async () => {
+  it('does not repeat a request after a 500, and fails if no activity was started', async () => {
     await start();
     site.mockServer.faults.answers(
       { kind: 'answer', status: 500, body: '{"message":"out of luck"}' },
@@ -107,7 +107,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(begun(), 1);
   });
 
-  it('an answer that is cut off does not hide that it was begun', async () => {
+  it('finds the started backup if the response was cut off', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'cut', when: 'after' }, { line: CREATE, times: 1 });
     assert.equal((await create()).state, 'ready');
@@ -115,7 +115,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(activities('environment.backup'), 1);
   });
 
-  it('a request that never arrived is asked for no second time', async () => {
+  it('does not repeat a request that never arrived', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'cut', when: 'before' }, { line: CREATE });
     await site.refused(create(), 'upsun.noActivity');
@@ -123,7 +123,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(activities('environment.backup'), 0);
   });
 
-  it('lost connections, failures and slow answers on the way are waited out', async () => {
+  it('keeps following despite lost connections, errors and slow responses', async () => {
     await start({ step: 150 });
     const faults = [
       { kind: 'cut', when: 'before' },
@@ -139,7 +139,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(begun(), faults.length);
   });
 
-  it('a backup that ends in failure is none', async () => {
+  it('reports a failed backup activity with its reason and log', async () => {
     await start();
     site.mockServer.faults.activities({ kind: 'fails', reason: 'error', log: 'E: no space left' });
     const before = (await site.list()).length;
@@ -149,13 +149,13 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal((await site.list()).length, before);
   });
 
-  it('one that somebody else stops is told as stopped', async () => {
+  it('reports an activity that someone else cancelled', async () => {
     await start();
     site.mockServer.faults.activities({ kind: 'cancelled' });
     await site.refused(create(), 'upsun.activityCancelled');
   });
 
-  it('one that stays as it is ends the waiting', async () => {
+  it('stops waiting for an activity that makes no progress', async () => {
     await start();
     site.mockServer.faults.activities({ kind: 'stuck', percent: 40 });
     const error = await site.refused(
@@ -165,13 +165,13 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.match(error.message, /40%/);
   });
 
-  it('one that is not heard of any more ends the waiting too', async () => {
+  it('stops waiting for an activity that can no longer be queried', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'answer', status: 500, body: 'x' }, { line: LOOK });
     await site.refused(create(undefined, { timeouts: { silence: 1 } }), 'upsun.silent');
   });
 
-  it('a log that is missing, or is never sealed, changes nothing about the backup', async () => {
+  it('completes a backup whose log is missing or never sealed', async () => {
     await start();
     for (const kind of ['missing', 'neverSeals'] as const) {
       site.mockServer.faults.logs({ kind });
@@ -182,7 +182,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     }
   });
 
-  it('cancelling asks the platform to stop it, and says that it took that', async () => {
+  it('asks the platform to stop a cancelled backup, and reports that', async () => {
     await start();
     site.mockServer.hold(true);
     const stop = new AbortController();
@@ -200,7 +200,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.equal(site.mockServer.project().activities.at(-1)?.state, 'cancelled');
   });
 
-  it('what the platform can’t stop goes on, and that is said', async () => {
+  it('says that a cancelled deletion continues on the platform', async () => {
     await start();
     const cluster = await site.cluster();
     const [one] = await site.list();
@@ -224,7 +224,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     assert.ok(!(await site.list()).some(({ id }) => id === one.id));
   });
 
-  it('a page of HTML, or another address, is told as no API', async () => {
+  it('reports an HTML page or a wrong address as not being the API', async () => {
     await start();
     site.mockServer.faults.answers({ kind: 'html', status: 200 }, { line: /^GET/ });
     const cluster = await site.cluster();
@@ -237,7 +237,7 @@ describe('Upsun: what can go wrong with the mock', function () {
     );
   });
 
-  it('a project that is not there is told', async () => {
+  it('reports a project that does not exist', async () => {
     await start();
     const cluster = await site.cluster({ project: 'nowhere' });
     await site.refused(site.operations.status({ cluster }, site.context()), 'upsun.unknown');

@@ -11,13 +11,13 @@ import { expectHosted } from '../../support/expectResult';
 
 const CHILD = join(__dirname, '../../support/crash/hostedCreateChild.js');
 
-describe('Upsun: odd answers, many environments and a crash, with the mock', function () {
+describe('Upsun: the adapter with odd responses, many environments and a crash', function () {
   this.timeout(180_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));
   afterEach(() => site.finish());
 
-  it('lists a thousand environments, each asked once, with figures', async () => {
+  it('lists a thousand environments with one request each, and reports progress', async () => {
     const state = site.mockServer.project();
     const { id: project } = state.project;
     for (let n = state.environments.length; n < 1000; n++) {
@@ -35,7 +35,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     assert.deepEqual([last?.done, last?.total], [1000, 1000]);
   });
 
-  it('stops listing when it is cancelled, and asks nothing more', async () => {
+  it('stops listing when it is cancelled, and sends no more requests', async () => {
     const state = site.mockServer.project();
     for (let n = 0; n < 300; n++) {
       state.environments.push(makeEnvironment({ id: `pr-${n}`, project: state.project.id }));
@@ -57,7 +57,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     assert.ok(asked <= 20 + 6, String(asked));
   });
 
-  it('an environment that is asked too hastily is asked again when it says so', async () => {
+  it('retries a rate-limited environment after the requested wait', async () => {
     const line = /^GET .*\/environments\/staging\/backups$/;
     site.mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line, times: 1 });
     const before = Date.now();
@@ -68,7 +68,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     assert.equal(site.sent(line).length, 2);
   });
 
-  it('follows no redirection: an access token goes nowhere else', async () => {
+  it('follows no redirect, so the access token is sent nowhere else', async () => {
     const came: string[] = [];
     const elsewhere = createServer((request, response) => {
       came.push(request.url ?? '');
@@ -90,7 +90,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     assert.deepEqual(came, []);
   });
 
-  it('pages that too many pages are no answer', async () => {
+  it('fails if a list has endless pages', async () => {
     const body = JSON.stringify({
       items: [],
       _links: { next: { href: '/organizations?page[after]=again' } },
@@ -108,7 +108,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     assert.ok(site.sent(/\/organizations/).length <= 3);
   });
 
-  it('answers of another form are told, by environment, and hide no other', async () => {
+  it('warns about an environment with a malformed response, and lists the others', async () => {
     const cluster = await site.cluster();
     for (const body of ['null', '{"items":[]}', '[{"id":7}]', '[[]]', '"x"', '[{"id":"a"']) {
       site.mockServer.faults.answers(
@@ -122,7 +122,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     }
   });
 
-  it('words that are markup or steer a terminal come as the text they are, and no secret in them', async () => {
+  it('passes markup and control characters on as plain text, and shows no secret', async () => {
     const evil = '</table><script>x</script> **a** [b](command:c) \u001b[2J';
     site.mockServer.environment('main').title = evil;
     const [row] = (await site.list()).filter(({ group }) => group === 'main');
@@ -144,7 +144,7 @@ describe('Upsun: odd answers, many environments and a crash, with the mock', fun
     }
   });
 
-  it('killed in the middle: the platform goes on, and the next one is not kept out', async () => {
+  it('can start a new backup after it was killed, while the platform finished the old one', async () => {
     site.mockServer.hold(true);
     const cluster = await site.cluster();
     const job = { options: site.options, cluster, on: 'staging', mode: 'live' };

@@ -4,7 +4,7 @@ import { SHOP } from '../../mocks/upsun/sample';
 import { UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';
 
-describe('Upsun: a project of the mock, found and looked at', function () {
+describe('Upsun: the adapter for a project', function () {
   this.timeout(180_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));
@@ -20,7 +20,7 @@ describe('Upsun: a project of the mock, found and looked at', function () {
   const options = async (field: string, fields: Record<string, unknown> = {}) =>
     site.operations.setupOptions({ cluster: await halfway(fields), field }, site.context());
 
-  it('says how it is', async () => {
+  it('reports the status of the project', async () => {
     const cluster = await site.cluster({ environments: ['main', 'gone'] });
     const status = await site.operations.status({ cluster }, site.context());
     assert.equal(status.health, 'healthy');
@@ -35,7 +35,7 @@ describe('Upsun: a project of the mock, found and looked at', function () {
     assert.match(suspended.reason ?? '', /suspended/);
   });
 
-  it('shows its environments, each with the age of what could be restored', async () => {
+  it('lists the environments, each with the age of its newest restorable backup', async () => {
     const cluster = await site.cluster();
     const [group] = await site.operations.contents({ cluster }, site.context());
     assert.equal(group?.id, 'environments');
@@ -75,7 +75,7 @@ describe('Upsun: a project of the mock, found and looked at', function () {
     assert.equal(projects.find(({ label }) => label === 'Shop')?.value, SHOP);
   });
 
-  it('offers all projects that the user may see, page after page, where no organisation is chosen', async () => {
+  it('offers all visible projects from all pages if no organisation is selected', async () => {
     const projects = await options('project');
     assert.deepEqual(
       projects.map(({ label }) => label),
@@ -84,7 +84,7 @@ describe('Upsun: a project of the mock, found and looked at', function () {
     assert.ok(site.sent(/extended-access.*page/).length > 0, 'it has more than one page');
   });
 
-  it('offers the environments of the project, and needs one for that', async () => {
+  it('offers the environments of a project, and fails without a project', async () => {
     const offered = await options('environments', { project: SHOP });
     assert.ok(offered.some(({ value }) => value === 'feature/checkout'));
     assert.match(
@@ -95,7 +95,7 @@ describe('Upsun: a project of the mock, found and looked at', function () {
   });
 
   for (const links of ['own', 'relative', 'region'] as const) {
-    it(`follows links that are ${links} ones at our own address`, async () => {
+    it(`follows ${links} links at the configured address`, async () => {
       const other = await UpsunFixture.start({ links });
       try {
         const made = await expectHosted(

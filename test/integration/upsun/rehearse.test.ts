@@ -3,7 +3,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { UpsunFixture } from './fixture';
 
-describe('Upsun: a restore of the mock, rehearsed', function () {
+describe('Upsun: a rehearsal', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));
@@ -15,7 +15,7 @@ describe('Upsun: a restore of the mock, rehearsed', function () {
       .sent(/^(POST|DELETE|PATCH) \/projects/)
       .map(({ line }) => line.replace(/^(\S+).*\//, '$1 '));
 
-  it('goes into an environment of its own, which the plan tells with its costs, and which goes again', async () => {
+  it('restores into a temporary environment, warns about its costs, and deletes it', async () => {
     const before = environments();
     const cluster = await site.cluster();
     const { operations } = site;
@@ -38,7 +38,7 @@ describe('Upsun: a restore of the mock, rehearsed', function () {
     assert.deepEqual(changes(), ['POST restore', 'POST deactivate', `DELETE ${place}`]);
   });
 
-  it('is one command, which says what came of it', async () => {
+  it('runs as one command that reports the result', async () => {
     const before = environments();
     const folder = await temporaryFolder('upsun-rehearse');
     try {

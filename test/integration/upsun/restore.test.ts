@@ -4,7 +4,7 @@ import type { Backup } from '../../mocks/upsun/model';
 import { expectHostedPlan } from '../../support/expectResult';
 import { UpsunFixture } from './fixture';
 
-describe('Upsun: backups of the mock, restored', function () {
+describe('Upsun: a restore', function () {
   this.timeout(120_000);
   let site: UpsunFixture;
   beforeEach(async () => (site = await UpsunFixture.start()));
@@ -50,7 +50,7 @@ describe('Upsun: backups of the mock, restored', function () {
     };
   };
 
-  it('goes back to where it was made; the plan names what is replaced, and that Git does not change', async () => {
+  it('restores to the original environment, and plans what is replaced and that Git stays', async () => {
     const backup = manual('main');
     const planned = await plan(backup);
     assert.equal(planned.possible, true);
@@ -70,7 +70,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.deepEqual([done?.type, done?.result], ['environment.restore', 'success']);
   });
 
-  it('goes to another environment, without its code and with other resources', async () => {
+  it('restores to another environment, without code and with other resources', async () => {
     const answers = { target: 'staging', code: 'no', resources: 'minimum' };
     const planned = await plan(manual('main'), answers);
     const replaces = planned.items.find(({ code }) => code === 'upsun.replaces');
@@ -81,7 +81,7 @@ describe('Upsun: backups of the mock, restored', function () {
     ]);
   });
 
-  it('goes to a new environment, branched from its parent', async () => {
+  it('restores to a new environment that is branched from a parent', async () => {
     const asked = await plan(manual('main'), { target: ':new' });
     assert.equal(asked.possible, false);
     assert.ok(codes(asked).includes('upsun.needsName'));
@@ -98,7 +98,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.equal(site.mockServer.environment('drill/one').parent, 'staging');
   });
 
-  it('makes a backup of the target first', async () => {
+  it('makes a safety backup of the target first', async () => {
     limit('staging', 5);
     const planned = await plan(manual('main'), { target: 'staging' }, true);
     assert.equal(planned.safetyBackup, true);
@@ -122,7 +122,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.ok(!codes(without).includes('upsun.evicts'));
   });
 
-  it('makes none where it would take the place of the backup that you want to restore', async () => {
+  it('makes no safety backup if it would evict the backup to restore', async () => {
     limit('staging', 1);
     const backup = manual('staging');
     const planned = await plan(backup, {}, true);
@@ -135,7 +135,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.equal(site.sent(/^POST .*\/backup$/).length, 0);
   });
 
-  it('makes none either where the limit of all backups would cost the very one, of the schedule', async () => {
+  it('makes no safety backup if the total limit would evict the scheduled backup to restore', async () => {
     const { backups, settings } = site.mockServer.project();
     const there = backups.filter(({ environment }) => environment === 'main');
     settings.data_retention = {
@@ -165,7 +165,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.ok(!backups.includes(oldest) && backups.includes(next));
   });
 
-  it('is not possible from one that can’t be restored, or is going', async () => {
+  it('refuses a backup that is not restorable or is being deleted', async () => {
     const backup = manual('main');
     backup.restorable = false;
     const planned = await plan(backup);
@@ -194,7 +194,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.deepEqual(order, ['activate', 'restore']);
   });
 
-  it('warns of a target without a branch where the others come from a repository elsewhere', async () => {
+  it('warns about a target without a branch if the project uses an external repository', async () => {
     site.mockServer.environment('main').has_remote = true;
     const own = await plan(manual('main'));
     assert.ok(!codes(own).includes('upsun.noBranch'));
@@ -214,7 +214,7 @@ describe('Upsun: backups of the mock, restored', function () {
     assert.match(error.message, /the deploy hook failed/);
   });
 
-  it('shows a backup as being restored while it is', async () => {
+  it('shows the backup as restoring while the restore runs', async () => {
     const backup = manual('main');
     const planned = await plan(backup);
     site.mockServer.hold(true);

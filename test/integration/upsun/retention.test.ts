@@ -28,7 +28,7 @@ const bodyOf = (request: string): unknown => JSON.parse(request.slice(request.in
 const codes = ({ items }: RetentionPlan) =>
   items.map(({ severity, code }) => `${severity} ${code}`);
 
-describe('Upsun: how long backups are kept, against the mock', function () {
+describe('Upsun: the retention settings', function () {
   this.timeout(120_000);
   let mockServer: UpsunMock;
   let folder: string;
@@ -93,7 +93,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.deepEqual(violations, []);
   });
 
-  it('says of a policy that was never set that it is not known, and what there is of each environment', async () => {
+  it('show an unset policy as the default, with the backups of each environment', async () => {
     const { kinds, editable } = await read();
     assert.equal(editable, true);
     assert.deepEqual(
@@ -126,7 +126,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     );
   });
 
-  it('tells what is set, and only that is no default', async () => {
+  it('show a configured policy, and mark only the others as default', async () => {
     mockServer.project().settings.data_retention = {
       production: {
         max_backups: 30,
@@ -155,7 +155,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
   });
 
   for (const merge of ['deep', 'types', 'whole'] as const) {
-    it(`sends the whole, once, just as it was shown: nothing is lost if the platform merges "${merge}"`, async () => {
+    it(`are sent complete, once and as shown, if the platform merges "${merge}"`, async () => {
       await restart({ merge });
       const staging = {
         max_backups: 9,
@@ -196,7 +196,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     });
   }
 
-  it('names the backups that go sooner, by environment, before it is sent', async () => {
+  it('name in the plan the backups that will be deleted earlier, by environment', async () => {
     const unknown = await plan('production', daily(1));
     assert.ok(unknown.items.some(({ code }) => code === 'upsun.retentionUnknown'));
     mockServer.project().settings.data_retention = {
@@ -234,7 +234,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     ]);
   });
 
-  it('refuses what makes no sense, and what changes nothing', async () => {
+  it('refuse an invalid policy, and one that changes nothing', async () => {
     const cases: [RetentionPolicy, string][] = [
       [daily(0), 'blocker upsun.retentionPolicy'],
       [{ schedules: [{ interval: '1m', count: 3 }] }, 'blocker upsun.retentionPolicy'],
@@ -258,7 +258,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('says that it may not be changed, and does not try', async () => {
+  it('are not sent if the platform does not allow changes', async () => {
     mockServer.project().capabilities.data_retention.enabled = false;
     assert.match(String((await read()).editable), /does not allow/);
     const planned = await plan('production', daily(7));
@@ -267,7 +267,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.deepEqual(patches(), []);
   });
 
-  it('sends nothing where somebody changed it since, or where another backup would go', async () => {
+  it('are not sent if they changed after the plan, or another backup would be deleted', async () => {
     const { backups, settings } = mockServer.project();
     settings.data_retention = {
       production: {
@@ -292,7 +292,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.deepEqual(patches(), []);
   });
 
-  it('does not send another request than the one that was shown', async () => {
+  it('are never sent in another form than the plan showed', async () => {
     const planned = await plan('production', daily(7));
     const other = { ...planned, change: { kind: 'production', policy: daily(8) } };
     await expectError(write(other), 'core.planChanged');
@@ -302,7 +302,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.deepEqual(patches(), []);
   });
 
-  it('a 202 is no success: what it holds then is compared, and the error says what differs', async () => {
+  it('are read back after a 202, and the error says what differs', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
     mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7, { maxBackups: 12 }));
@@ -316,7 +316,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('waits where the platform takes its time', async () => {
+  it('are waited for if the platform applies them slowly', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
     mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7, { manualCount: 2, maxBackups: 12 }));
@@ -342,7 +342,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('stops waiting when it is cancelled', async () => {
+  it('are no longer waited for after a cancel', async () => {
     const body = JSON.stringify({ status: 'Accepted', code: 202 });
     mockServer.faults.answers({ kind: 'answer', status: 202, body }, { line: /^PATCH / });
     const planned = await plan('production', daily(7));
@@ -366,7 +366,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('says that it was sent too where it is cancelled while the answer is waited for', async () => {
+  it('are reported as possibly sent if the request is cancelled before the response', async () => {
     const planned = await plan('production', daily(7));
     mockServer.faults.answers({ kind: 'slow', milliseconds: 20_000 }, { line: /^PATCH / });
     const stop = new AbortController();
@@ -383,7 +383,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     );
   });
 
-  it('an activity that the answer names is followed to its end, with its log, before it is read back', async () => {
+  it('are read back only after the activity in the response has ended', async () => {
     await restart({ settingsActivity: true, step: 20 });
     const c = context();
     const lines: string[] = [];
@@ -397,7 +397,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('an activity that fails is told, and the policy is as it was', async () => {
+  it('stay unchanged if their activity fails, which is reported', async () => {
     await restart({ settingsActivity: true });
     mockServer.faults.activities({ kind: 'fails', reason: 'error', log: 'E: not on this plan' });
     const error = await expectError(
@@ -409,7 +409,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(patches().length, 1);
   });
 
-  it('cancelled while its activity goes on: the platform is asked to stop it', async () => {
+  it('have their activity stopped on the platform after a cancel', async () => {
     await restart({ settingsActivity: true });
     const planned = await plan('production', daily(7));
     mockServer.hold(true);
@@ -429,7 +429,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     assert.equal(held(), null);
   });
 
-  it('is sent again after 429 and with a new token, and never otherwise', async () => {
+  it('are sent again only after a 429 or with a new token', async () => {
     const planned = await plan('production', daily(7));
     mockServer.faults.answers({ kind: 'limited', seconds: 1 }, { line: /^PATCH /, times: 1 });
     await write(planned);
@@ -453,14 +453,14 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     }
   });
 
-  it('an answer that was lost on the way is no failure where the platform holds what was sent', async () => {
+  it('count as saved if the response was lost but the platform has them', async () => {
     const planned = await plan('production', daily(7));
     mockServer.faults.answers({ kind: 'cut', when: 'after' }, { line: /^PATCH /, times: 1 });
     assert.deepEqual(production(await write(planned))?.policy.schedules, daily(7).schedules);
     assert.equal(patches().length, 1);
   });
 
-  it('still tells the policy where an environment can not be read, and warns of what it does not know', async () => {
+  it('are still shown if an environment cannot be read, with a warning in the plan', async () => {
     mockServer.faults.answers(
       { kind: 'answer', status: 403, body: '{"status":"error","message":"Forbidden"}' },
       { line: /^GET .*\/environments\/main-eu\/backups/ },
@@ -474,7 +474,7 @@ describe('Upsun: how long backups are kept, against the mock', function () {
     );
   });
 
-  it('of an old backup of the schedule the end that the platform set still holds', async () => {
+  it('keep the expiry time that the platform set for an old scheduled backup', async () => {
     const { backups } = mockServer.project();
     const expires_at = platformTimestamp(Date.now() + 5 * DAY);
     const old = makeBackup({

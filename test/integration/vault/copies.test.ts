@@ -63,7 +63,7 @@ const plainFiles = async (at: string) =>
 const code = (expected: string) => (error: unknown) =>
   isClusterBackupError(error) && error.code === expected;
 
-describe('a place for copies', function () {
+describe('a copy location', function () {
   this.timeout(120_000);
   const { signal } = new AbortController();
   const context = { signal, progress: () => undefined };
@@ -99,7 +99,7 @@ describe('a place for copies', function () {
 
   for (const at of [0, 1, 2]) {
     const title = ['a bucket', 'what rclone reaches', 'a folder'][at] ?? '';
-    it(`takes, lists, gives and lets go of files: ${title}`, async () => {
+    it(`stores, lists, reads and deletes files: ${title}`, async () => {
       const store: CopyStore = await openCopies(places()[at]?.[1] ?? '');
       try {
         assert.deepEqual(await store.list('', signal), []);
@@ -132,7 +132,7 @@ describe('a place for copies', function () {
       }
     });
 
-    it(`gets nothing whole of a file that is another by now: ${title}`, async () => {
+    it(`stores no complete copy of a file that has changed meanwhile: ${title}`, async () => {
       const store = await openCopies(places()[at]?.[1] ?? '');
       const file = await fileOf(join(folder, 'changed'), randomBytes(9 << 20));
       await assert.rejects(
@@ -150,7 +150,7 @@ describe('a place for copies', function () {
     });
   }
 
-  it('goes on with an upload that was cut off', async () => {
+  it('resumes an interrupted upload', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'cut'), randomBytes(50 << 20));
     const stop = new AbortController();
@@ -168,7 +168,7 @@ describe('a place for copies', function () {
     store.close();
   });
 
-  it('goes on where a connection broke off, up and down', async () => {
+  it('continues uploads and downloads after a broken connection', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'broken'), randomBytes(20 << 20));
     proxy.inject({ kind: 'reset' }, { when: (method) => method === 'PUT', times: 2 });
@@ -180,7 +180,7 @@ describe('a place for copies', function () {
     store.close();
   });
 
-  it('asks again where the server keeps silent, up and down', async () => {
+  it('retries uploads and downloads if the server stops responding', async () => {
     const options = { endpoint: proxy.address };
     const store = await openS3Store(
       { kind: 's3', bucket: s3.bucket, prefix: 'x', options },
@@ -195,7 +195,7 @@ describe('a place for copies', function () {
     store.close();
   });
 
-  it('takes and gives with a clock that is hours off', async () => {
+  it('stores and reads files with a clock that is hours off', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'clock'), randomBytes(9 << 20));
     const { now } = Date;
@@ -209,7 +209,7 @@ describe('a place for copies', function () {
     store.close();
   });
 
-  it('tells what a full server says, and how long a bucket keeps all', async () => {
+  it('reports the message of a full server, and the retention rule of a bucket', async () => {
     const store = await openCopies(places()[0]?.[1] ?? '');
     const file = await fileOf(join(folder, 'full'), Buffer.from('full'));
     proxy.inject(xml(507, '<Error><Code>XMinioStorageFull</Code></Error>'), {
@@ -229,7 +229,7 @@ describe('a place for copies', function () {
     store.close();
   });
 
-  it('is read by rclone as well as by the client of AWS', async () => {
+  it('is read by both rclone and the AWS client', async () => {
     const config = `[s3]\ntype = s3\nprovider = Other\nenv_auth = true\nendpoint = ${s3.endpoint}\n`;
     await appendFile(join(folder, 'rclone.conf'), config);
     const ours = await openCopies(places()[0]?.[1] ?? '');
@@ -245,7 +245,7 @@ describe('a place for copies', function () {
     assert.equal(createHash('sha256').update(back).digest('hex'), file.sha256);
   });
 
-  it('says what is wrong: keys, address, remote, server', async () => {
+  it('reports wrong keys, a wrong address, an unknown remote and an unreachable server', async () => {
     const list = async (address: string) => (await openCopies(address)).list('', signal);
     const [, address = ''] = places()[0] ?? [];
     const key = process.env['AWS_ACCESS_KEY_ID'];
@@ -265,7 +265,7 @@ describe('a place for copies', function () {
     process.env['PATH'] = path;
   });
 
-  it('clears a folder of what was cut off, and of nothing that is being written', async () => {
+  it('deletes abandoned partial files in a folder, but not one that is being written', async () => {
     const at = join(folder, 'killed');
     const left = join(at, 'prod', 'old.snap.partial');
     await mkdir(join(at, 'prod'), { recursive: true });

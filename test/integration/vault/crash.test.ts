@@ -185,7 +185,7 @@ describe('a process killed in the middle of a change to the vault', function () 
     }
   }
 
-  it('leaves alone what a living process is at', async () => {
+  it('does not clean up the files of a process that is still running', async () => {
     const { vault, folder, remove } = await temporaryVault();
     try {
       const lock = await vault.lock('prod', 'backup');

@@ -46,7 +46,7 @@ describe('a vault on a disk that is full or read-only', function () {
     await rm(top, { recursive: true, force: true });
   });
 
-  it('says that it is full, and keeps nothing half', async () => {
+  it('reports a full disk, and keeps no partial file', async () => {
     const kept = await writeBackup(vault, Buffer.alloc(1 << 20));
     const manifest = someManifest();
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
@@ -70,7 +70,7 @@ describe('a vault on a disk that is full or read-only', function () {
     assert.deepEqual(await vault.list(), [kept]);
   });
 
-  it('says that it is full when only the last bytes do not fit', async () => {
+  it('reports a full disk when only the last bytes do not fit', async () => {
     const manifest = someManifest();
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
     // The last chunk is smaller than the writer's buffer, so the commit is what fails.
@@ -81,7 +81,7 @@ describe('a vault on a disk that is full or read-only', function () {
     assert.equal((await readdir(join(top, 'prod'))).length, 2);
   });
 
-  it('says that it may not write there, and still lists and reads', async () => {
+  it('reports that it is not writable, and still lists and reads', async () => {
     requireUnixFeature('modes');
     const [kept] = await vault.list();
     assert.ok(kept);

@@ -10,7 +10,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const STORED = join(repositoryRoot, 'test/support/stored/version1');
 
-describe('A vault that knows itself, from the command line', function () {
+describe('The identity marker of a backup folder, on the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -48,7 +48,7 @@ describe('A vault that knows itself, from the command line', function () {
   afterEach(unmount);
   const ids = async () => (await at.run(['list', '--quiet'])).out.trim().split('\n');
 
-  it('asks nothing of a new folder, and marks it with the first backup', async () => {
+  it('is written to a new folder with the first backup, without a question', async () => {
     const { code, err } = await at.run(['create', 'prod']);
     assert.equal(code, 0, err);
     assert.ok(existsSync(join(at.vault, '.vault.json')));
@@ -56,7 +56,7 @@ describe('A vault that knows itself, from the command line', function () {
     assert.equal((await ids()).length, 2);
   });
 
-  it('says that its share is not mounted, and writes nothing into the empty folder', async () => {
+  it('reveals an unmounted share, so nothing is written into the empty folder', async () => {
     await mkdir(at.vault);
     mount();
     assert.equal((await at.run(['create', 'prod'])).code, 0);
@@ -86,7 +86,7 @@ describe('A vault that knows itself, from the command line', function () {
     assert.equal((await at.run(['create', 'prod'])).code, 0);
   });
 
-  it('begins another vault there once that was said, and knows both from then on', async () => {
+  it('is created anew with --new-vault, and both folders are accepted afterwards', async () => {
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     const other = `${at.vault}.other`;
     await rename(at.vault, other);
@@ -105,7 +105,7 @@ describe('A vault that knows itself, from the command line', function () {
     assert.equal((await ids()).length, 2);
   });
 
-  it('takes a vault of the first version as it is, and marks it', async () => {
+  it('is added to a backup folder of the first version without other changes', async () => {
     await cp(join(STORED, 'vault'), at.vault, { recursive: true });
     const before = await at.vaultFiles();
     assert.equal((await ids()).length, 2);

@@ -55,7 +55,7 @@ describe('A service user without a home, from the command line', function () {
     return { code, out, err };
   }
 
-  it('backs up, checks, restores and deletes, and is told once what to set', async () => {
+  it('backs up, verifies, restores and deletes, and is told once which variable to set', async () => {
     const made = await run('create', 'prod', '--json');
     const { backup } = JSON.parse(made.out) as { backup: { manifest: { id: string } } };
     const { id } = backup.manifest;

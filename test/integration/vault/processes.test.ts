@@ -8,7 +8,7 @@ import { waitFor } from '../../programs/wait';
 import { runChild, startChild } from '../../support/crash/child';
 import { clock, temporaryVault, withCode, writeBackup } from '../../unit/vault/fixtures';
 
-describe('several processes on one vault', function () {
+describe('the lock of a backup folder with several processes', function () {
   this.timeout(180_000);
   let vault: Awaited<ReturnType<typeof temporaryVault>>['vault'];
   let folder: string;
@@ -23,7 +23,7 @@ describe('several processes on one vault', function () {
     return child;
   }
 
-  it('one at a time, and the other is told who and since when', async () => {
+  it('has one holder at a time, and names the holder and its start time to others', async () => {
     const child = await lockedChild();
     try {
       await assert.rejects(vault.lock('prod', 'backup'), (error: Error) => {
@@ -40,7 +40,7 @@ describe('several processes on one vault', function () {
     }
   });
 
-  it('a killed holder is not waited for', async () => {
+  it('is taken over at once if its holder was killed', async () => {
     const child = await lockedChild();
     child.kill('SIGKILL');
     await once(child, 'close');
@@ -51,7 +51,7 @@ describe('several processes on one vault', function () {
     await lock.release();
   });
 
-  it('a holder on another machine counts as gone when its heart stops', async () => {
+  it('is taken over from another machine only after its heartbeat stops', async () => {
     await (await vault.lock('prod', 'backup')).release();
     // The lock of a machine that lost power.
     const holder = {
@@ -73,7 +73,7 @@ describe('several processes on one vault', function () {
     await lock.release();
   });
 
-  it('a lock that was lost says so', async () => {
+  it('signals its holder when it is lost', async () => {
     const hasty = openFolderVault({ folder, clock, staleMs: 3_000 });
     const lock = await hasty.lock('prod', 'backup');
     const lost = once(lock.signal, 'abort');
@@ -83,7 +83,7 @@ describe('several processes on one vault', function () {
     await lock.release();
   });
 
-  it('a lock beats while it is held', async () => {
+  it('updates its heartbeat while it is held', async () => {
     const hasty = openFolderVault({ folder, clock, staleMs: 3_000 });
     const lock = await hasty.lock('prod', 'backup');
     const beat = async () => (await lstat(join(folder, 'prod', '.lock'))).mtimeMs;
@@ -98,7 +98,7 @@ describe('several processes on one vault', function () {
     await next.release();
   });
 
-  it('never two at once, with several at it, also when they find a stale lock', async () => {
+  it('is never held twice, even if several processes find it stale', async () => {
     await (await vault.lock('prod', 'backup')).release();
     await mkdir(join(folder, 'prod', '.lock'));
     await utimes(join(folder, 'prod', '.lock'), new Date(0), new Date(0));
@@ -106,7 +106,7 @@ describe('several processes on one vault', function () {
     for (const { code, errors } of results) assert.equal(code, 0, errors);
   });
 
-  it('no change of a manifest is lost', async () => {
+  it('prevents concurrent changes to a manifest from being lost', async () => {
     const { manifest } = await writeBackup(vault);
     const names = ['a', 'b', 'c'];
     const runs = names.map((name) => runChild(folder, 'append', 0, `${manifest.id} ${name} 8`));

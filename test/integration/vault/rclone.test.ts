@@ -16,7 +16,7 @@ import { openRcloneStore } from '../../../src/vault/copies/rclone';
 const code = (expected: string) => (error: unknown) =>
   isClusterBackupError(error) && error.code === expected;
 
-describe('Copies by rclone', function () {
+describe('Copies made with rclone', function () {
   this.timeout(180_000);
   const { signal } = new AbortController();
   const context = { signal, progress: () => undefined };
@@ -62,7 +62,7 @@ describe('Copies by rclone', function () {
 
   // The tests of all locations use this machine's version.
   for (const suite of ['bullseye', 'sid'] as const) {
-    it(`are verified where they are, with the rclone of Debian ${suite}`, async () => {
+    it(`are verified at their location, with the rclone of Debian ${suite}`, async () => {
       use(await ensureRcloneOf(suite));
       const inner = `${suite} 100% #1?`;
       const store = openRcloneStore(`box:${inner}`);
@@ -89,7 +89,7 @@ describe('Copies by rclone', function () {
     });
   }
 
-  it('get no name when they differ from the backup', async () => {
+  it('are deleted if they differ from the backup', async () => {
     // The file is replaced after it was read, just before rclone sends it.
     const programs = join(folder, 'replacing');
     const rclone = await ensureDebianPackage('rclone', 'rclone', noLog);
@@ -107,7 +107,7 @@ describe('Copies by rclone', function () {
     assert.deepEqual(await readdir(join(folder, 'there', 'swapped', 'prod')), []);
   });
 
-  it('are never taken for missing where they can’t be read', async () => {
+  it('are never treated as missing if they cannot be read', async () => {
     const closed = join(folder, 'there', 'closed');
     await mkdir(join(closed, 'inner', 'prod'), { recursive: true });
     await writeFile(join(closed, 'inner', 'prod', 'x'), 'x');
@@ -135,7 +135,7 @@ describe('Copies by rclone', function () {
     }
   });
 
-  it('say that the configuration of rclone has a password', async () => {
+  it('report that the rclone configuration has a password', async () => {
     const own = process.env['RCLONE_CONFIG'];
     const locked = join(folder, 'locked.conf');
     await writeFile(
@@ -150,7 +150,7 @@ describe('Copies by rclone', function () {
     }
   });
 
-  it('lie on an SFTP server', async () => {
+  it('can be stored on an SFTP server', async () => {
     const server = await startSshServer();
     try {
       const config = [

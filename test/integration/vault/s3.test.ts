@@ -16,7 +16,7 @@ type Found = (error: null, ...found: unknown[]) => void;
 const MB = 1 << 20;
 const NAME = 'prod/x.snap';
 
-describe('a storage service that', function () {
+describe('a storage service', function () {
   this.timeout(30_000);
   const { signal } = new AbortController();
   const context = { signal, progress: () => undefined };
@@ -96,7 +96,7 @@ describe('a storage service that', function () {
     ['sends a page byte by byte', { list: 'dripping' }, list, 'unreachable', /not complete/],
   ];
   for (const [title, behaviour, run, code, message] of failures) {
-    it(`${title} is reported with its reason`, async () => {
+    it(`that ${title} is reported with its reason`, async () => {
       const store = await open({}, { longest: 1_000 });
       await store.put(NAME, small, context);
       await store.put('prod/y.snap', small, context);
@@ -106,7 +106,7 @@ describe('a storage service that', function () {
     });
   }
 
-  it('hides whether a file exists from users who may not list is not taken for an empty one', async () => {
+  it('that hides files from users who may not list is not treated as empty', async () => {
     mock.behaviour = { denied: ['s3:ListBucket'] };
     const store = await open();
     const { message } = await expectError(store.read(NAME, signal), 'copies.denied');
@@ -114,7 +114,7 @@ describe('a storage service that', function () {
     store.close();
   });
 
-  it('is busy or silent for a moment gets the request again', async () => {
+  it('that is briefly busy or silent gets the request again', async () => {
     mock.behaviour = { slowDown: 1, silent: 1 };
     const store = await open({}, { silence: 300 });
     assert.equal(await store.put(NAME, small, context), 'checksum');
@@ -128,7 +128,7 @@ describe('a storage service that', function () {
     ['encrypts, and reports no checksum,', { hasOpaqueTags: true }, {}, 'readBack'],
   ];
   for (const [title, behaviour, env, check] of checks) {
-    it(`${title} verifies copies (${check}), and goes on with an upload that was cut off`, async () => {
+    it(`that ${title} verifies copies (${check}), and resumes an interrupted upload`, async () => {
       Object.assign(process.env, env);
       mock.behaviour = behaviour;
       const store = await open();
@@ -151,7 +151,7 @@ describe('a storage service that', function () {
     });
   }
 
-  it('stores something else is found out, and the copy is deleted', async () => {
+  it('that corrupts a copy is detected, and the copy is deleted', async () => {
     mock.behaviour = { isCorrupting: true, hasOpaqueTags: true };
     const store = await open();
     await expectError(store.put(NAME, small, context), 'copies.mismatch');
@@ -159,7 +159,7 @@ describe('a storage service that', function () {
     store.close();
   });
 
-  it('keeps versions keeps none of a copy that was replaced or deleted', async () => {
+  it('with versioning keeps no version of a replaced or deleted copy', async () => {
     mock.behaviour = { isVersioned: true };
     const store = await open();
     await store.put(NAME, small, context);
@@ -180,7 +180,7 @@ describe('a storage service that', function () {
     store.close();
   });
 
-  it('is set in a profile is asked, with the keys that the file has now', async () => {
+  it('from a profile is used with the keys that the file currently has', async () => {
     const profile = (key: string) =>
       `[profile own]\nendpoint_url = ${mock.address}\naws_access_key_id = ${key}\naws_secret_access_key = x\n`;
     await writeFile(join(folder.path, 'config'), profile('TWO'));
@@ -200,7 +200,7 @@ describe('a storage service that', function () {
     store.close();
   });
 
-  it('is behind a proxy is reached through it', async () => {
+  it('behind a proxy is reached through that proxy', async () => {
     process.env['HTTP_PROXY'] = mock.address;
     const store = await open({ endpoint: 'http://s3.invalid:9000' });
     assert.equal(await store.put(NAME, large, context), 'checksum');

@@ -35,7 +35,7 @@ describe('A bucket without an endpoint in its address', function () {
       execFile('unshare', args, options, (_, out, err) => resolve(out + err));
     });
 
-  it('is one of Amazon, unless the environment or the profile names another service', async () => {
+  it('is at Amazon, unless the environment or the profile names another service', async () => {
     const profile = '[profile own]\nendpoint_url = https://store.example.test\nregion = here\n';
     await writeFile(join(folder.path, '.aws', 'config'), profile);
     assert.match(await attempt({}), /backups\.s3\.eu-west-1\.amazonaws\.com/);

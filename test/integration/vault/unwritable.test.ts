@@ -10,7 +10,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 const valueOf = async (consul: RunningConsul) =>
   (await consul.request('GET', '/v1/kv/greeting?raw')).body.toString();
 
-describe('A vault that can’t be written, from the command line', function () {
+describe('A backup folder that is not writable, on the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -50,7 +50,7 @@ describe('A vault that can’t be written, from the command line', function () {
     ['read-only', makeReadOnly],
     ['full', fill],
   ] as const) {
-    it(`does not stand in the way of a restore: ${state}`, async () => {
+    it(`does not block a restore without a safety backup: ${state}`, async () => {
       await make();
       const plan = await at.run(['restore', id, '--to', 'prod', '--dry-run']);
       assert.equal(plan.code, 0, plan.err);
@@ -64,7 +64,7 @@ describe('A vault that can’t be written, from the command line', function () {
       assert.equal(await valueOf(consul), 'before');
     });
 
-    it(`shows what a check found, though it can’t be kept: ${state}`, async () => {
+    it(`shows the result of a verification, although it cannot be saved: ${state}`, async () => {
       await make();
       const { code, out, err } = await at.run(['verify', id]);
       assert.equal(code, 0, err);
@@ -73,14 +73,14 @@ describe('A vault that can’t be written, from the command line', function () {
     });
   }
 
-  it('is made room in: a backup can be deleted from a disk without a free byte', async () => {
+  it('allows deleting a backup when the disk is completely full', async () => {
     await fill();
     const { code, err } = await at.run(['delete', id, '--yes']);
     assert.equal(code, 0, err);
     assert.deepEqual(await readdir(join(at.vault, 'prod')), []);
   });
 
-  it('notes in the backup that it was restored, where it can', async () => {
+  it('records a restore in the manifest once it is writable', async () => {
     const { code, err } = await at.run(['restore', id, '--to', 'prod', '--yes']);
     assert.equal(code, 0, err);
     const { backup } = (await at.json(['show', id])) as {

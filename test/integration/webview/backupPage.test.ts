@@ -57,14 +57,14 @@ describe('The page of a backup, in a browser', function () {
       { timeoutMs: 30_000 },
     );
 
-  it('says first that it is incomplete, what it lacks, and once why', async () => {
+  it('shows first that the backup is incomplete, what is missing, and the reason only once', async () => {
     const regions = await page.page.getByRole('region').allInnerTexts();
     assert.match(regions[0] ?? '', /^Incomplete\s+Missing: volume orders on node2\./);
     assert.equal(regions.join('\n').split(REASON).length - 1, 1);
     assert.match(regions[1] ?? '', /Secrets have no payload\./);
   });
 
-  it('lists what is inside, and opens a thing from the keyboard', async () => {
+  it('lists the contents, and opens an object with the keyboard', async () => {
     const { id } = await asked({ folder: '', text: '' });
     const entries = [
       { path: 'service/', kind: 'folder', things: 1, size: 300 },
@@ -99,7 +99,7 @@ describe('The page of a backup, in a browser', function () {
     await asked({ folder: '', text: 'a.txt' });
   });
 
-  it('goes on into files behind what is known at once, and says what it left out', async () => {
+  it('searches inside files after it shows the path matches, and says what it skipped', async () => {
     const { id } = await asked({ folder: '', text: 'a.txt' });
     const known = { path: 'volume/node1/data/a.txt', kind: 'file', by: 'path' };
     await page.reply({ type: 'rows', id, rows: { entries: [known], files: 900 } });
@@ -117,7 +117,7 @@ describe('The page of a backup, in a browser', function () {
     await grid.getByText('Not searched: 2 binary files, 1 file over 256 MiB').waitFor();
   });
 
-  it('sorts from the keyboard, and says how', async () => {
+  it('sorts with the keyboard, and shows the sort order', async () => {
     await page.page.getByRole('searchbox', { name: 'Find in the contents' }).fill('');
     await asked({ folder: '', text: '' });
     const grid = page.page.getByRole('treegrid');
@@ -141,7 +141,7 @@ describe('The page of a backup, in a browser', function () {
     assert.equal(await sorted().getAttribute('aria-sort'), 'ascending');
   });
 
-  it('reads a large file again only when one wants to look inside', async () => {
+  it('reads a large file again only when the user asks for its contents', async () => {
     const before = (await page.sent()).length;
     const large = { ...state, shown: { ...state.shown, size: 5e9 } };
     await page.reply({ type: 'state', name: 'large.swarm.tar', state: large, file: 'same' });
@@ -150,12 +150,12 @@ describe('The page of a backup, in a browser', function () {
     assert.equal((await page.sent()).at(-1)?.type, 'rows');
   });
 
-  it('needs no scrolling sideways in 300 pixels', async () => {
+  it('needs no horizontal scrolling at 300 pixels', async () => {
     assert.deepEqual(await page.measureLayout(), { width: 300, nameless: [] });
     assert.deepEqual(page.browserErrors, []);
   });
 
-  it('tells copies that were verified from those that can’t be read', async () => {
+  it('distinguishes verified copies from unreadable ones', async () => {
     const made = '2026-12-20T09:00:00.000Z';
     const unreadable = { at: made, code: 'copies.denied', message: 'Access Denied.' };
     const copies = [
@@ -170,7 +170,7 @@ describe('The page of a backup, in a browser', function () {
     assert.match(details, /s3:\/\/two\s+made .*, NOT READABLE since [^\n]*: Access Denied\./);
   });
 
-  it('offers the next step while it reads, is locked, or has changed on disk', async () => {
+  it('offers the next step while the file is being read, is locked, or has changed on disk', async () => {
     const progress = { phase: 'Reading', done: 1, total: 4, unit: 'bytes' };
     for (const [change, name, type] of [
       [{ state: { kind: 'reading', progress } }, 'Cancel', 'cancel'],

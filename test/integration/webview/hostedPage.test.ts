@@ -45,7 +45,7 @@ describe('The page of a backup on a platform, in a browser', function () {
   const show = (more: { hosted?: HostedBackup; gone?: boolean; updates?: boolean } = {}) =>
     page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }, new Date()) });
 
-  it('shows all that is known, its components and restores in words, in 400 pixels', async () => {
+  it('shows all details, components and restores as text, within 400 pixels', async () => {
     await show();
     const text = await page.page.locator('main').innerText();
     for (const known of [
@@ -75,7 +75,7 @@ describe('The page of a backup on a platform, in a browser', function () {
     assert.match(await page.page.locator('main').innerText(), /This page updates automatically/);
   });
 
-  it('offers what can be done, and no more', async () => {
+  it('offers only the actions that are possible', async () => {
     await show();
     const button = (name: string) => page.page.getByRole('button', { name });
     assert.ok(await button('Restore…').isDisabled());
@@ -97,7 +97,7 @@ describe('The page of a backup on a platform, in a browser', function () {
   });
 });
 
-describe('The plan of a restore on the platform’s side, in a browser', function () {
+describe('The plan of a restore on a platform, in a browser', function () {
   this.timeout(180_000);
   let page: ScreenPage<PlanRequest>;
 
@@ -141,7 +141,7 @@ describe('The plan of a restore on the platform’s side, in a browser', functio
       },
     });
 
-  it('tells the backup, what holds without an answer, and what comes first', async () => {
+  it('shows the backup, the default answers and the safety backup', async () => {
     await show();
     const text = await page.page.locator('main').innerText();
     assert.match(text, /Upsun \/ Platform\.sh/);

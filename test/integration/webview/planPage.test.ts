@@ -33,7 +33,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.equal(await page.page.locator('tbody tr:not(.group)').count(), ROWS);
   };
 
-  it('stays fluent with thousands of rows, and draws only what has changed', async function () {
+  it('stays fast with thousands of rows, and redraws only what has changed', async function () {
     const first = await page.show({ plan: itemisedPlan(many()) });
     const row = page.page.locator('[data-key="row:service/s1000"]');
     await drawn();
@@ -77,7 +77,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.equal(await page.page.locator('tbody input:checked').count(), 0);
   });
 
-  it('offers what is left for another restore, but not while this one runs', async () => {
+  it('offers a follow-up restore, but not while this restore runs', async () => {
     const only = [{ kind: 'dump', name: 'shop_db/dump' }];
     const line = { severity: 'warning', code: 'x', title: 'Load the dump afterwards' } as const;
     const items = [{ ...line, afterwards: { action: 'Load Dump…', only } }];
@@ -92,7 +92,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.deepEqual((await page.sent()).at(-1), { type: 'afterwards', only });
   });
 
-  it('needs no scrolling sideways in 300 pixels, and has room for a name', async () => {
+  it('needs no horizontal scrolling at 300 pixels, and has room for a name', async () => {
     await page.page.setViewportSize({ width: 300, height: 800 });
     const differing = { code: 'differs', differences: ['Image'] };
     await page.show({
@@ -169,7 +169,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.equal(await filter.inputValue(), 's29');
   });
 
-  it('opens the field for a name by a button; Escape puts the name back, Enter keeps it', async () => {
+  it('opens the rename field with a button, and Escape discards the name while Enter keeps it', async () => {
     const plan = itemisedPlan([change('volume/n1/data', { renamable: true })]);
     await page.show({ plan });
     const opener = page.page.getByRole('button', { name: 'Rename data…' });
@@ -211,7 +211,7 @@ describe('The page of a restore plan in a browser', function () {
     await page.page.locator('#restore:enabled').waitFor();
   });
 
-  it('shows a heading that is scrolled to below its own header', async () => {
+  it('keeps a heading visible below the page header when it is scrolled to', async () => {
     await page.show({ plan: itemisedPlan(many()) });
     const heading = page.page.getByRole('heading', { name: 'What happens to each object' });
     await heading.evaluate((element) => element.scrollIntoView());
@@ -221,7 +221,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.ok(top < 200);
   });
 
-  it('tells of a restore that is over as of something past, failures to be seen alone', async () => {
+  it('shows a finished restore as results, and can filter for failures', async () => {
     const changes = [change('service/a', { renamable: true }), change('service/b')];
     const plan = itemisedPlan(changes);
     await page.show({ plan });
@@ -248,7 +248,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.match(await rows.innerText(), /Failed\s+The engine said no/);
   });
 
-  it('takes answers, a secret and what is accepted of a restore as a whole', async () => {
+  it('accepts answers, a secret and accepted risks for a restore of a whole cluster', async () => {
     const { changes: _, ...whole } = itemisedPlan([], {
       possible: false,
       safetyBackup: false,
@@ -296,7 +296,7 @@ describe('The page of a restore plan in a browser', function () {
     assert.deepEqual(last?.type === 'choose' && last.choices.answers, {});
   });
 
-  it('takes what holds for all objects: those that are there, missing nodes, what is accepted', async () => {
+  it('accepts choices for all objects: conflicts, missing nodes and accepted risks', async () => {
     const changes = [
       change('config/site', { action: 'conflict', code: 'differs', reason: 'It differs' }),
       change('service/queue', {

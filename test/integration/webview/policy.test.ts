@@ -27,7 +27,7 @@ describe('The page of a cluster’s policy in a browser', function () {
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
-  it('edits, names what would go before anything is saved, and asks for a review', async () => {
+  it('lists the backups that an edit would delete before it is saved, and asks for a review', async () => {
     await show();
     await kept(1).fill('10');
     const gone = screen.page.getByRole('table', { name: 'Backups deleted at the next prune' });
@@ -48,7 +48,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     });
   });
 
-  it('says beside the field what comes of it, with the review in sight, in 300 pixels', async () => {
+  it('shows the effect beside the field, with the review button visible, at 300 pixels', async () => {
     await screen.page.setViewportSize({ width: 300, height: 700 });
     await show();
     await kept(1).fill('10');
@@ -93,7 +93,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     }
   });
 
-  it('has what was typed kept, and shows it again where it was closed with it', async () => {
+  it('saves a draft of the edits, and shows it again when it is reopened', async () => {
     await show();
     await kept(1).fill('10');
     const kept10 = (await screen.sent()).findLast(({ type }) => type === 'keep');
@@ -118,7 +118,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.equal(await saved.count(), 0);
   });
 
-  it('draws no forecast of backups that follow each other too closely, and says so', async () => {
+  it('draws no forecast for more than one backup per minute, and says so', async () => {
     await show(shownPolicy({ own: { schedules: [{ interval: '2s', count: 30 }] } }));
     await screen.page.getByText('more than one backup per minute').waitFor();
     assert.ok(!(await slider().isVisible()));
@@ -126,7 +126,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     await drawing().first().waitFor();
   });
 
-  it('says what is wrong beside the field, and lets nothing wrong be reviewed', async () => {
+  it('shows an error beside an invalid field, and disables the review', async () => {
     await show();
     await screen.page.getByText('More settings (2 set)').click();
     const zone = screen.page.getByLabel('Time zone');
@@ -142,7 +142,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.match(await screen.page.getByRole('status').innerText(), /undone/);
   });
 
-  it('moves the date by keys and by the pointer, and tells the storage there', async () => {
+  it('moves the date with keys and the pointer, and shows the total size at that date', async () => {
     await show();
     await slider().focus();
     await screen.page.keyboard.press('PageDown');
@@ -163,7 +163,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.match((await drawing().first().getAttribute('aria-label')) ?? '', /Pinned/);
   });
 
-  it('lets the date be dragged on while the page is drawn anew', async () => {
+  it('keeps dragging the date while the page is redrawn', async () => {
     await show();
     await drawing().first().scrollIntoViewIfNeeded();
     const seen = await drawing().first().boundingBox();
@@ -217,7 +217,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     await screen.page.getByText('Unknown time zone.').waitFor();
   });
 
-  it('gives a cluster schedules of its own, and takes the file’s again', async () => {
+  it('gives a cluster its own schedules, and switches back to those of the file', async () => {
     const { own: _, ...rest } = shownPolicy();
     await show({ ...rest, inherited: { schedules: [{ interval: '1d', count: 7 }] } });
     await screen.page.getByText('This is the default of the configuration file.').waitFor();
@@ -232,7 +232,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.ok(await button('Review the Change…').isDisabled());
   });
 
-  it('shows the review with what goes, saves the plan that was shown, and goes back', async () => {
+  it('shows the review with the backups to delete, saves the shown plan, and goes back', async () => {
     const item = { severity: 'warning', code: 'policy.goes', title: '13 backups go' } as const;
     await show(shownPolicy({ review: { kind: 'cluster', items: [item], asks: true, number: 4 } }));
     assert.equal(await focused(), 'review-title');
@@ -243,7 +243,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.deepEqual(await last(), { type: 'back' });
   });
 
-  it('opens the configuration at what is edited there', async () => {
+  it('opens the configuration at a setting that can only be edited there', async () => {
     await show();
     await button('Open encryption in the configuration').click();
     assert.deepEqual(await last(), { type: 'open', on: 'encryption' });
@@ -258,7 +258,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.equal(await button('Add Schedule').count(), 0);
   });
 
-  it('keeps what was typed where the file was changed meanwhile', async () => {
+  it('keeps the edits if the file was changed meanwhile', async () => {
     await show();
     await kept(1).fill('10');
     const problem = { message: 'x', next: 'y', code: 'core.planChanged', cancelled: false };
@@ -271,7 +271,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     await screen.page.getByText('From the file: 50').waitFor();
   });
 
-  it('follows the pointer with 500 backups', async () => {
+  it('stays responsive while the date is moved with 500 backups', async () => {
     await show(shownPolicy({ backups: backupsEvery(1, 500) }));
     await kept(1).fill('400');
     await screen.page.getByText('With the change', { exact: true }).waitFor();

@@ -9,7 +9,7 @@ const TURNED = '\u202egpj.exe\u2066\u200b';
 const HOSTILE = `${MARKUP}${TURNED}`;
 const SEEN = `${MARKUP}\\u{202e}gpj.exe\\u{2066}\\u{200b}`;
 
-describe('What others wrote, on the page of a cluster’s policy', function () {
+describe('Untrusted text on the policy page', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
@@ -42,7 +42,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     await screen.page.getByRole('heading', { name: 'Policy: <img' }).waitFor();
   };
 
-  it('is text wherever it stands: nothing of it becomes an element, or runs', async () => {
+  it('is shown as text everywhere, and never becomes an element or runs', async () => {
     await show();
     assert.equal(await screen.page.locator('img, a, script:not([nonce])').count(), 0);
     assert.equal(await screen.page.locator('[onerror]').count(), 0);
@@ -52,7 +52,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     assert.deepEqual(screen.browserErrors, []);
   });
 
-  it('can’t turn a path, a label or a command round unseen', async () => {
+  it('cannot invisibly reverse a path, a label or a command', async () => {
     await show();
     const texts = await screen.page
       .locator('header p, #file-settings [data-title="Value"]')
@@ -61,7 +61,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     for (const text of texts) assert.ok(text.includes(SEEN), text);
   });
 
-  it('is seen in the labels of what goes', async () => {
+  it('is made visible in the labels of the backups to delete', async () => {
     const backups = backupsEvery(1, 24).map((one) => ({ ...one, label: HOSTILE }));
     const own = { schedules: [{ interval: '1h', count: 2 }] };
     await screen.reply({ type: 'policy', shown: shownPolicy({ own, backups }) });
@@ -72,7 +72,7 @@ describe('What others wrote, on the page of a cluster’s policy', function () {
     assert.equal(await screen.page.locator('img').count(), 0);
   });
 
-  it('would be stopped by the page’s policy even if it came through', async () => {
+  it('would be blocked by the content security policy even if it were inserted', async () => {
     await show();
     await screen.page.evaluate((markup) => {
       const box = document.createElement('div');

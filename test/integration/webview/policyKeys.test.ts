@@ -32,7 +32,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
     assert.fail(`Tab never comes to ${String(wanted)}`);
   };
 
-  it('comes to every control once, in the order in which they stand, and shows where it is', async () => {
+  it('reaches every control once, in page order, with a visible focus', async () => {
     // All controls that a user could click, in page order.
     const controls = await screen.page.evaluate(() => {
       const all = [

@@ -43,7 +43,7 @@ const walk: Recovery = {
 };
 const seen: RecoveryState = { cluster: 'prod', recovery: walk, at: '2026-11-22T09:30:00Z' };
 
-describe('The page of the walk back from lost quorum in a browser', function () {
+describe('The quorum recovery page in a browser', function () {
   this.timeout(60_000);
   let screen: ScreenPage<SheetRequest>;
 
@@ -59,7 +59,7 @@ describe('The page of the walk back from lost quorum in a browser', function () 
   const show = (shown: RecoveryState) => screen.reply({ shown: quorumRecoverySheet(shown) });
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
 
-  it('is no wider than a narrow window, with all opened, and every control has a name', async () => {
+  it('fits a narrow window with everything expanded, and every control has a name', async () => {
     await show(seen);
     await screen.page.getByText('Join managers').click();
     await screen.page.getByText('docker swarm join').waitFor();
@@ -77,7 +77,7 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     assert.deepEqual(outlines, ['none', 'solid', 'none']);
   });
 
-  it('keeps the keyboard where it was while the engines are asked', async () => {
+  it('keeps the keyboard focus while the engines are queried', async () => {
     await show(seen);
     await screen.page.getByRole('button', { name: 'Refresh' }).focus();
     await screen.page.keyboard.press('Enter');
@@ -88,7 +88,7 @@ describe('The page of the walk back from lost quorum in a browser', function () 
     assert.deepEqual(await screen.sent(), [{ type: 'ready' }, { type: 'refresh', on: undefined }]);
   });
 
-  it('gives the keyboard back to a step that came to nothing, and goes on to the next after one', async () => {
+  it('returns the focus to a step that did not succeed, and moves it on after a success', async () => {
     await show(seen);
     await screen.page.getByLabel('Address').fill('10.0.0.1');
     await screen.page.getByRole('button', { name: 'Run Step…' }).focus();

@@ -41,11 +41,11 @@ describe('The page of a platform’s retention in a browser', function () {
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
-  it('asks for what it shows', async () => {
+  it('requests its data when it opens', async () => {
     assert.deepEqual(await screen.sent(), [{ type: 'ready' }]);
   });
 
-  it('draws a year of backups: those there are and those to come, by what keeps them', async () => {
+  it('draws a year of existing and future backups, by the rule that keeps them', async () => {
     await show();
     const figure = drawing();
     assert.equal(await figure.count(), 1);
@@ -75,7 +75,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(total.reduce((sum, count) => sum + count, 0) >= 8_760);
   });
 
-  it('moves the date with the keyboard, and says in words what there is then', async () => {
+  it('moves the date with the keyboard, and describes the backups at that date', async () => {
     await show();
     const value = async () => Number(await slider().inputValue());
     assert.equal(await value(), 0);
@@ -114,7 +114,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(Math.abs(Number(await slider().inputValue()) - 91) <= 1);
   });
 
-  it('shows the backups of one environment at a time: the policy holds for each by itself', async () => {
+  it('shows the backups of one environment at a time', async () => {
     const settings = retentionSettings();
     const existing = settings.kinds[0]?.existing ?? [];
     existing.forEach((backup, at) => (backup.group = at < 3 ? 'main' : 'shop-2'));
@@ -126,7 +126,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.match((await slider().getAttribute('aria-valuetext')) ?? '', /: 2 backups/);
   });
 
-  it('shows a shorter stretch, in finer steps', async () => {
+  it('shows a shorter period in finer steps', async () => {
     await show();
     await screen.page.getByRole('combobox', { name: 'Show' }).selectOption('Next week');
     assert.equal(await slider().getAttribute('max'), String(7 * 24));
@@ -136,7 +136,7 @@ describe('The page of a platform’s retention in a browser', function () {
     );
   });
 
-  it('says what is wrong as one types, beside the field, and lets nothing wrong be reviewed', async () => {
+  it('shows an error beside an invalid field while typing, and disables the review', async () => {
     await show();
     const review = button('Review the Change…');
     assert.ok(await review.isDisabled());
@@ -162,7 +162,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await review.isEnabled());
   });
 
-  it('says beside one field that another has made it wrong', async () => {
+  it('shows an error beside a field that another field made invalid', async () => {
     await show();
     await screen.page.getByLabel('In total: keep at most').fill('1');
     assert.match(
@@ -177,7 +177,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await screen.page.getByText(/add up to 19, but the maximum is 5/).waitFor();
   });
 
-  it('draws what holds above what is edited, and marks what goes', async () => {
+  it('draws the current policy above the edited one, and marks the backups to delete', async () => {
     await show();
     await kept(1).fill('2');
     await screen.page.getByText('With the change', { exact: true }).waitFor();
@@ -205,7 +205,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.equal(await focused(), 'tab-production');
   });
 
-  it('adds and removes schedules, and the focus goes along', async () => {
+  it('adds and removes schedules, and moves the focus accordingly', async () => {
     await show();
     await button('Add Schedule').click();
     assert.equal(await screen.page.getByRole('group', { name: /^Schedule / }).count(), 4);
@@ -230,7 +230,7 @@ describe('The page of a platform’s retention in a browser', function () {
     });
   });
 
-  it('goes through the kinds with the arrow keys, names the default policy, and keeps what was typed', async () => {
+  it('switches environment types with the arrow keys, names the default, and keeps edits', async () => {
     await show();
     await kept(1).fill('3');
     await screen.page.getByRole('tab', { name: 'Production · edited' }).focus();
@@ -254,7 +254,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await again.close();
   });
 
-  it('can only be read where the platform says so, with the reason on top', async () => {
+  it('is read-only if the platform allows no changes, with the reason on top', async () => {
     const reason = 'The plan of this project does not let it be changed.';
     await show({ settings: retentionSettings({ editable: reason }) });
     await screen.page.getByRole('region', { name: 'These settings are read-only' }).waitFor();
@@ -268,7 +268,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await slider().isEnabled());
   });
 
-  it('shows the very request with what has to be known, and sends or goes back', async () => {
+  it('shows the exact request with its warnings, and sends it or goes back', async () => {
     const items = [
       { severity: 'info', code: 'upsun.all', title: 'All of it is sent' },
       { severity: 'warning', code: 'upsun.goes', title: 'Two backups go', detail: 'a2, a3' },
@@ -294,7 +294,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.equal(await focused(), 'tab-production');
   });
 
-  it('sends nothing that something stands in the way of', async () => {
+  it('disables sending if there is a blocker', async () => {
     const blocker = { severity: 'blocker', code: 'upsun.no', title: 'It can’t be' } as const;
     await show({
       review: { ...retentionPlan({ items: [blocker] }), kind: 'production', asks: true, number: 1 },
@@ -304,7 +304,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await button('Back').isEnabled());
   });
 
-  it('keeps what was typed when the settings were changed meanwhile, and shows them', async () => {
+  it('keeps the edits if the settings were changed meanwhile, and shows the new settings', async () => {
     await show();
     await kept(1).fill('3');
     const settings = retentionSettings();
@@ -324,7 +324,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.match(await screen.page.getByRole('status').innerText(), /settings were changed/);
   });
 
-  it('shows the new settings after they were sent, and what was typed is typed no more', async () => {
+  it('shows the new settings after they were sent, and clears the edits', async () => {
     await show();
     await kept(1).fill('3');
     const settings = retentionSettings();
@@ -337,7 +337,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await button('Review the Change…').isDisabled());
   });
 
-  it('can be stopped while it asks, and says what failed with a code and what to do', async () => {
+  it('can be cancelled while loading, and shows a failure with its code and next step', async () => {
     await screen.reply({
       type: 'policy',
       shown: { cluster: 'shop', system: 'Upsun', busy: 'reading' },

@@ -49,7 +49,7 @@ describe('The command line on Windows', function () {
     return out;
   }
 
-  it('backs up, lists, checks and restores, however drive and cluster are written', async () => {
+  it('backs up, lists, verifies and restores, whatever the case of drive and cluster name', async () => {
     const vault = asWindowsPath(join(folder.path, 'vault'));
     configure('Prod', vault);
     await ok('create', 'Prod');

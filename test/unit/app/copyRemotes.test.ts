@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { blankSecrets } from '../../../src/app/copyRemotes';
 
 describe('Remotes of rclone on the recovery sheet', () => {
-  it('leave out every secret, and keep what leads to the storage', () => {
+  it('have every secret blanked, and keep the settings that locate the storage', () => {
     const secrets = {
       sas_url: 'https://a.example.com/c?sig=abc',
       key: 'abc',

@@ -88,7 +88,7 @@ describe('the passphrases of a cluster', function () {
     return buffer(await (await loadEncryptor()).decrypt(bytes, secrets));
   };
 
-  it('are told apart by the first bytes of its backups', async () => {
+  it('are matched to its backups by reading only their first bytes', async () => {
     await store('the first one', '2026-01-01T00:00:00Z');
     await store('the second one', '2026-02-01T00:00:00Z');
     assert.deepEqual(
@@ -99,7 +99,7 @@ describe('the passphrases of a cluster', function () {
     assert.deepEqual(await tried({ passphrase: 'the first one' }, true), ['neither']);
   });
 
-  it('open a backup also when they are former ones, or hold what Windows left', async () => {
+  it('open a backup also if they are previous passphrases or have a BOM and carriage return', async () => {
     const { path } = await store('the first one', '2026-01-01T00:00:00Z');
     assert.deepEqual(await opened(path, 'another', 'wrong', 'the first one'), CONTENT);
     assert.deepEqual(await opened(path, '\ufeffthe first one\r'), CONTENT);
@@ -109,7 +109,7 @@ describe('the passphrases of a cluster', function () {
     );
   });
 
-  it('can be changed for old backups, which keep all that is known of them', async () => {
+  it('can be changed for old backups, which keep their manifest details', async () => {
     const old = await store('the first one', '2026-01-01T00:00:00Z');
     const strange = await store('a stranger', '2026-01-02T00:00:00Z');
     const now = await store('the second one', '2026-02-01T00:00:00Z');
@@ -136,7 +136,7 @@ describe('the passphrases of a cluster', function () {
     assert.equal(sha256.content, oldSums.content);
   });
 
-  it('finish a change that was cut off before the old file went', async () => {
+  it('finish a re-encryption that was interrupted before the old file was deleted', async () => {
     await store('the first one', '2026-01-01T00:00:00Z');
     const twin = await store('the second one', '2026-01-01T00:00:00Z');
     await operations.encryptAgain({ cluster: cluster('the second one', 'the first one') }, context);
@@ -146,7 +146,7 @@ describe('the passphrases of a cluster', function () {
     );
   });
 
-  it('leave a damaged backup as it is', async () => {
+  it('are not changed for a damaged backup', async () => {
     const { path, manifest } = await store('the first one', '2026-01-01T00:00:00Z');
     await truncate(path, 200_000);
     const { done, left } = await operations.encryptAgain(

@@ -11,7 +11,7 @@ import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
 
-describe('Arguments of the command line', () => {
+describe('The argument parser of the command line', () => {
   it('finds each command under its own name', async () => {
     const commands = Object.values(COMMAND_GROUPS).flatMap((group) => Object.entries(group));
     for (const [name, { load }] of commands) {
@@ -30,7 +30,7 @@ describe('Arguments of the command line', () => {
     assert.match((await run(['help', 'create'])).out, /--label/);
   });
 
-  it('hands create what was asked for', async () => {
+  it('passes label and mode to create', async () => {
     const outcome = await run(['create', 'prod', '--label', 'nightly', '--mode', 'stale'], {
       operations: done,
     });
@@ -69,7 +69,7 @@ describe('Arguments of the command line', () => {
       'T',
     ],
   })) {
-    it(`takes ${name} for wrong usage, and says what to do`, async () => {
+    it(`treats ${name} as a usage error, and says what to do`, async () => {
       const outcome = await run(argv, { backups: [backup()] });
       assert.equal(outcome.code, 2);
       assert.equal(outcome.out, '');
@@ -86,7 +86,7 @@ describe('Arguments of the command line', () => {
     assert.match((await run(['create'], {})).err, /^Next: .*"cluster-backup clusters"/m);
   });
 
-  it('gives help and version on stdout with code 0', async () => {
+  it('prints help and version on stdout, and exits with 0', async () => {
     const help = await run(['--help']);
     assert.equal(help.code, 0);
     for (const command of ['clusters', 'create', 'list', 'show', 'inspect', 'verify', 'restore']) {
@@ -97,7 +97,7 @@ describe('Arguments of the command line', () => {
     assert.match((await run(['--version'])).out, /^\d+\.\d+\.\d+\n$/);
   });
 
-  it('ends with the exit code of what went wrong', async () => {
+  it('exits with the code of the error’s category', async () => {
     const failing = (error: Error) =>
       run(['create', 'prod'], { operations: { backup: () => Promise.reject(error) } });
     const message = 'Something.';
@@ -124,7 +124,7 @@ describe('The configuration of the command line', () => {
   before(async () => (folder = await mkdtemp(join(tmpdir(), 'cluster-backup-cli-'))));
   after(() => rm(folder, { recursive: true }));
 
-  it('is --config, else CLUSTER_BACKUP_CONFIG, else the own file of the user', async () => {
+  it('comes from --config, then CLUSTER_BACKUP_CONFIG, then the user’s own file', async () => {
     const file = async (argv: string[], env: Record<string, string>) =>
       paramsOfCall(await run(['list', ...argv], { env, cwd: folder }), 'readConfig');
     const env = { CLUSTER_BACKUP_CONFIG: '/etc/b.jsonc' };
@@ -133,7 +133,7 @@ describe('The configuration of the command line', () => {
     assert.equal(await file([], { CLUSTER_BACKUP_CONFIG: '' }), '/home/me/cluster-backup.jsonc');
   });
 
-  it('is never the one in the current folder, which is only spoken of', async () => {
+  it('is never read from the current folder, whose file is only mentioned in errors', async () => {
     await writeFile(join(folder, 'cluster-backup.jsonc'), '{}');
     const outcome = await run(['create', 'other'], { cwd: folder });
     assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');
@@ -143,7 +143,7 @@ describe('The configuration of the command line', () => {
     assert.match(none.err, /\[cli\.noConfiguration\]\nNext: .*cluster-backup\.jsonc in this/);
   });
 
-  it('refuses a file whose defaults could not be read: a backup might not be encrypted', async () => {
+  it('is refused if its defaults are invalid, because a backup might not be encrypted', async () => {
     const problems = [{ message: '"encryption": Invalid input.', offset: 0, line: 3 }];
     const outcome = await run(['create', 'prod'], { config: { problems }, operations: done });
     assert.equal(outcome.code, 2);
@@ -154,7 +154,7 @@ describe('The configuration of the command line', () => {
     assert.equal(paramsOfCall(outcome, 'backup'), undefined);
   });
 
-  it('lets a wrong cluster not hide the others, but says so', async () => {
+  it('keeps the valid clusters usable if one is invalid, and reports that one', async () => {
     const problems = [{ cluster: 'dev', message: 'Cluster "dev": no.', offset: 0, line: 9 }];
     const world = { config: { clusters: [cluster()], problems }, operations: done };
     assert.equal((await run(['create', 'prod'], world)).code, 0);

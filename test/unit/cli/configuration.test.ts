@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { backup, cluster, run } from './mocks';
 
-describe('warnings of the configuration', () => {
+describe('configuration warnings', () => {
   const warnings = [{ line: 4, offset: 9, cluster: 'prod', message: '1m is a minute.' }];
   const world = { config: { warnings } };
 
-  it('are told once, and stop nothing', async () => {
+  it('are printed once, and do not stop the command', async () => {
     const { code, err } = await run(['clusters', '--no-status'], world);
     assert.equal(code, 0);
     assert.match(err, /^Warning: \/home\/me\/cluster-backup\.jsonc:4: 1m is a minute\.$/m);
@@ -18,7 +18,7 @@ describe('warnings of the configuration', () => {
   });
 });
 
-describe('a cluster whose entry has a mistake', () => {
+describe('a cluster with an invalid configuration', () => {
   const problem = (name: string, line: number) => ({
     line,
     offset: 0,
@@ -29,7 +29,7 @@ describe('a cluster whose entry has a mistake', () => {
   const config = { clusters: [kept], problems: [problem('test', 7), problem('stage', 9)] };
 
   for (const argv of [['sheet'], ['agent', 'alerts'], ['agent', 'unit', 'systemd'], ['list']]) {
-    it(`is named by "${argv.join(' ')}", which does not count as done`, async () => {
+    it(`is named by "${argv.join(' ')}", which then fails`, async () => {
       const { code, out, err } = await run(argv, { config, backups: [backup()] });
       assert.equal(code, 2);
       assert.match(err, /jsonc:7: Cluster "test"/);
@@ -38,7 +38,7 @@ describe('a cluster whose entry has a mistake', () => {
     });
   }
 
-  it('stands on the recovery sheet, and bothers nobody who asks for another one', async () => {
+  it('is named as missing on the recovery sheet, unless another cluster was requested', async () => {
     assert.match((await run(['sheet'], { config })).out, /Missing on this page: `test`, `stage`/);
     const { code, out } = await run(['sheet', 'prod'], { config });
     assert.equal(code, 0);
@@ -50,7 +50,7 @@ describe('a cluster whose entry has a mistake', () => {
     assert.match((await run(['list'])).err, /No backups/);
   });
 
-  it('is named when a backup is not found, as it may be in its vault', async () => {
+  it('is named when a backup is not found, because the backup may belong to it', async () => {
     const { err } = await run(['show', '01M7ZEBK9S'], { config, operations: {} });
     assert.match(err, /Not searched: .*Cluster "test"/);
   });

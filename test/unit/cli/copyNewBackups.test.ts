@@ -43,7 +43,7 @@ describe('copies of a new backup', () => {
     assert.match(err, /not copied to s3:\/\/box.*It did not respond.*"cluster-backup copy prod"/);
   });
 
-  it('are left to the agent where one works for the cluster', async () => {
+  it('are left to the agent to retry if one works for the cluster', async () => {
     const activity = { cluster: 'prod', scheduled: true, started: NOW.toISOString() } as Activity;
     const of = async (by: string) =>
       run(['create', 'prod'], world(refused, ['prod'], { activities: [{ ...activity, by }] }));
@@ -51,7 +51,7 @@ describe('copies of a new backup', () => {
     assert.doesNotMatch((await of('here:1 (command line)')).err, /agent/);
   });
 
-  it('are told of where they are cancelled: the backup is kept, and so are the copies that are done', async () => {
+  it('are reported when cancelled, and the backup and the finished copies are kept', async () => {
     const stop = new AbortController();
     const hangs: Copy = (_, { signal }) =>
       new Promise((_resolve, reject) => {
@@ -72,7 +72,7 @@ describe('copies of a new backup', () => {
     assert.match(told.next, /"cluster-backup copy prod"/);
   });
 
-  it('begin after all backups, and a location that does not respond is asked once', async () => {
+  it('start after all backups, and an unresponsive location is tried only once', async () => {
     const { code, out, calls, err } = await run(
       ['create', '--all', '--json'],
       world(refused, ['prod', 'test']),

@@ -21,7 +21,7 @@ describe('Secrets on the command line', () => {
     (paramsOfCall(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster.connected
       .secrets.token;
 
-  it('come from the environment, a stored one by its own variable', async () => {
+  it('come from the environment, with a dedicated variable for a stored secret', async () => {
     const byName = await run(['create', 'prod'], {
       ...withToken({ env: 'TOK' }),
       env: { TOK: TOKEN },
@@ -34,7 +34,7 @@ describe('Secrets on the command line', () => {
     assert.equal(tokenOf(stored), TOKEN);
   });
 
-  it('are asked for on a terminal without being shown, a stored one only', async () => {
+  it('are asked for in a hidden prompt, but only if they are stored secrets', async () => {
     const outcome = await run(['create', 'prod'], {
       ...withToken({ secret: 'my-token' }),
       typed: TOKEN,
@@ -72,7 +72,7 @@ describe('Secrets on the command line', () => {
     ]);
   });
 
-  it('are an error that names the variable where nobody can be asked', async () => {
+  it('cause an error that names the variable if there is no terminal to ask on', async () => {
     for (const argv of [
       ['create', 'prod'],
       ['create', 'prod', '--json'],
@@ -88,7 +88,7 @@ describe('Secrets on the command line', () => {
     }
   });
 
-  it('come from a file that the environment names, without the blanks around it', async () => {
+  it('come from a file that a variable names, without surrounding whitespace', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-secrets-'));
     try {
       const file = join(folder, 'token');
@@ -121,7 +121,7 @@ describe('Secrets on the command line', () => {
     }
   });
 
-  it('are taken out of all that is printed', async () => {
+  it('are redacted from all output', async () => {
     const world = {
       ...withToken({ env: 'TOK' }),
       env: { TOK: TOKEN },
@@ -151,7 +151,7 @@ describe('Secrets on the command line', () => {
   });
 });
 
-describe('What opens a backup', () => {
+describe('The passphrase that opens a backup', () => {
   const inspected = {
     sheet: { title: '' },
     browsable: false,
@@ -178,13 +178,13 @@ describe('What opens a backup', () => {
   const decryption = (outcome: Awaited<ReturnType<typeof run>>) =>
     (paramsOfCall(outcome, 'inspect') as { decryption: unknown } | undefined)?.decryption;
 
-  it('is the passphrase of its cluster, without asking for the token', async () => {
+  it('comes from its cluster, without asking for the token', async () => {
     const outcome = await run(['inspect', ID, '--json'], world({ env: { PASS: 'open sesame' } }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.deepEqual(decryption(outcome), { passphrase: 'open sesame' });
   });
 
-  it('is before that what --passphrase-env names', async () => {
+  it('comes from --passphrase-env if that is given', async () => {
     const outcome = await run(
       ['inspect', ID, '--json', '--passphrase-env', 'P2'],
       world({ env: { PASS: 'open sesame', P2: 'other' } }),
@@ -192,7 +192,7 @@ describe('What opens a backup', () => {
     assert.deepEqual(decryption(outcome), { passphrase: 'other' });
   });
 
-  it('is asked for on a terminal where the configuration has none', async () => {
+  it('is asked for on a terminal if the configuration has none', async () => {
     const none = { config: { clusters: [cluster()] } };
     const outcome = await run(['inspect', ID, '--format', 'json'], {
       ...world(none),

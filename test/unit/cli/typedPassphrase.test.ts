@@ -32,13 +32,13 @@ describe('A passphrase that is typed', () => {
     (paramsOfCall(outcome, 'backup') as { cluster: ResolvedCluster } | undefined)?.cluster
       .encryption;
 
-  it('is asked for once where it opens the newest backup', async () => {
+  it('is asked for once if it opens the newest backup', async () => {
     const outcome = await run(['create', 'prod'], world('right'));
     assert.deepEqual(used(outcome), { kind: 'passphrase', passphrase: 'right' });
     assert.equal(outcome.err.match(/: $/gm)?.length, 1);
   });
 
-  it('is asked for twice where it is the first', async () => {
+  it('is asked for twice if it is the first passphrase', async () => {
     const outcome = await run(
       ['create', 'prod'],
       world('the first\nthe frist\nthe first\nthe first', true),
@@ -47,7 +47,7 @@ describe('A passphrase that is typed', () => {
     assert.match(outcome.err, /did not match/);
   });
 
-  it('is corrected where it does not open the newest backup, or is a new one', async () => {
+  it('can be corrected or confirmed as new if it does not open the newest backup', async () => {
     const corrected = await run(['create', 'prod'], world('not right\n\nright'));
     assert.deepEqual(used(corrected), { kind: 'passphrase', passphrase: 'right' });
     assert.match(corrected.err, /does not open the newest backup, prod\.snap\.gpg/);
@@ -86,7 +86,7 @@ describe('cluster-backup passphrase', () => {
     },
   });
 
-  it('says what opens with what, by the former ones of the environment too', async () => {
+  it('shows which passphrase opens each backup, including previous ones from the environment', async () => {
     const outcome = await run(['passphrase', 'prod'], of('present', 'former'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /current passphrase\n.*previous passphrase\n/);
@@ -99,13 +99,13 @@ describe('cluster-backup passphrase', () => {
     );
   });
 
-  it('ends with 3 where a backup opens with nothing that is known', async () => {
+  it('exits with 3 if no known passphrase opens a backup', async () => {
     const { code, err } = await run(['passphrase', 'prod'], of('present', 'neither'));
     assert.equal(code, 3);
     assert.match(err, /1 backup of "prod" can't be opened.*CLUSTER_BACKUP_SECRET_PW_FORMER/s);
   });
 
-  it('encrypts again only when that is confirmed', async () => {
+  it('re-encrypts only after a confirmation', async () => {
     const unasked = await run(['passphrase', 'prod', '--encrypt-again'], of('former'));
     assert.match(unasked.err, /cli\.confirmationNeeded/);
     assert.equal(paramsOfCall(unasked, 'encryptAgain'), undefined);

@@ -25,8 +25,8 @@ const plan = {
 const asked = (...args: Parameters<typeof backupQuestions>) =>
   backupQuestions(...args).map(({ answer, value }) => `${answer}=${value ?? ''}`);
 
-describe('What can be chosen of a backup', () => {
-  it('has an answer already, so that nobody need be asked', () => {
+describe('The options of a new backup', () => {
+  it('all have a default, so that no question is required', () => {
     assert.deepEqual(asked(capabilities, { mode: 'live' }, plan, nothing), [
       'mode=live',
       'parts=definitions,volumes',
@@ -35,7 +35,7 @@ describe('What can be chosen of a backup', () => {
     ]);
   });
 
-  it('is only what there is a choice of', () => {
+  it('are offered only if there is a choice', () => {
     const fixed = { modes: modes.slice(0, 1), fixed: { parts: true, on: true } };
     assert.deepEqual(asked(capabilities, { mode: 'live' }, plan, fixed), ['label=']);
     assert.deepEqual(asked(capabilities, { mode: 'kept' }, plan, nothing), [
@@ -44,7 +44,7 @@ describe('What can be chosen of a backup', () => {
     ]);
   });
 
-  it('takes an answer, and forgets one that says the usual', () => {
+  it('store an answer, and drop one that equals the default', () => {
     const chosen = { mode: 'live' };
     const less = withBackupAnswer(capabilities, chosen, 'parts', 'volumes');
     assert.deepEqual(less.scope?.parts, ['volumes']);
@@ -57,7 +57,7 @@ describe('What can be chosen of a backup', () => {
     );
   });
 
-  it('leaves open what stands in the way, and what has no answer', () => {
+  it('are open while they block the backup or have no value', () => {
     const line = { code: 'x', title: 'X' };
     const known = { answer: 'known', title: '', value: '1' };
     const items = [

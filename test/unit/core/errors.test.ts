@@ -13,7 +13,7 @@ import { redact } from '../../../src/core/util/redact';
 describe('errors', () => {
   const table = errorTable('area', { reason: { category: 'refused', next: 'Do this.' } });
 
-  it('carry a stable code, what to do next, and their cause', () => {
+  it('carry a stable code, a next step and their cause', () => {
     const error = table.reason({ message: 'It failed.', cause: new Error('deep') });
     const info = toErrorInfo(error);
     assert.equal(info.code, 'area.reason');
@@ -22,7 +22,7 @@ describe('errors', () => {
     assert.deepEqual(table.codes, ['area.reason']);
   });
 
-  it('cross to another process and come back the same', () => {
+  it('survive being sent to another process', () => {
     const info = structuredClone(toErrorInfo(table.reason({ message: 'M', next: 'N' })));
     const back = fromErrorInfo(info);
     assert.equal(back.code, 'area.reason');
@@ -30,7 +30,7 @@ describe('errors', () => {
     assert.equal(back.message, 'M');
   });
 
-  it('take any thrown value, and know a cancellation by its name', () => {
+  it('are made from any thrown value, and an AbortError counts as a cancellation', () => {
     assert.equal(toErrorInfo('text').code, 'core.unexpected');
     assert.equal(toErrorInfo(new TypeError('x')).category, 'failed');
     const abort = new DOMException('stopped', 'AbortError');
@@ -39,7 +39,7 @@ describe('errors', () => {
     assert.equal(exitCode(toErrorInfo(coreErrors.cancelled({ message: '' })).category), 130);
   });
 
-  it('have their exit codes', () => {
+  it('have an exit code for each category', () => {
     assert.deepEqual(
       (['failed', 'usage', 'refused', 'cancelled'] as const).map(exitCode),
       [1, 2, 3, 130],
@@ -59,7 +59,7 @@ describe('labels', () => {
 });
 
 describe('redact', () => {
-  it('takes secrets out in every form they travel in', () => {
+  it('removes secrets in plain, URL-encoded and JSON-encoded form', () => {
     const secret = 'p/w "q"';
     const text = `${secret} ${encodeURIComponent(secret)} ${JSON.stringify(secret)}`;
     const masked = redact(text, [secret]);

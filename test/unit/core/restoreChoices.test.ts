@@ -46,8 +46,8 @@ const choices: fc.Arbitrary<RestoreChoices> = fc.record(
   { requiredKeys: [] },
 );
 
-describe('Choosing objects of a backup', () => {
-  it('takes and leaves out exactly what was named, whatever was chosen before', () => {
+describe('Selecting objects of a backup', () => {
+  it('selects and deselects exactly the named objects, whatever was selected before', () => {
     fc.assert(
       fc.property(changes, choices, fc.nat(), fc.boolean(), (all, before, seed, chosen) => {
         const named = all.filter((_, i) => ((seed >> (i % 30)) & 1) === 1);
@@ -62,7 +62,7 @@ describe('Choosing objects of a backup', () => {
     );
   });
 
-  it('comes back to what it was when it is taken back', () => {
+  it('returns to the previous selection when a change is reverted', () => {
     fc.assert(
       fc.property(changes, choices, (all, before) => {
         const out = all.filter((one) => isChosen(before, one));
@@ -72,7 +72,7 @@ describe('Choosing objects of a backup', () => {
     );
   });
 
-  it('names an object so that nothing else is meant', () => {
+  it('gives each object a selector that matches no other', () => {
     fc.assert(
       fc.property(changes, (all) => {
         for (const one of all) {
@@ -85,7 +85,7 @@ describe('Choosing objects of a backup', () => {
     );
   });
 
-  it('knows a stack, a name on any node, and the swarm itself', () => {
+  it('matches a stack, a name on any node, and the swarm itself', () => {
     const volume = change('volume/n1/data', { group: 'web', groupKind: 'stack' });
     assert.ok(selectorMatches({ kind: 'stack', name: 'web' }, volume));
     assert.ok(selectorMatches({ kind: 'volume', name: 'data' }, volume));
@@ -95,8 +95,8 @@ describe('Choosing objects of a backup', () => {
   });
 });
 
-describe('What a person says to a restore', () => {
-  it('has one policy for all and others for single objects', () => {
+describe('The choices for a restore', () => {
+  it('have a default conflict policy and overrides for single objects', () => {
     const all: RestoreChoices = { conflict: 'replace' };
     assert.equal(conflictPolicyOf({}, 'a'), 'skip');
     assert.equal(conflictPolicyOf(all, 'a'), 'replace');
@@ -108,7 +108,7 @@ describe('What a person says to a restore', () => {
     assert.equal(conflictPolicyOf(withConflictPolicy(own, 'a', undefined), 'a'), 'replace');
   });
 
-  it('takes names, answers and what is accepted, and takes them back', () => {
+  it('set and clear new names, answers and accepted blockers', () => {
     const named = withName({}, 'a', ' x ');
     assert.deepEqual(named.rename, { a: 'x' });
     assert.deepEqual(withName(named, 'a', '  ').rename, {});
@@ -119,7 +119,7 @@ describe('What a person says to a restore', () => {
     assert.deepEqual(withBlockerAccepted(accepted, 'a', false).accept, []);
   });
 
-  it('hears at once what is wrong with a name', () => {
+  it('report at once what is wrong with a new name', () => {
     const all = [
       change('service/a'),
       change('service/b', { target: 'c' }),
@@ -144,7 +144,7 @@ describe('What a person says to a restore', () => {
   });
 });
 
-describe('A plan in figures', () => {
+describe('The summary of a plan', () => {
   const all = [
     change('service/a'),
     change('service/b', { action: 'update', destructive: true }),
@@ -152,21 +152,21 @@ describe('A plan in figures', () => {
     change('service/d', { action: 'update', destructive: true, chosen: false }),
   ];
 
-  it('counts what is chosen, and tells what is not', () => {
+  it('counts the selected objects by action, and those that are not selected', () => {
     assert.deepEqual(countActions(all), { create: 1, update: 1, leave: 0, conflict: 1, cannot: 0 });
     assert.equal(statusCountsText(all), '1 create, 1 update, 1 conflict, 1 not chosen');
     assert.equal(statusCountsText([change('a', { chosen: false })]), '1 not chosen');
     assert.equal(statusCountsText([]), 'nothing chosen');
   });
 
-  it('calls destructive only what will be done', () => {
+  it('counts only changes that will be made as destructive', () => {
     assert.deepEqual(
       destructiveChanges(all).map(({ id }) => id),
       ['service/b'],
     );
   });
 
-  it('tells results', () => {
+  it('counts the results', () => {
     const result = (id: string, kind: 'done' | 'failed' | 'notReached') => ({ id, result: kind });
     assert.equal(
       statusCountsText([result('a', 'failed'), result('b', 'done'), result('c', 'notReached')]),

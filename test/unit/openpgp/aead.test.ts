@@ -21,7 +21,7 @@ describe('OpenPGP messages of newer programs', function () {
   this.timeout(60_000);
 
   for (const mode of ['eax', 'ocb', 'gcm'] as const) {
-    it(`come back from ${mode.toUpperCase()}, over several chunks, and not when cut or changed`, async () => {
+    it(`are decrypted with ${mode.toUpperCase()} over several chunks, and refused if damaged`, async () => {
       const config = {
         aeadProtect: true,
         preferredAEADAlgorithm: openpgp.enums.aead[mode],

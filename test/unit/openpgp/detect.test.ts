@@ -4,7 +4,7 @@ import * as openpgp from 'openpgp';
 import { decryptBytes, encryptBytes, encryptor, withTimeout } from './fixtures';
 
 describe('OpenPGP detection', () => {
-  it('tells a message for a passphrase from plain content, by the first bytes', async () => {
+  it('distinguishes a passphrase-encrypted message from plain content by its first bytes', async () => {
     const encrypted = await encryptBytes(Buffer.from('x'));
     assert.deepEqual(await encryptor.detect(encrypted), { kind: 'passphrase', keyIds: [] });
     assert.deepEqual(await encryptor.detect(encrypted.subarray(0, 64)), {
@@ -36,7 +36,7 @@ describe('OpenPGP detection', () => {
     }
   });
 
-  it('takes any bytes', async () => {
+  it('does not fail or hang on random bytes', async () => {
     const first = fc.constantFrom(0x84, 0x8c, 0xc1, 0xc3, 0xca, 0x1f);
     await fc.assert(
       fc.asyncProperty(first, fc.uint8Array({ maxLength: 300 }), async (byte, bytes) => {

@@ -56,7 +56,7 @@ describe('OpenPGP key files', function () {
     assert.equal(keys[0]?.keyId, keyId);
   });
 
-  it('are named where they hold no key, or half of one', async () => {
+  it('are named in the error if they contain no key or a truncated one', async () => {
     const read = (bytes: Buffer) => readPublicKeys({ path: '/keys/ann.gpg', bytes });
     const named = {
       code: 'openpgp.badKey',

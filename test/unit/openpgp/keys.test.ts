@@ -45,7 +45,7 @@ describe('OpenPGP keys', function () {
     bob = await generate('bob', { passphrase: 'bob’s own' });
   });
 
-  it('each recipient can read, and the message names them', async () => {
+  it('let each recipient decrypt, and are named in the message', async () => {
     const { encrypted, keyIds } = await encryptFor(ann.publicKey, bob.publicKey);
     assert.deepEqual(keyIds, [ann.subkeyId, bob.subkeyId]);
     assert.deepEqual(await encryptor.detect(encrypted), { kind: 'openpgp', keyIds });
@@ -62,7 +62,7 @@ describe('OpenPGP keys', function () {
     assert.deepEqual(await decryptBytes(forAnn.encrypted, both), plain);
   });
 
-  it('open by their subkey alone, and say where their secret part is', async () => {
+  it('decrypt with only a subkey, and report a secret part that is missing or on a card', async () => {
     const { encrypted } = await encryptFor(ann.publicKey);
     const exported = async (
       stub: (key: openpgp.PrivateKey) => openpgp.AnyKeyPacket | undefined,
@@ -93,12 +93,12 @@ describe('OpenPGP keys', function () {
     });
   });
 
-  it('several in one text are several recipients', async () => {
+  it('in one text count as several recipients', async () => {
     const { keyIds } = await encryptFor(`My keys\n${ann.publicKey}\n${bob.publicKey}`);
     assert.deepEqual(keyIds, [ann.subkeyId, bob.subkeyId]);
   });
 
-  it('what is missing or wrong is said', async () => {
+  it('have their own error code for each missing or wrong key or passphrase', async () => {
     const { encrypted } = await encryptFor(bob.publicKey);
     const code = (secrets: object) => decryptBytes(encrypted, secrets).then(String, codeOf);
     assert.equal(await code({}), 'core.needsKey');
@@ -150,7 +150,7 @@ describe('OpenPGP keys', function () {
       lasting = await generate('lasting', { date });
     });
 
-    it('are left out once they have, and the others go on', async () => {
+    it('are left out once they have expired, and the others are still used', async () => {
       const keys = request(gone.publicKey, lasting.publicKey);
       const { stream, keyIds } = await at.encrypt(streamOf(plain), keys);
       assert.deepEqual(keyIds, [lasting.subkeyId]);
@@ -161,7 +161,7 @@ describe('OpenPGP keys', function () {
       });
     });
 
-    it('are used where none is left and that is asked for, as their owner can still read', async () => {
+    it('are still used on request if all have expired', async () => {
       const evenExpired = { ...request(gone.publicKey), evenExpired: true };
       const { stream, keyIds } = await at.encrypt(streamOf(plain), evenExpired);
       assert.deepEqual(keyIds, [gone.subkeyId]);
@@ -173,7 +173,7 @@ describe('OpenPGP keys', function () {
       one.stream.destroy();
     });
 
-    it('are told of before and after, by name, file and date', async () => {
+    it('cause warnings before and after the expiry, with name, file and date', async () => {
       const told = async (...keys: KeySource[]) =>
         (await at.warnings?.(request(...keys)))?.map((w) => `${w.code}: ${w.message} ${w.next}`);
       assert.deepEqual(await told(lasting.publicKey), []);
@@ -194,7 +194,7 @@ describe('OpenPGP keys', function () {
     });
   });
 
-  it('are listed for the person', async () => {
+  it('are listed with their ID, user IDs and expiry', async () => {
     const days = await generate('days', { keyExpirationTime: 86_400 });
     const [first, second] = await readPublicKeys(ann.publicKey + days.publicKey);
     assert.deepEqual(first, {

@@ -69,7 +69,7 @@ describe('OpenPGP messages', function () {
     assert.deepEqual(unhandled, []);
   });
 
-  it('come back as they went, whatever their size and pieces', async () => {
+  it('survive a round trip, whatever their size and chunking', async () => {
     // Sizes around the boundary of a part (128 KiB, of which the literal's header takes 6 bytes).
     for (const size of [0, 1, 2, 21, 22, 23, 131_065, 131_066, 131_067, 131_072, 300_000]) {
       const plain = randomBytes(size);
@@ -79,7 +79,7 @@ describe('OpenPGP messages', function () {
     }
   });
 
-  it('come back in pieces of any size', async () => {
+  it('are decrypted from chunks of any size', async () => {
     const plain = randomBytes(2_000);
     const encrypted = await message(literal(plain, 'name.snap'));
     const sizes = fc.array(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 20 });
@@ -91,7 +91,7 @@ describe('OpenPGP messages', function () {
     );
   });
 
-  it('are read by openpgp.js, and its own are read', async () => {
+  it('are compatible with openpgp.js in both directions', async () => {
     const plain = randomBytes(200_000);
     const ours = await openpgp.readMessage({
       binaryMessage: new Uint8Array(await encryptBytes(plain)),
@@ -108,7 +108,7 @@ describe('OpenPGP messages', function () {
     }
   });
 
-  it('hold what was compressed, signed or marked', async () => {
+  it('are read if their content is compressed, signed or has a marker packet', async () => {
     const plain = randomBytes(5_000);
     const inner = literal(plain);
     const marker = packet(10, Buffer.from('PGP'));
@@ -134,7 +134,7 @@ describe('OpenPGP messages', function () {
     });
   });
 
-  it('are refused when the check at their end fails, though all else is right', async () => {
+  it('are refused if only their final integrity check fails', async () => {
     const wrong = await message(literal(randomBytes(100)), { mdc: randomBytes(20) });
     await assert.rejects(decryptBytes(wrong), { code: 'openpgp.damaged' });
     const compressed = packet(
@@ -157,7 +157,7 @@ describe('OpenPGP messages', function () {
     }
   });
 
-  it('are refused, and never waited for, with a bit flipped anywhere', async () => {
+  it('are refused without hanging if a bit is flipped anywhere', async () => {
     const plain = randomBytes(8);
     const encrypted = await message(literal(plain));
     const bits = Array.from(encrypted, (_, at) => [
@@ -176,7 +176,7 @@ describe('OpenPGP messages', function () {
     }
   });
 
-  it('are refused with random bytes in them, long ones too', async () => {
+  it('are refused if they contain random bytes, even long messages', async () => {
     const encrypted = await encryptBytes(randomBytes(300_000));
     const spot = fc.record({
       at: fc.nat(encrypted.length - 9),
@@ -201,7 +201,7 @@ describe('OpenPGP messages', function () {
     await assert.rejects(decryptBytes(longer), { code: 'openpgp.damaged' });
   });
 
-  it('of newer programs are refused, and never waited for, when damaged', async () => {
+  it('of newer programs are refused without hanging if they are damaged', async () => {
     const plain = randomBytes(300);
     const encrypted = await encryptWithOpenpgpJs(plain, { ...quick, aeadProtect: true });
     const outcome = (bytes: Uint8Array) => withTimeout(decryptBytes(bytes)).catch(codeOf);
@@ -217,7 +217,7 @@ describe('OpenPGP messages', function () {
     }
   });
 
-  it('ask for what opens them', async () => {
+  it('fail with their own error for a missing or wrong passphrase', async () => {
     const encrypted = await encryptBytes(Buffer.from('x'));
     await assert.rejects(decryptBytes(encrypted, {}), { code: 'core.needsPassphrase' });
     await assert.rejects(decryptBytes(encrypted, { passphrase: 'wrong' }), {
@@ -243,7 +243,7 @@ describe('OpenPGP messages', function () {
     await assert.rejects(decryptBytes(old), { code: 'openpgp.unsupported' });
   });
 
-  it('hand on what fails before them, and end what feeds them', async () => {
+  it('pass on errors of their source, and destroy the source when they end early', async () => {
     const boom = new Error('the source broke');
     async function* breaking(bytes: Buffer) {
       yield bytes.subarray(0, 200_000);

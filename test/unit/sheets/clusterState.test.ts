@@ -25,8 +25,8 @@ function standing(lines: PolicyStatusLine[], state: PolicyStatus['state'] = 'goo
 
 const wordsOf = ({ severity, lines }: ClusterState) => [severity, lines.map(({ label }) => label)];
 
-describe('How a cluster stands', () => {
-  it('is good where its policy is fulfilled, and says nothing of one without a policy', () => {
+describe('The state of a cluster', () => {
+  it('is good if its policy is met, and none without a policy', () => {
     assert.deepEqual(clusterState(well, standing([])), { severity: 'good', lines: [] });
     assert.equal(clusterState(well, standing([], 'none')).severity, 'none');
     assert.equal(clusterState(well, undefined).severity, 'none');
@@ -34,13 +34,13 @@ describe('How a cluster stands', () => {
     assert.equal(clusterState(healthy, standing([])).severity, 'good');
   });
 
-  it('takes over when the newest was made and the next is planned, where that is known', () => {
+  it('includes the times of the newest and the next backup if they are known', () => {
     const state = clusterState(well, { ...standing([]), newest: 1, next: 2 });
     assert.deepEqual([state.newest, state.next], [1, 2]);
     assert.ok(!('newest' in clusterState(well, standing([]))));
   });
 
-  it('has a few words for each thing that a policy finds, and its text for one that is new', () => {
+  it('has a short label for each policy problem, and uses the text of an unknown one', () => {
     const words = Object.entries({
       noBackup: 'no backup yet',
       missed: 'backup missed',
@@ -59,7 +59,7 @@ describe('How a cluster stands', () => {
     }
   });
 
-  it('is bad where its vault can’t be read: nobody knows then what is in it', () => {
+  it('is bad if its backup folder cannot be read', () => {
     const { severity, lines } = clusterState({ ...well, vaultError: problem }, undefined);
     assert.equal(severity, 'bad');
     const { message: text, next } = problem;
@@ -68,7 +68,7 @@ describe('How a cluster stands', () => {
     ]);
   });
 
-  it('warns once of manifests that can’t be used', () => {
+  it('warns once about unreadable manifests', () => {
     const state = clusterState({ ...well, vaultProblems: [problem, problem] }, standing([]));
     assert.deepEqual(wordsOf(state), ['warning', ['manifest not readable']]);
     assert.equal(state.lines[0]?.text, problem.message);
@@ -79,7 +79,7 @@ describe('How a cluster stands', () => {
     assert.deepEqual(wordsOf(unread), ['warning', ['manifest not readable']]);
   });
 
-  it('warns of a cluster that can’t be asked, and tells apart that a secret is missing', () => {
+  it('warns about an unreachable cluster, and distinguishes a missing secret', () => {
     const failing = (code: string): ClusterStateInput => ({
       ...well,
       health: { state: 'unreachable', error: { ...problem, code }, at: AT },
@@ -94,7 +94,7 @@ describe('How a cluster stands', () => {
     ]);
   });
 
-  it('warns of one without a leader, with the reason where it is known', () => {
+  it('warns about a cluster without a leader, with the reason if it is known', () => {
     const of = (reason?: string) =>
       clusterState(
         {
@@ -111,7 +111,7 @@ describe('How a cluster stands', () => {
     assert.deepEqual(clusterState(degraded, undefined).lines, []);
   });
 
-  it('says first that nobody runs its schedules: bad once one of them was missed', () => {
+  it('says first that its schedules are not running, and is bad once a backup is missed', () => {
     const missed = standing([line('missed')]);
     const never = clusterState(well, standing([line('noBackup', 'warning')], 'good'), {});
     assert.deepEqual(wordsOf(never), ['warning', ['schedules off', 'no backup yet']]);
@@ -120,7 +120,7 @@ describe('How a cluster stands', () => {
     assert.match(since.lines[0]?.text ?? '', /no backup since 2026-05-0/);
   });
 
-  it('is as bad as the worst of all that is wrong, which comes first', () => {
+  it('has the severity of its worst problem, which is listed first', () => {
     const state = clusterState(
       {
         health: { state: 'unreachable', error: problem, at: AT },
@@ -143,7 +143,7 @@ describe('How a cluster stands', () => {
 });
 
 describe('Several clusters', () => {
-  it('come worst first, those alike as they were', () => {
+  it('are sorted worst first, and equal ones keep their order', () => {
     const all = (['none', 'good', 'bad', 'warning', 'bad', 'none'] as const).map(
       (severity, at) => ({ at, state: { severity, lines: [] } }),
     );
@@ -157,7 +157,7 @@ describe('Several clusters', () => {
 });
 
 describe('A run', () => {
-  it('has failed unless it went well, runs, or was cancelled by a person', () => {
+  it('counts as failed unless it succeeded, is running or was cancelled', () => {
     const states = ['running', 'done', 'cancelled', 'failed', 'refused', 'interrupted'] as const;
     assert.deepEqual(
       states.filter((state) => hasFailed({ state })),

@@ -25,13 +25,13 @@ const changed = (change: (draft: PolicyDraft) => void): PolicyDraft => {
 };
 
 describe('the fields of a cluster’s policy', () => {
-  it('say what the cluster says itself, and are it again', () => {
+  it('show the cluster’s own policy, and convert back to the same policy', () => {
     assert.ok(isUnchanged(toDraft(subject), subject));
     assert.deepEqual(validateDraft(toDraft(subject), subject).edited, own);
     assert.deepEqual(validateDraft(toDraft(bare), bare).edited, {});
   });
 
-  it('are wrong with the reason, each beside its own field', () => {
+  it('show the reason beside each invalid field', () => {
     const cases: [(draft: PolicyDraft) => void, string, RegExp][] = [
       [(d) => (d.lines.timeZone = 'Berlin/Europe'), 'timeZone', /Europe\/Berlin/],
       [(d) => (d.lines.at = '2:30'), 'at', /02:30/],
@@ -52,7 +52,7 @@ describe('the fields of a cluster’s policy', () => {
     }
   });
 
-  it('may be of minutes and seconds: it is a vault’s', () => {
+  it('accept intervals of minutes and seconds', () => {
     const draft = changed((d) => d.rows?.splice(0, 1, { every: '30', unit: 's', kept: '5' }));
     assert.deepEqual(validateDraft(draft, subject).edited?.schedules?.[0], {
       interval: '30s',
@@ -60,7 +60,7 @@ describe('the fields of a cluster’s policy', () => {
     });
   });
 
-  it('tell whose word counts', () => {
+  it('show where each value comes from', () => {
     const text = (line: Parameters<typeof valueSourceText>[0]) =>
       valueSourceText(line, toDraft(subject), shown);
     assert.equal(text('manualCount'), 'Set for this cluster');
@@ -69,7 +69,7 @@ describe('the fields of a cluster’s policy', () => {
     assert.equal(text('mode'), 'Default: Default');
   });
 
-  it('are filled by presets that are right, with checks where nobody said how often', () => {
+  it('are filled by valid presets, which add a verification interval if none is set', () => {
     for (const preset of PRESETS) {
       const edited = validateDraft(withPreset(toDraft(bare), preset.rows, bare), bare).edited;
       const schedules = preset.rows.map((row) => ({
@@ -81,10 +81,10 @@ describe('the fields of a cluster’s policy', () => {
   });
 });
 
-describe('what comes of a cluster’s policy', () => {
+describe('the forecast of a cluster’s policy', () => {
   const stretch = { name: 'year', until: new Date('2027-05-03T10:00:00Z') };
 
-  it('names what goes at once, and what goes only by the change', () => {
+  it('names the backups that are deleted at once, and those deleted only by the change', () => {
     const edited = { ...inherited, ...own, schedules: [{ interval: '1h', count: 10 }] };
     const now = { ...inherited, ...own };
     const [before, after] = [forecastPolicy(shown, now, from), forecastPolicy(shown, edited, from)];
@@ -95,7 +95,7 @@ describe('what comes of a cluster’s policy', () => {
     assert.equal(after.next, from.getTime());
   });
 
-  it('is told by a guard that nothing goes now', () => {
+  it('reports a guard that currently stops pruning', () => {
     const [newest, ...others] = backupsEvery(1, 30);
     assert.ok(newest);
     const backups = [{ ...newest, check: 'none' as const }, ...others];
@@ -105,7 +105,7 @@ describe('what comes of a cluster’s policy', () => {
     assert.equal(ids.size, 25);
   });
 
-  it('tells the storage now and at its highest, and what that is guessed from', () => {
+  it('shows the current and the highest total size, and what the estimate is based on', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const backups = backupsEvery(24, 2, 1_000_000);
     const figures = forecastPolicy({ ...shown, backups }, policy, from, stretch).storage;
@@ -118,7 +118,7 @@ describe('what comes of a cluster’s policy', () => {
     assert.match(JSON.stringify(none?.facts), /can’t be estimated before the first backup/);
   });
 
-  it('tells of copies what will lie at each place', () => {
+  it('shows the expected copies at each location', () => {
     const policy = { schedules: [{ interval: '1d', count: 10 }] };
     const copies = [{ to: 's3://box?region=eu' }, { to: '/usb', keep: { manualCount: 1 } }];
     const copiesTexts = (of: typeof shown) =>
@@ -131,14 +131,14 @@ describe('what comes of a cluster’s policy', () => {
     assert.deepEqual(copiesTexts(shown), []);
   });
 
-  it('is drawn only as far as it can be', () => {
+  it('is drawn for a shorter period the shorter the interval is', () => {
     const longest = (interval: string) =>
       spansFor([{ schedules: [{ interval, count: 1 }] }], from)[0]?.id;
     assert.deepEqual(['1d', '1h', '5m', '1m'].map(longest), ['year', 'year', 'month', 'week']);
     assert.equal(longest('2s'), undefined);
   });
 
-  it('tells what came of a change', () => {
+  it('shows whether a change was saved', () => {
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };
     assert.equal(policyFormSheet(shown).verdict, undefined);
     assert.match(

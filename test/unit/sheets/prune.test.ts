@@ -38,8 +38,8 @@ const mixed = plan([item(4), item(3), item(2, goes), item(1, { ...goes, label: '
 const summary = (of: PrunePlan) => pruneSummary(of, utcTimeText);
 const planText = (of: PrunePlan) => pruneDocument(of, utcTimeText);
 
-describe('The words of a prune', () => {
-  it('name a backup by its label, else by its time', () => {
+describe('The texts of a prune', () => {
+  it('name a backup by its label, or else by its time', () => {
     const [first, last] = [utcTimeText(item(1).created), utcTimeText(item(2).created)];
     assert.equal(
       summary(mixed),
@@ -47,7 +47,7 @@ describe('The words of a prune', () => {
     );
   });
 
-  it('list what goes oldest first, as it is deleted', () => {
+  it('list the backups to delete oldest first, in the order of deletion', () => {
     assert.deepEqual(
       itemsToDelete(mixed).map(({ id }) => id),
       ['d1', 'd2'],
@@ -55,7 +55,7 @@ describe('The words of a prune', () => {
     assert.equal(mixed.items[0]?.id, 'd4', 'the plan itself is turned round');
   });
 
-  it('say why nothing goes', () => {
+  it('say why nothing is deleted', () => {
     assert.doesNotMatch(summary(mixed), /Nothing/);
     assert.equal(summary(plan([])), 'Cluster "prod" has no backups to prune.');
     assert.match(summary(plan([item(1)])), /^Nothing to prune.*"prod" keeps .*\b1 backup\b/);
@@ -69,7 +69,7 @@ describe('The words of a prune', () => {
     );
   });
 
-  it('leave out what was unticked, and the bytes of it', () => {
+  it('leave out deselected backups and their size', () => {
     const less = narrowPrunePlan(mixed, new Set(['d2']));
     assert.deepEqual(
       itemsToDelete(less).map(({ id }) => id),
@@ -85,7 +85,7 @@ describe('The words of a prune', () => {
     assert.equal(narrowPrunePlan(mixed, new Set(['d4'])).frees, 0);
   });
 
-  it('tell what was deleted, or why nothing was', () => {
+  it('say what was deleted, or why nothing was', () => {
     const removed = itemsToDelete(mixed);
     assert.match(
       pruneResultText('prod', { removed, frees: 3000 }),
@@ -103,7 +103,7 @@ describe('The words of a prune', () => {
     );
   });
 
-  it('name what lies on a platform as it is named there, and tell no size that is not known', () => {
+  it('use the platform’s names for its backups, and omit unknown sizes', () => {
     const there = [item(2), item(1, goes)].map((one) => ({ ...one, bytes: 0, created: '' }));
     const known = withNamesAsLabels(plan(there));
     assert.equal(pruneAmountText(known), '1 of 2 backups');
@@ -120,7 +120,7 @@ describe('The words of a prune', () => {
     );
   });
 
-  it('write the plan as a table, its columns one below the other', () => {
+  it('show the plan as a table with aligned columns', () => {
     const lines = planText(mixed).split('\n');
     assert.ok(lines[0]?.includes(utcTimeText(mixed.at)));
     assert.match(lines[2] ?? '', / 2 of 4 backups \(3\.00 kB\)/);
@@ -147,7 +147,7 @@ describe('The words of a prune', () => {
     assert.doesNotMatch(stopped, /DELETE/);
   });
 
-  it('write a table of more rows than a call takes arguments', () => {
+  it('show a table of 200,000 rows without a stack overflow', () => {
     const many = planText(plan(new Array<PruneItem>(200_000).fill(item(1, goes))));
     assert.equal(many.split('\n').length, 200_000 + 6);
   });

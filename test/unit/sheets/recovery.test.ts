@@ -40,7 +40,7 @@ describe('The sheet of a recovery', () => {
     assert.deepEqual([value('b', 0), value('b', 1), value('gone', 0)], ['b', 'a', 'a']);
   });
 
-  it('offers only what may be taken now, and by us', () => {
+  it('offers to run only automatic steps that are possible now', () => {
     assert.equal(canTake(step({})), true);
     assert.equal(canTake(step({ state: 'optional' })), true);
     assert.equal(canTake(step({ automatic: false })), false);
@@ -55,7 +55,7 @@ describe('The sheet of a recovery', () => {
     assert.deepEqual([text('next'), text('done')], ['Look. Do this by hand.', 'Look.']);
   });
 
-  it('takes the first that is next as the current one', () => {
+  it('focuses the first step whose state is next', () => {
     const walk: Recovery = {
       summary: 's',
       state: 'lost',
@@ -66,7 +66,7 @@ describe('The sheet of a recovery', () => {
     assert.deepEqual([sheet(walk).verdict?.tone, sheet(walk).verdict?.text], ['bad', 's']);
   });
 
-  it('says each state in a word of its own', () => {
+  it('has a different badge for each state', () => {
     const states = ['done', 'next', 'waiting', 'optional', 'blocked'] as const;
     assert.equal(
       new Set(states.map((state) => notice(step({ state }))?.badge)).size,
@@ -74,7 +74,7 @@ describe('The sheet of a recovery', () => {
     );
   });
 
-  it('tells what goes on before what came of the last step', () => {
+  it('shows a running operation before the result of the last step', () => {
     const problem = { message: 'm', next: 'n', code: 'a.b', cancelled: false };
     assert.match(
       activity({ cluster: 'c', problem, busy: { kind: 'reading' } })?.title ?? '',

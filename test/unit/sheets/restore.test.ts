@@ -41,7 +41,7 @@ function plan(items: PlanLine[]): RestorePlan {
 }
 
 describe('A restore plan', () => {
-  it('puts what blocks first, then warnings, each in the order given', () => {
+  it('lists blockers first, then warnings, each in their original order', () => {
     const items = [
       item('info', 'a'),
       item('warning', 'b'),
@@ -54,7 +54,7 @@ describe('A restore plan', () => {
     );
   });
 
-  it('says in one sentence whether it can be done', () => {
+  it('says in one sentence whether the restore is possible', () => {
     assert.equal(verdict(plan([item('info', 'a')])).tone, 'good');
     const warned = verdict(plan([item('warning', 'a'), item('warning', 'b')]));
     assert.deepEqual([warned.tone, warned.title], ['warning', 'Possible, with 2 warnings']);
@@ -62,7 +62,7 @@ describe('A restore plan', () => {
     assert.deepEqual([blocked.tone, blocked.title], ['bad', 'This restore is not possible']);
   });
 
-  it('asks what to replace where the backup differs, and calls nothing wrong', () => {
+  it('shows differing objects as information, not as an error', () => {
     const differing = ['config/a', 'config/b'].map((id) => change(id, { action: 'conflict' }));
     const same = change('config/c', { action: 'leave' });
     const told = verdict(itemisedPlan([...differing, same]));
@@ -70,7 +70,7 @@ describe('A restore plan', () => {
     assert.equal(verdict(itemisedPlan([change('x/y', { action: 'cannot' })])).tone, 'bad');
   });
 
-  it('never calls a plan ready that leaves out chosen objects', () => {
+  it('is never called ready if it leaves out selected objects', () => {
     for (const action of ['conflict', 'cannot'] as const) {
       const told = verdict(itemisedPlan([change('config/a'), change('config/b', { action })]));
       assert.deepEqual([told.tone, told.title], ['warning', 'Possible, except for 1 object']);

@@ -28,8 +28,8 @@ const CHANGES = [
 const ids = (view = DEFAULT_CHANGES_VIEW) =>
   groupChanges(CHANGES, view).map(({ title, changes }) => [title, ...changes.map(({ id }) => id)]);
 
-describe('The rows of a plan object by object', () => {
-  it('stand under their stack, those in none last, or under their kind in the order of the plan', () => {
+describe('The rows of a plan for selected objects', () => {
+  it('are grouped by stack with ungrouped objects last, or by kind in the order of the plan', () => {
     assert.deepEqual(ids(), [
       ['Stack app', 'service/app_db'],
       ['Stack web', 'network/web_net', 'service/web_api'],
@@ -49,7 +49,7 @@ describe('The rows of a plan object by object', () => {
     assert.equal(groupChanges([change('kv/a'), change('kv/b')])[0]?.title, 'All objects');
   });
 
-  it('are filtered by any words and by what happens, with the counts of the whole group', () => {
+  it('are filtered by words and by action, and keep the counts of the whole group', () => {
     assert.deepEqual(ids({ ...DEFAULT_CHANGES_VIEW, filter: 'NGINX engine' }), [
       ['Stack web', 'service/web_api'],
     ]);
@@ -62,7 +62,7 @@ describe('The rows of a plan object by object', () => {
     assert.equal(group?.counts, '1 keep, 1 blocked');
   });
 
-  it('offer a policy where something is in the way, also when it is told otherwise for all', () => {
+  it('offer a conflict policy for a conflict, even if a default policy resolves it', () => {
     const conflict = change('volume/n1/data', { action: 'conflict', differences: ['driver'] });
     const replaced = { ...conflict, action: 'update' as const };
     assert.ok(canChooseConflictPolicy(conflict, {}));
@@ -73,7 +73,7 @@ describe('The rows of a plan object by object', () => {
     assert.ok(!canChooseConflictPolicy(change('service/a'), { conflict: 'replace' }));
   });
 
-  it('offer a new name where one may be given', () => {
+  it('offer a new name only if renaming applies', () => {
     const conflict = change('service/a', { action: 'conflict' });
     assert.ok(!canChooseNewName(conflict, {}));
     assert.ok(canChooseNewName(conflict, { conflict: 'rename' }));
@@ -85,7 +85,7 @@ describe('The rows of a plan object by object', () => {
     assert.ok(!canChooseNewName(change('volume/n1/a', { renamable: true, action: 'leave' }), {}));
   });
 
-  it('tell what may be accepted, also when it was', () => {
+  it('show the blockers that can be accepted, also after they were accepted', () => {
     const asked = (...given: Parameters<typeof acceptQuestions>) =>
       acceptQuestions(...given).map(({ title, value }) => [title, value]);
     const title =
@@ -110,7 +110,7 @@ describe('The rows of a plan object by object', () => {
     );
   });
 
-  it('are counted and filtered by what became of them, once that is known', () => {
+  it('are counted and filtered by their results once those are known', () => {
     const results = withResults(CHANGES, [
       { id: 'service/app_db', result: 'failed' },
       { id: 'network/web_net', result: 'left' },

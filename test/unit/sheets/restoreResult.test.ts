@@ -9,8 +9,8 @@ const whole = (more: Partial<RestorePlan> = {}): RestorePlan => ({ ...itemised, 
 const content = { ...itemised.content, counts: { KVS: 40, Volume: 12 } };
 const told = (...checks: RestoreCheck[]) => restoreChecksText(whole({ content }), { checks });
 
-describe('Words of a whole restore', () => {
-  it('name in the last question what is taken away first, with nothing said twice', () => {
+describe('The texts of a restore of a whole cluster', () => {
+  it('name in the confirmation what is uninstalled first, without repeating anything', () => {
     const { question, losses, warnings, accept } = restoreConfirmation(
       whole({
         items: [
@@ -38,7 +38,7 @@ describe('Words of a whole restore', () => {
     );
   });
 
-  it('tell counts of the content from what is no content', () => {
+  it('distinguish counts of the content from other checks', () => {
     assert.equal(
       told({ name: 'KVS', expected: 40, found: 40 }),
       'The cluster responds and matches the snapshot: KVS 40.',
@@ -50,7 +50,7 @@ describe('Words of a whole restore', () => {
     assert.equal(told({ name: 'Intention', expected: 0, found: 0 }), 'The cluster responds.');
   });
 
-  it('name what was not compared, and what was not waited for', () => {
+  it('name what was not compared and what was not checked', () => {
     const text = told(
       { name: 'Volume', expected: 12, found: undefined },
       { name: 'Manager node2: down in the swarm', expected: 0, found: undefined },

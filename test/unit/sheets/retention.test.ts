@@ -51,7 +51,7 @@ describe('the fields of a retention policy', () => {
   const problems = (change: (draft: PolicyDraft) => void) =>
     validateDraft(changed(change), kind(policy)).problems;
 
-  it('say what holds, and are a policy again', () => {
+  it('show the current policy, and convert back to the same policy', () => {
     const draft = toDraft(kind(policy));
     assert.deepEqual(
       draft.rows?.map(({ every, unit, kept }) => [every, unit, kept]),
@@ -65,14 +65,14 @@ describe('the fields of a retention policy', () => {
     assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
   });
 
-  it('are told apart from what holds, and are the same again when it is typed back', () => {
+  it('count as changed after an edit, and as unchanged when the edit is reverted', () => {
     const draft = changed((d) => (d.lines.maxBackups = '21'));
     assert.ok(!isUnchanged(draft, kind(policy)));
     draft.lines.maxBackups = '20';
     assert.ok(isUnchanged(draft, kind(policy)));
   });
 
-  it('are wrong with the reason in words, each beside its own field', () => {
+  it('show the reason beside each invalid field', () => {
     const row = (index: number, change: Partial<ScheduleRow>) => (d: PolicyDraft) =>
       Object.assign(d.rows?.[index] ?? {}, change);
     const cases: [(draft: PolicyDraft) => void, string, RegExp][] = [
@@ -95,13 +95,13 @@ describe('the fields of a retention policy', () => {
     }
   });
 
-  it('may be empty where the platform said nothing', () => {
+  it('may be empty if the platform reports no values', () => {
     const bare = { schedules: [] };
     assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).problems, {});
     assert.deepEqual(validateDraft(toDraft(kind(bare)), kind(bare)).edited, bare);
   });
 
-  it('keep an interval that is none of ours, and say so', () => {
+  it('keep an unsupported interval, and report it as invalid', () => {
     const odd = { schedules: [{ interval: '90m', count: 1 }] };
     const draft = toDraft(kind(odd));
     assert.match(
@@ -111,7 +111,7 @@ describe('the fields of a retention policy', () => {
     assert.ok(isUnchanged(draft, kind(odd)));
   });
 
-  it('add a schedule that is not there yet', () => {
+  it('add a schedule with an interval that is not used yet', () => {
     const draft = {
       ...toDraft(kind(policy)),
       rows: withNextSchedule(withNextSchedule(toDraft(kind(policy)).rows ?? [])),
@@ -123,14 +123,14 @@ describe('the fields of a retention policy', () => {
     assert.deepEqual(validateDraft(draft, kind(policy)).problems, {});
   });
 
-  it('warn of what is possible and hardly meant', () => {
+  it('warn about settings that are valid but probably unintended', () => {
     assert.deepEqual(validateDraft(toDraft(kind(policy)), kind(policy)).warnings, []);
     const tight = changed((d) => (d.lines.maxBackups = '4'));
     assert.match(validateDraft(tight, kind(policy)).warnings.join(), /add up to 12.* is 4/);
   });
 });
 
-describe('the time line of a retention policy', () => {
+describe('the timeline of a retention policy', () => {
   const backups = forecastBackups(
     policy,
     [
@@ -142,7 +142,7 @@ describe('the time line of a retention policy', () => {
   );
   const lanes = lanesOf(backups, policy, year);
 
-  it('draws each backup once, in the lane of what keeps it longest', () => {
+  it('draws each backup once, in the lane of the rule that keeps it longest', () => {
     assert.deepEqual(
       lanes.map(({ id }) => id),
       ['1d', '1M', 'manual'],
@@ -154,7 +154,7 @@ describe('the time line of a retention policy', () => {
     assert.equal(lanes[1]?.bars.length, 13);
   });
 
-  it('puts no two on one line at the same time, and has as many lines as it takes', () => {
+  it('never overlaps two backups on one line, and uses as few lines as possible', () => {
     for (const { bars, lines, id } of lanes) {
       const ends = new Map<number, number>();
       for (const { from: start, to, line } of bars) {
@@ -167,12 +167,12 @@ describe('the time line of a retention policy', () => {
     }
   });
 
-  it('is cut at its edges', () => {
+  it('is clipped to its period', () => {
     const times = lanes.flatMap(({ bars }) => bars.flatMap((bar) => [bar.from, bar.to]));
     assert.ok(times.every((time) => time >= year.from.getTime() && time <= year.until.getTime()));
   });
 
-  it('has a lane for a schedule without backups, none for what is not there', () => {
+  it('has a lane for a schedule without backups, and no lanes without schedules', () => {
     const empty = lanesOf([], { schedules: [{ interval: '1d', count: 1 }] }, year);
     assert.deepEqual(
       empty.map(({ id, bars, lines }) => [id, bars.length, lines]),
@@ -181,7 +181,7 @@ describe('the time line of a retention policy', () => {
     assert.deepEqual(lanesOf([], { schedules: [] }, year), []);
   });
 
-  it('is marked at months, Mondays or days', () => {
+  it('has ticks at months, Mondays or days', () => {
     const months = ticksOf(year, 'year');
     assert.equal(months.length, 12);
     assert.ok(months.every((tick) => tick.getDate() === 1));
@@ -190,7 +190,7 @@ describe('the time line of a retention policy', () => {
     assert.equal(ticksOf(timeRangeOf(from, span('week')), 'week').length, 7);
   });
 
-  it('is told in words for whom it can’t be seen', () => {
+  it('has a text description for screen readers', () => {
     const text = chartText('Current policy', lanes, year);
     assert.match(text, /^Current policy: which backups there are from .*2026.* to .*2027/);
     assert.match(text, /Every day, the newest 7 kept: 353 backups, at most \d+ at a time\./);
@@ -199,7 +199,7 @@ describe('the time line of a retention policy', () => {
   });
 });
 
-describe('a date on the time line', () => {
+describe('a date on the timeline', () => {
   const at = new Date(from.getTime() + 30 * DAY);
   const three = forecastBackups(
     { schedules: [{ interval: '1d', count: 3 }] },
@@ -211,7 +211,7 @@ describe('a date on the time line', () => {
   const there = (all: typeof three) =>
     all.filter(({ made, until }) => made <= at && (until === undefined || until > at));
 
-  it('says how many there are, the oldest and the newest, before and after', () => {
+  it('shows the number of backups, and the oldest and the newest', () => {
     const now = there(three);
     assert.match(
       forecastSummaryText(now, at),
@@ -221,7 +221,7 @@ describe('a date on the time line', () => {
     assert.match(forecastSummaryText(there(one), at), /^1 backup, made on .*2026/);
   });
 
-  it('lists what is there under either policy once, newest first', () => {
+  it('lists each backup of either policy once, newest first', () => {
     const changes = (now: typeof one, after?: typeof one) =>
       backupsOnDateTable('', there(now), at, { after: after && there(after) }).rows.map(
         ({ cells: [, , , cell] }) => (typeof cell === 'object' ? cell.text : cell),
@@ -233,8 +233,8 @@ describe('a date on the time line', () => {
   });
 });
 
-describe('the words of the retention page', () => {
-  it('tell a policy', () => {
+describe('the texts of the retention page', () => {
+  it('describe a policy', () => {
     assert.equal(
       retentionPolicyText(policy),
       'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
@@ -246,7 +246,7 @@ describe('the words of the retention page', () => {
     assert.equal(lanes[2]?.title, 'Automatic, kept by no schedule');
   });
 
-  it('tell what came of it, an overtaken change before what failed', () => {
+  it('describe the result of a change, a concurrent change and a failure', () => {
     const activity = (shown: Parameters<typeof policyFormSheet>[0]) =>
       policyFormSheet(shown).verdict;
     const problem = { message: 'No.', next: 'Do.', code: 'core.planChanged', cancelled: false };

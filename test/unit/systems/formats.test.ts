@@ -22,7 +22,7 @@ const vault = Buffer.concat([Buffer.from([entry.length]), entry]);
 const idOf = (bytes: Buffer, name?: string) =>
   detectFileKind(bytes.subarray(0, DETECT_HEAD_BYTES), name).id;
 
-describe('what a file is', () => {
+describe('the detection of file formats', () => {
   it('tells the snapshots of several products apart', async () => {
     assert.equal(idOf(fixture('consul-1.10-mixed.snap')), 'consul');
     assert.equal(idOf(fixture('consul-1.8-minimal.snap')), 'consul');
@@ -36,7 +36,7 @@ describe('what a file is', () => {
     assert.equal(detectFileKind(await snapOf(nomad)).title, 'Nomad snapshot');
   });
 
-  it('needs little of a file, and takes damage behind it', async () => {
+  it('needs only the start of a file, and tolerates damage after it', async () => {
     const snap = await snapOf(consul);
     assert.equal(idOf(snap.subarray(0, 1024)), 'consul');
     assert.equal(idOf(Buffer.concat([snap.subarray(0, 900), Buffer.alloc(5000, 0xff)])), 'consul');
@@ -64,7 +64,7 @@ describe('what a file is', () => {
     assert.equal(idOf(Buffer.from('-----BEGIN PGP MESSAGE-----\n\n')), 'openpgp');
   });
 
-  it('names plain archives, and claims nothing it does not know', async () => {
+  it('recognises plain tar and gzip files, and reports anything else as unknown', async () => {
     const members = [{ name: 'hello.txt', content: Buffer.from('hello') }];
     assert.equal(idOf(await tarOf(members)), 'tar');
     assert.equal(idOf(gzipSync(await tarOf(members))), 'gzip');

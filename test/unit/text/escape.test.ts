@@ -27,7 +27,7 @@ const wellFormed = (text: string) => text.replace(/\p{Surrogate}/gu, '\ufffd');
 const blanks = (text: string) => text.replace(/\s/g, ' ');
 
 describe('text from outside stays text', () => {
-  it('in terminals: nothing but line ends and tabs steers them', () => {
+  it('in terminals: no control characters except line breaks and tabs', () => {
     forAllTexts((text) =>
       assert.doesNotMatch(printable(text), /(?![\n\t])[\p{Cc}\p{Bidi_Control}]/u),
     );
@@ -58,7 +58,7 @@ describe('text from outside stays text', () => {
     return found.map(({ content }) => content).join('');
   };
 
-  it('in Markdown, in any place of it', () => {
+  it('in Markdown, at any position', () => {
     forAllTexts((text) => {
       const source = escapeMarkdown(text);
       const expected = blanks(printable(blanks(text)));
@@ -122,7 +122,7 @@ describe('text from outside stays text', () => {
     });
   });
 
-  it('in variables and JSON of other programs, however long it is', () => {
+  it('in environment variables and JSON, however long it is', () => {
     forAllTexts((text) => assert.equal(messageText(text), wellFormed(text.replaceAll('\0', ''))));
     const cut = messageText(`${'a'.repeat(29_999)}🗄️${'b'.repeat(200_000)}`);
     assert.equal(cut, `${'a'.repeat(29_999)}…`);

@@ -8,7 +8,7 @@ const MANY = 200_000;
 describe('tables of any length', () => {
   const names = Array.from({ length: MANY }, (_, i) => `key-${i}`);
 
-  it('are laid out as short ones', () => {
+  it('are laid out like short ones', () => {
     const lines = formatTable(
       [{ title: 'KEY' }, { title: 'N' }],
       names.map((name) => [name, '1']),
@@ -18,7 +18,7 @@ describe('tables of any length', () => {
     assert.equal(lines[MANY], 'key-199999  1');
   });
 
-  it('take one very long name for what it is, not as the width of all others', () => {
+  it('do not widen all rows because of one very long name', () => {
     const long = 'k'.repeat(30_000);
     const text = formatTable(
       [{ title: 'KEY' }, { title: 'N' }],
@@ -29,7 +29,7 @@ describe('tables of any length', () => {
     assert.equal(lines[MANY + 1], `${long}  1`);
   });
 
-  it('also as fields, and as Consul aligns them', () => {
+  it('also work as field lists and with Consul’s alignment', () => {
     assert.ok(formatFields(names.map((name) => [name, 'x'])).startsWith('key-0       x\n'));
     const aligned = alignColumns(names.map((name) => `${name}\t1`).join('\n'), 8, 6).split('\n');
     assert.equal(aligned[0], 'key-0           1');

@@ -2,19 +2,19 @@ import assert from 'node:assert/strict';
 import { printable } from '../../../src/text/escape';
 import { utcTimeText, formatFields, formatTable } from '../../../src/text/terminal';
 
-describe('Words of the command line', () => {
-  it('says times in UTC, to the second', () => {
+describe('Text formatting for the command line', () => {
+  it('shows times in UTC, to the second', () => {
     assert.equal(utcTimeText('2026-11-20T12:00:00+02:00'), '2026-11-20 10:00:00Z');
   });
 
-  it('lets no text steer the terminal', () => {
+  it('escapes terminal control characters', () => {
     assert.equal(
       printable('a\x1b[2Jb\u202ec\r\n\td\u009b'),
       'a\\u{1b}[2Jb\\u{202e}c\\u{0d}\n\td\\u{9b}',
     );
   });
 
-  it('lines up tables and fields, one line an entry', () => {
+  it('aligns tables and fields, with one line per entry', () => {
     assert.equal(
       formatTable(
         [{ title: 'A' }, { title: 'N', align: 'right' }, { title: 'B' }],

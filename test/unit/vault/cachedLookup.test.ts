@@ -5,14 +5,14 @@ import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, withCode, writeBackup } from './fixtures';
 import { requireUnixFeature } from '../../support/platform';
 
-describe('folder vault: a backup that was read before, asked for again', () => {
+describe('a cached backup in the backup folder', () => {
   let vault: FolderVault;
   let folder: string;
   let remove: () => Promise<void>;
   beforeEach(async () => ({ vault, folder, remove } = await temporaryVault()));
   afterEach(() => remove());
 
-  it('is what a list says of it, whatever happened in the meantime', async () => {
+  it('matches the list, whatever happened in the meantime', async () => {
     const { path, manifest } = await writeBackup(vault);
     const { id } = manifest;
     await writeBackup(vault, Buffer.from('another'), { label: 'other' });
@@ -38,7 +38,7 @@ describe('folder vault: a backup that was read before, asked for again', () => {
     await assert.rejects(vault.remove(id), withCode('core.unknownBackup'));
   });
 
-  it('is found where it has gone to, and not through a link', async () => {
+  it('is found again after its folder is moved back, but not through a link', async () => {
     requireUnixFeature('symbolic links');
     const { path, manifest } = await writeBackup(vault);
     await vault.list();
@@ -50,7 +50,7 @@ describe('folder vault: a backup that was read before, asked for again', () => {
     assert.equal((await vault.get(manifest.id))?.path, path);
   });
 
-  it('is not removed where somebody has a reason against it, asked with what it is by then', async () => {
+  it('is deleted only if the caller’s condition holds for its current manifest', async () => {
     const { manifest } = await writeBackup(vault);
     await vault.list();
     await vault.update(manifest.id, (before) => ({ ...before, pin: true }));

@@ -8,7 +8,7 @@ import { temporaryVault, withCode, writeBackup } from './fixtures';
 import { requireUnixFeature, PRIVATE_FILE, PRIVATE_FOLDER } from '../../support/platform';
 import { backupFileName } from '../../../src/vault/names';
 
-describe('folder vault: what is kept in and what is kept out', () => {
+describe('the confinement of a backup folder', () => {
   let vault: FolderVault;
   let folder: string;
   let remove: () => Promise<void>;
@@ -53,7 +53,7 @@ describe('folder vault: what is kept in and what is kept out', () => {
     );
   });
 
-  it('never reads outside, whatever a manifest says', async () => {
+  it('never reads outside the folder, whatever a manifest says', async () => {
     const backup = await writeBackup(vault);
     for (const file of ['..', '.', '../x', '/etc/passwd', '..\\x', 'C:x', '.hidden', '']) {
       const bad = { ...backup, manifest: { ...backup.manifest, file } };
@@ -63,7 +63,7 @@ describe('folder vault: what is kept in and what is kept out', () => {
     await assert.rejects(vault.read(bad), withCode('vault.outside'));
   });
 
-  it('refuses names that are no names', async () => {
+  it('refuses invalid cluster names, IDs and file extensions', async () => {
     const name = { id: ulid(), cluster: 'prod', created: new Date(), ending: '.snap' };
     const bad = [
       { cluster: '../x' },

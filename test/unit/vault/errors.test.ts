@@ -30,7 +30,7 @@ describe('errors of a vault', () => {
     }
   });
 
-  it('pass when they are ours already', () => {
+  it('are passed on unchanged if they are already our own errors', () => {
     const ours = coreErrors.cancelled({ message: 'Cancelled.' });
     assert.equal(vaultError(ours, 'Writing', '/vault/x', 'write'), ours);
   });

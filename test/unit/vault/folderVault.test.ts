@@ -16,14 +16,14 @@ import {
 } from './fixtures';
 import { isCaseInsensitive, PRIVATE_FILE } from '../../support/platform';
 
-describe('folder vault', () => {
+describe('a backup folder', () => {
   let vault: FolderVault;
   let folder: string;
   let remove: () => Promise<void>;
   beforeEach(async () => ({ vault, folder, remove } = await temporaryVault()));
   afterEach(() => remove());
 
-  it('keeps a backup as its file and a manifest beside it', async () => {
+  it('stores a backup as a file with a manifest beside it', async () => {
     const content = randomBytes(3_000_001);
     const backup = await writeBackup(vault, content, {
       created: new Date('2026-03-04T05:06:07.890Z'),
@@ -44,7 +44,7 @@ describe('folder vault', () => {
     assert.deepEqual((await readdir(dirname(path))).length, 2);
   });
 
-  it('takes chunks of any size, and gives each back', async () => {
+  it('accepts chunks of any size, whose buffers may be reused', async () => {
     const chunks = [0, 1, 5, 1 << 20, (1 << 20) - 6, 3, 2_500_000].map((size) => randomBytes(size));
     const manifest = someManifest();
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
@@ -66,7 +66,7 @@ describe('folder vault', () => {
     await assert.rejects(writer.write(Buffer.from('x')), withCode('vault.writerGone'));
   });
 
-  it('lists newest first, all clusters or one', async () => {
+  it('lists backups newest first, for all clusters or one', async () => {
     const times = ['2026-01-02', '2026-01-01', '2026-01-03'];
     for (const time of times)
       await writeBackup(vault, Buffer.from(time), { created: new Date(time) });
@@ -80,20 +80,20 @@ describe('folder vault', () => {
     assert.equal((await vault.list('nothing')).length, 0);
   });
 
-  it('keeps the backups of a cluster that is called in another letter case by now', async () => {
+  it('still lists the backups of a cluster whose name changed only in case', async () => {
     await writeBackup(vault, Buffer.from('old'), { cluster: 'Prod' });
     await writeBackup(vault, Buffer.from('new'), { cluster: 'PROD' });
     const clusters = (await vault.list('PROD')).map(({ manifest }) => manifest.cluster);
     assert.deepEqual(clusters, isCaseInsensitive ? ['PROD', 'PROD'] : ['PROD']);
   });
 
-  it('is empty where the folder is not there yet', async () => {
+  it('is empty if the folder does not exist yet', async () => {
     assert.deepEqual(await vault.list(), []);
     assert.deepEqual(await vault.findUnmanagedFiles(), []);
     assert.equal(await vault.get(ulid()), undefined);
   });
 
-  it('changes a manifest and keeps what it does not know', async () => {
+  it('keeps unknown fields when it changes a manifest', async () => {
     const { path, manifest } = await writeBackup(vault);
     const file = `${path}.manifest.json`;
     const raw = JSON.parse(await readFile(file, 'utf8')) as Record<string, unknown>;
@@ -117,7 +117,7 @@ describe('folder vault', () => {
     assert.equal((await stat(file)).mode & 0o777, PRIVATE_FILE);
   });
 
-  it('loses no change of many at once', async () => {
+  it('loses none of many concurrent changes', async () => {
     const { manifest } = await writeBackup(vault);
     const other = openFolderVault({ folder, clock });
     const add = (note: string) => (m: typeof manifest) => ({
@@ -132,7 +132,7 @@ describe('folder vault', () => {
     assert.deepEqual([...kept].sort(), notes.sort());
   });
 
-  it('changes nothing of a backup that is being deleted', async () => {
+  it('refuses changes to a backup that is being deleted', async () => {
     const { manifest } = await writeBackup(vault);
     await vault.remove(manifest.id, async (path) => {
       const change = vault.update(manifest.id, (m) => ({ ...m, pin: true }));
@@ -143,7 +143,7 @@ describe('folder vault', () => {
     assert.deepEqual(await readdir(join(folder, 'prod')), []);
   });
 
-  it('gives lists that nobody can spoil for the others', async () => {
+  it('returns manifests that callers cannot modify', async () => {
     const { manifest } = await writeBackup(vault);
     for (const backup of await vault.list()) {
       assert.throws(() => (backup.manifest.label = 'changed'), TypeError);
@@ -166,7 +166,7 @@ describe('folder vault', () => {
     assert.deepEqual((await vault.get(manifest.id))?.manifest, manifest);
   });
 
-  it('deletes the file and the manifest, through a trash where one is given', async () => {
+  it('deletes the file and the manifest, through a trash if one is given', async () => {
     const gone: string[] = [];
     const backup = await writeBackup(vault);
     await vault.remove(backup.manifest.id, async (path) => {
@@ -190,7 +190,7 @@ describe('folder vault', () => {
     assert.equal((await readdir(join(folder, 'prod'))).length, 2);
   });
 
-  it('shows the old state or the new one of a deletion that was cut off', async () => {
+  it('shows an interrupted deletion as either not started or finished', async () => {
     const [whole, fileGone] = [await writeBackup(vault), await writeBackup(vault)];
     for (const { path } of [whole, fileGone]) {
       await writeFile(`${path}.deleting`, '');
@@ -203,7 +203,7 @@ describe('folder vault', () => {
     assert.equal((await readdir(join(folder, 'prod'))).length, 2);
   });
 
-  it('recovers one cluster without a look at the others', async () => {
+  it('cleans up one cluster without touching the others', async () => {
     const left = ['one', 'two'].map((cluster) => join(folder, cluster, 'left.snap.partial'));
     for (const path of left) {
       await mkdir(dirname(path), { recursive: true });
@@ -225,7 +225,7 @@ describe('folder vault', () => {
     assert.deepEqual(await vault.list(), []);
   });
 
-  it('reports manifests it cannot use and goes on', async () => {
+  it('reports unusable manifests, and lists the other backups', async () => {
     const good = await writeBackup(vault);
     const at = (name: string) => join(folder, 'prod', `${name}.manifest.json`);
     await writeFile(at('half.snap'), '{"version": 1, "id"');
@@ -267,7 +267,7 @@ describe('folder vault', () => {
     assert.equal((await vault.list()).length, 1);
   });
 
-  it('lets go of the file of a reader that is dropped', async () => {
+  it('closes the file when a reader is abandoned', async () => {
     const backup = await writeBackup(vault, Buffer.alloc(5 << 20));
     const before = (await readdir('/proc/self/fd').catch(() => [])).length;
     for (let i = 0; i < 20; i++) (await vault.read(backup)).destroy();
@@ -282,7 +282,7 @@ describe('folder vault', () => {
     assert.ok(after <= before, `${before} open files, then ${after}`);
   });
 
-  it('notices at commit that its unfinished file has gone', async () => {
+  it('fails at commit if its partial file is gone', async () => {
     const manifest = someManifest();
     const writer = await vault.create({ ...manifest, created: new Date(), ending: '.snap' });
     await rename(join(folder, 'prod', `${writer.file}.partial`), join(folder, 'away'));
@@ -303,7 +303,7 @@ describe('folder vault', () => {
     assert.deepEqual(await readdir(join(folder, 'prod')), []);
   });
 
-  it('locks copying to one location, and to no other', async () => {
+  it('locks copying separately for each location', async () => {
     const lock = await vault.lock('prod', 'copy', 'copy', 's3://one');
     await assert.rejects(vault.lock('prod', 'copy', 'copy', 's3://one'), withCode('vault.locked'));
     await (await vault.lock('prod', 'copy', 'copy', 's3://two')).release();
@@ -311,7 +311,7 @@ describe('folder vault', () => {
     await (await vault.lock('prod', 'copy', 'copy', 's3://one')).release();
   });
 
-  it('says what is in the way', async () => {
+  it('reports a file that is in the place of a cluster’s folder', async () => {
     await mkdir(folder);
     await writeFile(join(folder, 'prod'), 'a file where the folder should be');
     await assert.rejects(writeBackup(vault), withCode('vault.exists'));

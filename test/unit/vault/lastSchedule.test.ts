@@ -10,7 +10,7 @@ const served = (moment: string, at = moment) => ({
   at: Date.parse(at),
 });
 
-describe('folder vault: which planned moment had its backup', () => {
+describe('the record of the last scheduled backup', () => {
   let vault: FolderVault;
   let folder: string;
   let remove: () => Promise<void>;
@@ -20,7 +20,7 @@ describe('folder vault: which planned moment had its backup', () => {
   });
   afterEach(() => remove());
 
-  it('knows the last one of each cluster, and is no backup', async () => {
+  it('is stored per cluster, and is not listed as a backup', async () => {
     assert.equal(await vault.readLastScheduled('prod'), undefined);
     await vault.writeLastScheduled('prod', served('2026-11-22T11:00:00.000Z'));
     const last = served('2026-11-22T12:00:00.000Z', '2026-11-22T12:00:07.120Z');
@@ -34,7 +34,7 @@ describe('folder vault: which planned moment had its backup', () => {
     );
   });
 
-  it('knows nothing where the note is broken, and notes the next one all the same', async () => {
+  it('is ignored if it is damaged, and is replaced by the next one', async () => {
     const path = join(folder, 'prod', NOTE);
     const next = served('2026-11-22T12:00:00.000Z');
     for (const text of ['', '{"moment":"2026-11-22T1', '{"moment":5,"at":6}', 'x'.repeat(5000)]) {
@@ -45,7 +45,7 @@ describe('folder vault: which planned moment had its backup', () => {
     }
   });
 
-  it('follows no link, and says where it could not note one', async () => {
+  it('is not read through a link, and is named in the error if it cannot be written', async () => {
     const path = join(folder, 'prod', NOTE);
     const elsewhere = join(folder, 'elsewhere.json');
     const at = '2026-11-22T12:00:00.000Z';
@@ -59,7 +59,7 @@ describe('folder vault: which planned moment had its backup', () => {
     await assert.rejects(vault.writeLastScheduled('..', served(at)), withCode('vault.badRequest'));
   });
 
-  it('is tidied up after one who died while noting it, but not under one who lives', async () => {
+  it('has its abandoned temporary files cleaned up, but not recent ones', async () => {
     await writeBackup(vault, Buffer.from('x'));
     const [dead, alive] = [`${NOTE}.aa.tmp`, `${NOTE}.bb.tmp`];
     for (const name of [dead, alive]) await writeFile(join(folder, 'prod', name), '{"mom');

@@ -69,7 +69,7 @@ describe('folder vault: hundreds of backups', () => {
     return [...odd.map(tellOf), ...problems].sort();
   }
 
-  it('say of each what a list of few does, at first and again', async () => {
+  it('are listed with the same faults as a few backups, also the second time', async () => {
     requireUnixFeature('symbolic links');
     const few = await listFaultyBackups('few');
     assert.equal(few.length, 10, few.join('\n'));
@@ -81,7 +81,7 @@ describe('folder vault: hundreds of backups', () => {
     );
   });
 
-  it('are seen as they are by now', async () => {
+  it('are listed with their latest changes', async () => {
     const [first] = await at.vault.list('many');
     assert.ok(first);
     await at.vault.update(first.manifest.id, (manifest) => ({ ...manifest, pin: true }));

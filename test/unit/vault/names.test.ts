@@ -39,13 +39,13 @@ describe('names in a vault', () => {
   });
 });
 
-describe('a manifest with members of a later version', () => {
+describe('a manifest with fields of a later version', () => {
   const json = fc.dictionary(fc.string({ maxLength: 4 }), fc.jsonValue({ maxDepth: 2 }), {
     maxKeys: 5,
   });
   const plain = (value: unknown) => JSON.parse(JSON.stringify(value)) as Record<string, unknown>;
 
-  it('keeps the unknown and takes over the known', () => {
+  it('keeps the unknown fields, and updates the known ones', () => {
     fc.assert(
       fc.property(json, json, json, (unknown, before, after) => {
         const extra = Object.fromEntries(

@@ -4,7 +4,7 @@ import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { FolderVault } from '../../../src/vault/folderVault';
 import { temporaryVault, writeBackup } from './fixtures';
 
-describe('folder vault: a backup whose file has another size than was written', () => {
+describe('a backup whose file size differs from its manifest', () => {
   let vault: FolderVault;
   let remove: () => Promise<void>;
   beforeEach(async () => ({ vault, remove } = await temporaryVault()));
@@ -17,7 +17,7 @@ describe('folder vault: a backup whose file has another size than was written', 
     ['cut', (path: string) => truncate(path, 3)],
     ['longer', (path: string) => appendFile(path, 'more')],
   ] as const) {
-    it(`is damaged without being read, whatever an old check says: ${what}`, async () => {
+    it(`is shown as damaged without being read, despite an earlier verification: ${what}`, async () => {
       const { path, manifest } = await writeBackup(vault);
       const { id, bytes } = manifest;
       await vault.update(id, (before) => ({ ...before, verification: good }));
@@ -35,7 +35,7 @@ describe('folder vault: a backup whose file has another size than was written', 
     });
   }
 
-  it('is as it was once the file is back, and no change of the manifest writes the damage down', async () => {
+  it('is intact again once the file is back, even if its manifest was changed meanwhile', async () => {
     const { path, manifest } = await writeBackup(vault);
     await vault.update(manifest.id, (before) => ({ ...before, verification: good }));
     const whole = await readFile(path);
@@ -46,7 +46,7 @@ describe('folder vault: a backup whose file has another size than was written', 
     assert.deepEqual((await vault.get(manifest.id))?.manifest.verification, good);
   });
 
-  it('is not deleted by who deletes only what is sound', async () => {
+  it('is not deleted by a caller that deletes only intact backups', async () => {
     const { path, manifest } = await writeBackup(vault);
     await vault.list();
     await truncate(path, 1);

@@ -6,7 +6,7 @@ import { openFolderVault, type FolderVault } from '../../../src/vault/folderVaul
 import { clock, manifestFor, temporaryVault, withCode, writeBackup } from './fixtures';
 import { PRIVATE_FILE } from '../../support/platform';
 
-describe('folder vault: files dropped in by hand', () => {
+describe('the import of files that were copied into a backup folder', () => {
   let vault: FolderVault;
   let folder: string;
   let remove: () => Promise<void>;
@@ -17,7 +17,7 @@ describe('folder vault: files dropped in by hand', () => {
   });
   afterEach(() => remove());
 
-  it('finds those with a known ending, in the root and in the folders of clusters', async () => {
+  it('finds files with a known extension, in the root and in the folders of clusters', async () => {
     for (const name of ['a.snap', 'b.snap.gpg', 'c.txt', '.d.snap', 'e.snap.partial']) {
       await writeFile(join(folder, 'prod', name), content);
     }
@@ -32,7 +32,7 @@ describe('folder vault: files dropped in by hand', () => {
     ]);
   });
 
-  it('waits until the file is left alone, even when its time was set back', async () => {
+  it('waits until a file stops changing, even if its time was set back', async () => {
     // Long enough to scan right after a change, even on a busy machine.
     const patient = openFolderVault({ folder, clock, settleMs: 1500 });
     const path = join(folder, 'prod', 'a.snap');
@@ -47,7 +47,7 @@ describe('folder vault: files dropped in by hand', () => {
     assert.equal((await patient.findUnmanagedFiles()).length, 1);
   });
 
-  it('leaves to the holder of the lock what came since', async () => {
+  it('ignores files that arrived while the cluster is locked, until it is unlocked', async () => {
     await writeFile(join(folder, 'prod', 'before.snap'), content);
     await delay(20);
     const lock = await vault.lock('prod', 'backup');
@@ -59,7 +59,7 @@ describe('folder vault: files dropped in by hand', () => {
     assert.deepEqual((await names()).sort(), ['before.snap', 'since.snap']);
   });
 
-  it('adopts where it lies, and closes it to others', async () => {
+  it('imports a file in place, and makes it readable only by its owner', async () => {
     const path = join(folder, 'prod', 'by hand.snap');
     await writeFile(path, content, { mode: 0o644 });
     const backup = await vault.importFile(path, manifestFor(content));
@@ -71,7 +71,7 @@ describe('folder vault: files dropped in by hand', () => {
     await assert.rejects(vault.importFile(path, manifestFor(content)), withCode('vault.exists'));
   });
 
-  it('moves what lies in the root into the folder of its cluster', async () => {
+  it('moves a file from the root into the folder of its cluster', async () => {
     await writeFile(join(folder, 'root.snap'), content);
     const backup = await vault.importFile(join(folder, 'root.snap'), manifestFor(content, 'new'));
     assert.equal(backup.path, join(folder, 'new', 'root.snap'));
@@ -80,7 +80,7 @@ describe('folder vault: files dropped in by hand', () => {
     assert.deepEqual(await vault.list('new'), [backup]);
   });
 
-  it('overwrites nothing when it moves', async () => {
+  it('overwrites nothing when it moves a file', async () => {
     await writeFile(join(folder, 'same.snap'), 'root');
     await writeFile(join(folder, 'prod', 'same.snap'), 'prod');
     const path = join(folder, 'same.snap');
@@ -89,7 +89,7 @@ describe('folder vault: files dropped in by hand', () => {
     assert.equal(await readFile(path, 'utf8'), 'root');
   });
 
-  it('adopts nothing from outside', async () => {
+  it('imports nothing from outside the backup folder', async () => {
     const path = join(folder, '..', 'outside.snap');
     await writeFile(path, content);
     await assert.rejects(vault.importFile(path, manifestFor(content)), withCode('vault.outside'));

@@ -22,7 +22,7 @@ async function asNobody(top: string, work: () => Promise<void>): Promise<void> {
 describe('a cluster whose folder can’t be read', function () {
   if (process.platform === 'win32') return;
 
-  it('is named, hides no other, and is never empty', async () => {
+  it('is reported, hides no other cluster, and is never shown as empty', async () => {
     const { vault, folder, remove } = await temporaryVault();
     const good = await writeBackup(vault, undefined, { cluster: 'prod' });
     const hidden = await writeBackup(vault, undefined, { cluster: 'test' });

@@ -5,7 +5,7 @@ import { openKnownVaults } from '../../../src/app/state/knownVaults';
 import { openFolderVault } from '../../../src/vault/folderVault';
 import { clock, temporaryVault, withCode, writeBackup } from './fixtures';
 
-describe('folder vault: its mark', () => {
+describe('the identity marker of a backup folder', () => {
   let folder: string;
   let remove: () => Promise<void>;
   beforeEach(async () => ({ folder, remove } = await temporaryVault()));
@@ -16,19 +16,19 @@ describe('folder vault: its mark', () => {
     openFolderVault({ folder, clock, known: openKnownVaults(join(folder, '..', user)) });
   const mark = () => readFile(join(folder, '.vault.json'), 'utf8');
 
-  it('is one, however many make the first backup at once', async () => {
+  it('is created once, even if several processes make the first backup at the same time', async () => {
     await Promise.all(['a', 'b', 'c'].map((user) => writeBackup(as(user))));
     for (const user of ['a', 'b', 'c']) assert.equal((await as(user).list()).length, 3);
   });
 
-  it('is made whole where whoever made it was cut off', async () => {
+  it('is completed if its creation was interrupted', async () => {
     await writeBackup(openFolderVault({ folder, clock }));
     await writeFile(join(folder, '.vault.json'), '');
     assert.equal((await as('a').list()).length, 1);
     assert.match(await mark(), /^\{"version":1,"vault":"\w{26}"\}\n$/);
   });
 
-  it('is repaired where it is damaged, and stays the mark of the same vault', async () => {
+  it('is repaired with the same ID if it is damaged', async () => {
     await writeBackup(as('a'));
     const before = await mark();
     for (const damaged of ['', '{"version":1,"vau', '\0\0\0']) {
@@ -38,7 +38,7 @@ describe('folder vault: its mark', () => {
     }
   });
 
-  it('is missed only by those who knew it, until one says that a vault begins there', async () => {
+  it('is required only by users who have seen it, until they start a new backup folder', async () => {
     await writeBackup(as('a'));
     await rm(folder, { recursive: true });
     const refused = withCode('vault.notMounted');

@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { openFolderVault, type FolderVault } from '../../../src/vault/folderVault';
 import { clock, someManifest, temporaryVault, writeBackup } from './fixtures';
 
-describe('folder vault: watching', function () {
+describe('the watcher of a backup folder', function () {
   this.timeout(60_000);
   let vault: FolderVault;
   let folder: string;
@@ -40,7 +40,7 @@ describe('folder vault: watching', function () {
     await remove();
   });
 
-  it('tells of what others do, from a folder that is not there yet on', async () => {
+  it('reports changes by others, even if the folder does not exist at first', async () => {
     await start();
     const backup = await writeBackup(vault);
     assert.ok(await waitForChanges(), 'a new cluster and its backup');
@@ -56,7 +56,7 @@ describe('folder vault: watching', function () {
     assert.ok(await waitForChanges(), 'a cluster that went');
   });
 
-  it('asks for no second listing after a backup, but for one after the next change', async () => {
+  it('requests no second listing after a backup, but one after the next change', async () => {
     await writeBackup(vault);
     const reports: boolean[] = [];
     const watched = openFolderVault({ folder, clock, settleMs: 0, debounceMs: 2_000, pollMs: 300 });
@@ -74,7 +74,7 @@ describe('folder vault: watching', function () {
     while (!reports.includes(true)) await delay(20);
   });
 
-  it('is quiet while a backup is written and while a lock beats', async () => {
+  it('reports nothing while a backup is written or a lock is refreshed', async () => {
     const lock = await vault.lock('prod', 'backup');
     const writer = await vault.create({ ...someManifest(), created: new Date(), ending: '.snap' });
     await start();
@@ -85,7 +85,7 @@ describe('folder vault: watching', function () {
     await lock.release();
   });
 
-  it('sees changes by itself where the system tells none', async () => {
+  it('finds changes by polling if the system reports none', async () => {
     await writeBackup(vault);
     const watched = await start({ pollMs: 100 });
     // Disables the watchers, so that only polling is left.
@@ -99,7 +99,7 @@ describe('folder vault: watching', function () {
     assert.equal((await watched.list()).length, 2);
   });
 
-  it('is silent once disposed', async () => {
+  it('reports nothing once it is disposed', async () => {
     await start({ pollMs: 50 });
     await writeBackup(vault);
     watch?.dispose();

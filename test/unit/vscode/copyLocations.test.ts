@@ -5,7 +5,7 @@ import { copiedText, copyTargets } from '../../../src/vscode/copyLocations';
 
 const copies = [{ to: 's3://box?region=eu-1' }];
 
-describe('what the editor says of copies', () => {
+describe('the editor’s message about copies', () => {
   const entry = (system: string, count: number, mode?: string) => {
     const definition = systemById(system);
     assert.ok(definition);
@@ -16,7 +16,7 @@ describe('what the editor says of copies', () => {
   };
   const text = (...of: Parameters<typeof entry>) => copiedText(entry(...of), ['s3://box?x=1']);
 
-  it('is true of each cluster type: what a platform stores is never copied', () => {
+  it('fits each cluster type, and says that backups on a platform are never copied', () => {
     assert.match(text('consul', 2), /backups of prod .*vault .*also stored at s3:\/\/box\.$/);
     assert.match(text('consul', 0), /^Nothing was copied.* no backups of prod .*vault\.$/);
     assert.match(text('dcos', 0), /^Nothing was copied.* no exports of prod .*vault/);
@@ -29,7 +29,7 @@ describe('what the editor says of copies', () => {
     assert.doesNotMatch(text('ucp', 1), /platform/);
   });
 
-  it('offers copies only where something can be in the vault', () => {
+  it('offers copies only for cluster types that can store backups in the backup folder', () => {
     assert.deepEqual(copyTargets(entry('consul', 0)), copies);
     assert.deepEqual(copyTargets(entry('dcos', 0)), copies);
     assert.deepEqual(copyTargets(entry('upsun', 0)), []);

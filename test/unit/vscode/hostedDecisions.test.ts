@@ -34,7 +34,7 @@ const entry = (system: string, of?: PolicyConfig) => {
 };
 const listed = (...backups: HostedBackup[]) => ({ backups, answered: NOW.getTime() });
 
-describe('What a policy says of backups on a platform', () => {
+describe('The retention decision for a backup on a platform', () => {
   const backups = [
     one(auto(0)),
     one(auto(1)),
@@ -52,7 +52,7 @@ describe('What a policy says of backups on a platform', () => {
     HostedBackup,
   ];
 
-  it('is what the plan of a prune says, guards and all', async () => {
+  it('matches the prune plan, including its guards', async () => {
     const decisions = new HostedRetentionCache();
     for (const listing of [
       backups,
@@ -84,7 +84,7 @@ describe('What a policy says of backups on a platform', () => {
     }
   });
 
-  it('stands in rows and tooltips in the words of the vault’s', () => {
+  it('is shown in rows and tooltips with the same words as for local backups', () => {
     const decisions = new HostedRetentionCache();
     const told = (of: HostedBackup) => {
       const decision = decisions.decisionFor(entry('dcos', policy), listed(...backups), of.id, NOW);
@@ -112,7 +112,7 @@ describe('What a policy says of backups on a platform', () => {
     ]);
   });
 
-  it('is nothing where the policy is not about them, or the platform has a policy of its own', () => {
+  it('is absent if the policy does not cover the backup, or the platform has its own', () => {
     const decisions = new HostedRetentionCache();
     for (const [system, of] of [
       ['dcos', undefined],
@@ -127,7 +127,7 @@ describe('What a policy says of backups on a platform', () => {
     }
   });
 
-  it('is nothing while the list may not be what lies there any more', () => {
+  it('is absent while the list may be out of date', () => {
     const decisions = new HostedRetentionCache();
     const told = (of: object, id = oldest.id) =>
       decisions.decisionFor(entry('dcos', policy), { ...listed(...backups), ...of }, id, NOW)?.keep;
@@ -143,7 +143,7 @@ describe('What a policy says of backups on a platform', () => {
     assert.equal(told({}, 'not listed'), undefined);
   });
 
-  it('is another with another list, another policy, and later', () => {
+  it('is recalculated when the list, the policy or the time changes', () => {
     const decisions = new HostedRetentionCache();
     const keeps = (of = policy, list = listed(...backups), now = NOW) =>
       decisions.decisionFor(entry('dcos', of), { ...list, answered: now.getTime() }, oldest.id, now)

@@ -3,7 +3,7 @@ import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import { canPrune, prunesOnPlatform } from '../../../src/vscode/pruning';
 
-describe('Where a policy prunes', () => {
+describe('The place where a policy prunes', () => {
   const schedules: PolicyConfig['schedules'] = [{ interval: '1d', count: 7 }];
   const of = (system: string, policy?: PolicyConfig) => {
     const definition = systemById(system);
@@ -12,7 +12,7 @@ describe('Where a policy prunes', () => {
     return { prunes: canPrune(entry), onPlatform: prunesOnPlatform(entry) };
   };
 
-  it('is nowhere without one', () => {
+  it('is nowhere without a policy', () => {
     assert.equal(of('consul').prunes, false);
   });
 

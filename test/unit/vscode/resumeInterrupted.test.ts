@@ -42,8 +42,8 @@ function mockServices(answers: (string[] | Error)[]) {
   return { told, checked, calls: () => calls };
 }
 
-describe('What a cut-off run has left', () => {
-  it('is finished once for each cluster that answers, and told', async () => {
+describe('An interrupted run', () => {
+  it('is completed and reported once for each cluster that responds', async () => {
     const { told, checked, calls } = mockServices([['Brought shop_web back to 2 replicas.'], []]);
     await checked('unreachable');
     assert.equal(calls(), 0, 'a cluster that does not answer can’t be helped');
@@ -57,7 +57,7 @@ describe('What a cut-off run has left', () => {
     assert.equal(told.length, 1, 'nothing was left there, so nothing is told');
   });
 
-  it('is tried again while somebody works on the cluster, without a word', async () => {
+  it('is retried silently while the cluster is locked', async () => {
     const locked = vaultErrors.locked({ message: 'Another run works on it.' });
     const { told, checked, calls } = mockServices([locked, ['Brought it back.']]);
     await checked('known');
@@ -67,7 +67,7 @@ describe('What a cut-off run has left', () => {
     assert.match(told.join(), /Brought it back/);
   });
 
-  it('is told when it can’t be finished', async () => {
+  it('is reported if it cannot be completed', async () => {
     const { told, checked } = mockServices([
       coreErrors.unexpected({ message: 'The engine said no.' }),
     ]);

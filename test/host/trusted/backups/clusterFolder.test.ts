@@ -66,14 +66,14 @@ describe('The folder of a cluster at a time', function () {
     assert.equal(ui.asked.length, 1);
   });
 
-  it('has every value byte for byte, and can’t be changed', async () => {
+  it('contains every value byte for byte, and is read-only', async () => {
     assert.deepEqual(await read('kv/a/b'), BINARY);
     assert.equal(String(await read('kv/a/%2F.key')), 'marker');
     assert.equal(String(await read('kv/a/%2F/c')), 'deep');
     await assert.rejects(async () => fs.writeFile(at('kv/a/b'), BINARY), { code: 'NoPermissions' });
   });
 
-  it('has a secret only after a confirmation, and never a mask', async () => {
+  it('returns a secret unmasked, and only after a confirmation', async () => {
     services.ui = scriptedUi({ confirm: false });
     await assert.rejects(read('kv/password'), /contains secrets/);
     const ui = (services.ui = scriptedUi({ confirm: true }));
@@ -81,7 +81,7 @@ describe('The folder of a cluster at a time', function () {
     assert.deepEqual([values.join(), ui.asked.length], ['hunter2,hunter2', 1]);
   });
 
-  it('says once that its backup is gone', async () => {
+  it('reports only once that its backup no longer exists', async () => {
     const ui = (services.ui = scriptedUi({}));
     const list = async () => fs.readDirectory(clusterFolderUri('0'.repeat(26), 'past'));
     await assert.rejects(list, /not in the vault.*Close the folder/);
@@ -89,7 +89,7 @@ describe('The folder of a cluster at a time', function () {
     assert.equal(ui.told.length, 1);
   });
 
-  it('is not added while that would stop an activity', async () => {
+  it('is not opened if that would stop a running activity', async () => {
     const ui = (services.ui = scriptedUi({ inputs: [entry().backups[0]?.manifest.created] }));
     const running = services.activities.track('running', new AbortController());
     await vscode.commands.executeCommand(commands.openAtTime, { entry: entry() });

@@ -29,7 +29,7 @@ import {
 } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
 
-describe('Looking inside a backup', function () {
+describe('Browsing a backup', function () {
   this.timeout(120_000);
   let services: Services;
   let consul: RunningConsul;
@@ -86,28 +86,28 @@ describe('Looking inside a backup', function () {
       return showObjectActions(services, document, thing);
     });
 
-  it('opens the page of a backup, where all of it is listed', async () => {
+  it('opens the backup page', async () => {
     await vscode.commands.executeCommand(commands.lookInside, argument());
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputCustom);
     assert.equal(input.viewType, 'clusterBackup.snapshot');
   });
 
-  it('shows a value as a text, laid out', async () => {
+  it('shows a JSON value as formatted text', async () => {
     await withDocument((document) => openObject(services, document, 'kv/app/config'));
     const document = vscode.window.activeTextEditor?.document;
     assert.equal(document?.getText(), '{\n  "a": 1\n}');
     assert.equal(document.languageId, 'json');
   });
 
-  it('compares a thing with the cluster now', async () => {
+  it('compares an object with the current cluster', async () => {
     await choose('kv/app/old', 'Compare with Current Cluster');
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputTextDiff);
     assert.match(input.modified.path, /not in prod now/);
   });
 
-  it('shows what has changed since, thing by thing', async () => {
+  it('shows which objects have changed since the backup', async () => {
     const ui = scriptedUi({ picks: ['prod now'] });
     services.ui = ui;
     await compareBackup(services, argument() as never);
@@ -133,7 +133,7 @@ describe('Looking inside a backup', function () {
     await done;
   });
 
-  it('tells the history of a thing, each version beside the one before', async () => {
+  it('shows the history of an object, and compares a version with the previous one', async () => {
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     await choose('kv/app/config', 'Show History across Backups', 'changed');
@@ -147,7 +147,7 @@ describe('Looking inside a backup', function () {
     assert.deepEqual(texts, ['{\n  "a": 1\n}', '{\n  "a": 2\n}']);
   });
 
-  it('is told in the row of a backup: what changed since the one before', async () => {
+  it('shows in the backup row what changed since the previous backup', async () => {
     const { store, contents, hosted, policyStatus, changes } = services;
     const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
     try {
@@ -163,7 +163,7 @@ describe('Looking inside a backup', function () {
     }
   });
 
-  it('exports a folder as JSON for others', async () => {
+  it('exports a folder as JSON', async () => {
     await choose('kv/app/', 'Export as JSON, without Secrets');
     const text = vscode.window.activeTextEditor?.document.getText() ?? '{}';
     const { things } = JSON.parse(text) as { things: { path: string }[] };

@@ -20,7 +20,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
 
-describe('Copies and the recovery sheet in the editor', function () {
+describe('The backup commands in the editor', function () {
   this.timeout(120_000);
   let services: Services;
   let consul: RunningConsul;
@@ -39,7 +39,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     await removeFolder(elsewhere());
   });
 
-  it('copies a backup that was made by hand, and shows where the copy lies', async () => {
+  it('copy a manual backup, and record the copy', async () => {
     services.ui = scriptedUi({ picks: ['Back Up Now'] });
     const [entry] = services.store.entries;
     await vscode.commands.executeCommand(commands.createBackup, { entry });
@@ -51,7 +51,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
   });
 
-  it('shows and verifies the copies while the vault is lost', async () => {
+  it('show and verify the copies while the backup folder is missing', async () => {
     const vault = join(workspaceFolder(), 'vault');
     await rename(vault, `${vault}-gone`);
     try {
@@ -72,7 +72,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     assert.equal(services.store.entries[0]?.copiesAt, undefined);
   });
 
-  it('rehearses the newest backup of the cluster it is called on, or one that is picked', async () => {
+  it('rehearse the newest backup of a cluster, or a selected backup', async () => {
     const call = services.client.call.bind(services.client);
     const asked: unknown[] = [];
     services.client.call = ((method: string, params: { source: unknown }, ...rest: never[]) => {
@@ -100,7 +100,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     }
   });
 
-  it('copies the safety backup of a restore', async () => {
+  it('copy the safety backup of a restore', async () => {
     services.ui = scriptedUi({ confirm: true });
     const [entry] = services.store.entries;
     const [backup] = entry?.backups ?? [];
@@ -117,7 +117,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     );
   });
 
-  it('saves a sheet with the commands that restore each cluster', async () => {
+  it('save a recovery sheet with the commands that restore each cluster', async () => {
     const file = vscode.Uri.file(join(elsewhere(), 'sheet.md'));
     services.ui = { ...scriptedUi({}), saveFile: () => Promise.resolve(file) };
     await vscode.commands.executeCommand(commands.saveRecoverySheet);
@@ -126,7 +126,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
   });
 
-  it('shows the newest rehearsal in the row of the cluster', () => {
+  it('show the newest rehearsal in the cluster row', () => {
     const [entry] = services.store.entries;
     const backup = entry?.backups[0];
     assert.ok(entry && backup);
@@ -151,7 +151,7 @@ describe('Copies and the recovery sheet in the editor', function () {
     assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
   });
 
-  it('uses a passphrase that opens no backup only after a confirmation', async () => {
+  it('use a passphrase that opens no backup only after a confirmation', async () => {
     const encryption = { passphrase: { env: 'CLUSTER_BACKUP_SECRET_TYPO' } };
     const typo = { system: 'consul', address: consul.address, vault: './vault', encryption };
     const backUp = async (passphrase: string, answer?: string) => {

@@ -218,7 +218,7 @@ describe('Backups on a platform, in the editor', function () {
   };
 
   describe('in the tree', () => {
-    it('stand under what they are of, with the age of the newest that can be restored', async () => {
+    it('are grouped by environment, with the age of the newest restorable backup', async () => {
       const rows = await listed();
       assert.deepEqual(
         rows.map(({ kind }) => kind),
@@ -248,7 +248,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.match(value, /c0ffee/);
     });
 
-    it('have no vault where nothing comes into one, and tell of the newest in the cluster’s row', async () => {
+    it('have no row for the backup folder, and the cluster row shows the age of the newest', async () => {
       assert.deepEqual(
         tree.getChildren(clusterNode()).filter(({ kind }) => kind === 'backups'),
         [],
@@ -260,7 +260,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Vault/);
     });
 
-    it('call what only is an export so, and offer no restore of it', () => {
+    it('are separate from exports, which are labelled as exports and cannot be restored', () => {
       const node = tree.getChildren(clusterNode('masters')).find(({ kind }) => kind === 'backups');
       const heading = item(node);
       assert.equal(heading.label, 'Exports in the Vault');
@@ -281,7 +281,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
     });
 
-    it('show components and restores with their state in words', async () => {
+    it('show the state of their components and restores as text', async () => {
       fakes.listHosted = () => ({ backups: [broken], warnings: ['staging could not be asked.'] });
       const rows = await listed('masters');
       assert.deepEqual(
@@ -303,7 +303,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.equal(new Set(ids).size, ids.length, ids.join());
     });
 
-    it('come in pages where there are very many', async () => {
+    it('are split into pages of 200', async () => {
       const many = Array.from({ length: 450 }, (_, i) =>
         hostedBackup(`b${i}`, { created: hoursAgo(i) }),
       );
@@ -316,7 +316,7 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('are made', () => {
+  describe('when one is created', () => {
     const inactive = (agreed: boolean): BackupPlan => ({
       on: 'main',
       candidates: [
@@ -343,7 +343,7 @@ describe('Backups on a platform, in the editor', function () {
       ],
     });
 
-    it('of what was picked, after what the plan asks was answered, without a label where none is kept', async () => {
+    it('use the selected environment, mode and answers, and have no label', async () => {
       fakes.planBackup = ({ on, answers }) =>
         on === 'feature/x'
           ? { ...inactive(answers?.['activate'] === 'yes'), on }
@@ -368,14 +368,14 @@ describe('Backups on a platform, in the editor', function () {
       );
     });
 
-    it('not where the answer is none', async () => {
+    it('are not made if the question of the plan is cancelled', async () => {
       fakes.planBackup = () => ({ ...inactive(false), candidates: [] });
       const answers = { picks: ['Back Up Now'], decisions: [undefined] };
       await run(commands.createBackup, answers, { entry: entry() });
       assert.deepEqual(ran('backup'), []);
     });
 
-    it('of the environment it was called on', async () => {
+    it('use the environment whose row the command was started on', async () => {
       const environment: ContentsItem = {
         id: 'environment/feature/x',
         kind: 'environment',
@@ -391,7 +391,7 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('are restored', () => {
+  describe('when one is restored', () => {
     // Does not use the editor's command, because a test can't reach the pages of the bundled code.
     const begin = (answers: Answers, dryRun = false) => {
       const ui = scriptedUi(answers);
@@ -401,7 +401,7 @@ describe('Backups on a platform, in the editor', function () {
     };
     const page = () => shownPlanOf('shop');
 
-    it('by the plan that the page shows, with its answers, after one more question', async () => {
+    it('are restored with the plan and answers on the page, after a confirmation', async () => {
       const { ui, done } = begin({ confirm: true });
       await until('the page', () => page()?.state === 'planned');
       assert.equal(page()?.system, 'Upsun / Platform.sh');
@@ -423,7 +423,7 @@ describe('Backups on a platform, in the editor', function () {
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
 
-    it('not where it is not confirmed, and can be chosen on', async () => {
+    it('are not restored without a confirmation, and the plan stays open', async () => {
       const { done } = begin({ confirm: false });
       await until('the page', () => page()?.state === 'planned');
       handlePlanRequest('shop', { type: 'restore', edit: 0 });
@@ -433,7 +433,7 @@ describe('Backups on a platform, in the editor', function () {
       await done;
     });
 
-    it('tell what failed on the page, which can plan again', async () => {
+    it('show a failure on the page, which can plan again', async () => {
       fakes.restore = () => Promise.reject(coreErrors.unexpected({ message: 'It broke.' }));
       const { ui, done } = begin({ confirm: true });
       await until('the page', () => page()?.state === 'planned');
@@ -447,7 +447,7 @@ describe('Backups on a platform, in the editor', function () {
       await done;
     });
 
-    it('after a dry run only when the user asks and confirms', async () => {
+    it('are restored after a dry run only when the user asks and confirms', async () => {
       await begin({ confirm: true }, true).done;
       assert.equal(page()?.dryRun, true);
       assert.deepEqual(ran('restore'), []);
@@ -456,7 +456,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.equal(ran('restore').length, 1);
     });
 
-    it('from the palette, where only those are offered that can be', async () => {
+    it('are offered in the palette only if they can be restored', async () => {
       // Backups without names are identified by their time.
       const time = (backup: HostedBackup) => timeText(backup.created ?? '').slice(0, 16);
       await run(commands.planRestore, { picks: ['shop', time(newest)] });
@@ -471,7 +471,7 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('are rehearsed', () => {
+  describe('when one is rehearsed', () => {
     beforeEach(() => {
       fakes.planHostedRehearsal = () =>
         restorePlan({
@@ -481,7 +481,7 @@ describe('Backups on a platform, in the editor', function () {
       fakes.removeRehearsal = () => undefined;
     });
 
-    it('in an environment of their own, which goes again', async () => {
+    it('are restored into a temporary environment, which is then deleted', async () => {
       const argument = { entry: entry(), hosted: newest };
       const ui = await run(commands.rehearseRestore, { confirm: true }, argument);
       assert.match(ui.asked.join(), /new environment rehearsal-1\?.*can be restored/);
@@ -489,15 +489,15 @@ describe('Backups on a platform, in the editor', function () {
       assert.equal(ran('removeRehearsal').length, 1);
     });
 
-    it('not without a yes', async () => {
+    it('are not restored without a confirmation', async () => {
       const argument = { entry: entry(), hosted: newest };
       await run(commands.rehearseRestore, { confirm: false }, argument);
       assert.deepEqual(ran('restore'), []);
     });
   });
 
-  describe('are deleted', () => {
-    it('after what has to be known was read, for good', async () => {
+  describe('when one is deleted', () => {
+    it('are deleted after a confirmation, and the list is reloaded', async () => {
       const ui = await run(
         commands.deleteBackup,
         { decisions: [], confirm: true },
@@ -512,7 +512,7 @@ describe('Backups on a platform, in the editor', function () {
       await until('the list anew', () => ran('listHosted').length > 0);
     });
 
-    it('not without a yes, and not where the platform does not let them be', async () => {
+    it('are kept without a confirmation, or if the platform blocks the deletion', async () => {
       const argument = { entry: entry(), hosted: newest };
       await run(commands.deleteBackup, { confirm: false }, argument);
       fakes.planHostedRemove = () => ({
@@ -525,7 +525,7 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('stand beside those of the vault', () => {
+  describe('together with backups in the backup folder', () => {
     const content = '{}';
     const sum = createHash('sha256').update(content).digest('hex');
     const manifestOf = (file: string) => ({
@@ -551,14 +551,14 @@ describe('Backups on a platform, in the editor', function () {
       await services.store.refreshBackups();
     });
 
-    it('in one list, to be looked at or deleted', async () => {
+    it('are offered in the same list for deletion', async () => {
       assert.equal(entry('masters').backups.length, 1);
       const ui = await run(commands.deleteBackup, { picks: ['masters', 'newest'], confirm: true });
       assert.match(ui.told.join(), /Deleted newest/);
       assert.equal(entry('masters').backups.length, 1);
     });
 
-    it('where the platform does not answer, too', async () => {
+    it('do not block deleting a local backup when the platform does not respond', async () => {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'No answer.' }));
       delete fakes.remove;
       const answers = { picks: ['masters', /^\$\((?!info)/], confirm: true };
@@ -566,7 +566,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.deepEqual(entry('masters').backups, []);
     });
 
-    it('and go with them, after one question', async () => {
+    it('are deleted together after one confirmation', async () => {
       const masters = entry('masters');
       const [backup] = masters.backups;
       assert.ok(backup);
@@ -586,8 +586,8 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('have a page each', () => {
-    it('that follows the store, and says when it is gone', async () => {
+  describe('on the backup page', () => {
+    it('show their current details, and a note when they no longer exist', async () => {
       await listed();
       const { key } = entry();
       const page = () => hostedPages.get(`${key}#newest`);
@@ -614,10 +614,10 @@ describe('Backups on a platform, in the editor', function () {
     });
   });
 
-  describe('Add Cluster', () => {
+  describe('in Add Cluster', () => {
     const steps = { picks: ['Upsun', 'Upsun', 'variable UPSUN_CLI_TOKEN'] };
 
-    it('offers what the platform has, with the answers so far, and no vault’s questions', async () => {
+    it('lead to choices loaded from the platform, and to no question about encryption', async () => {
       fakes.setupOptions = ({ field }) => {
         const of: Record<string, string[]> = {
           organization: ['acme', 'globex'],
@@ -654,7 +654,7 @@ describe('Backups on a platform, in the editor', function () {
       });
     });
 
-    it('tries again, lets it be typed, and says where there is nothing', async () => {
+    it('allow a retry or typed values when the platform fails or offers no choices', async () => {
       let tries = 0;
       fakes.setupOptions = ({ field }) => {
         if (field !== 'organization') return [];

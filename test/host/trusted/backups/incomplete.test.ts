@@ -24,7 +24,7 @@ describe('An incomplete backup in the editor', () => {
     await unconfigure(services);
   });
 
-  it('has a state of its own instead of the green check, and names what it lacks', async () => {
+  it('shows a warning icon instead of the green check, and names what it lacks', async () => {
     const incomplete = ['volume/node1/data'];
     await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok', incomplete });
     await configure(services, {

@@ -37,7 +37,7 @@ describe('Passphrases in the editor', () => {
   const decryption = async () =>
     (await services.store.resolve(entry(), services.secrets.stored)).decryption;
 
-  it('are entered again until both are the same', async () => {
+  it('are asked for again until both entries match', async () => {
     const ui = scriptedUi({
       inputs: ['one passphrase', 'noe passphrase', 'one passphrase', 'one passphrase'],
     });
@@ -47,7 +47,7 @@ describe('Passphrases in the editor', () => {
     assert.deepEqual(await decryption(), { passphrase: 'one passphrase' });
   });
 
-  it('are changed, and the former one is kept for reading', async () => {
+  it('can be changed, and the previous passphrase is kept for decryption', async () => {
     const ui = scriptedUi({ inputs: ['another passphrase', 'another passphrase'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.changePassphrase, { entry: entry() });
@@ -58,7 +58,7 @@ describe('Passphrases in the editor', () => {
     });
   });
 
-  it('are told of when the editor does not keep them', async () => {
+  it('cause a warning when the editor does not store secrets permanently', async () => {
     const memory = () => {
       const stored = new Map<string, string>();
       return {
@@ -80,7 +80,7 @@ describe('Passphrases in the editor', () => {
     assert.match((await start(secrets(), false)) ?? '', /does not store secrets permanently/);
   });
 
-  it('stand beside problems of the configuration, which are shown at their line', async () => {
+  it('do not hide a configuration problem, which is shown at its line', async () => {
     const file = join(workspaceFolder(), 'cluster-backup.jsonc');
     const before = await readFile(file);
     await writeFile(

@@ -48,7 +48,7 @@ interface Call {
   params: { step?: string; answers?: Record<string, string> };
 }
 
-describe('The panel of the walk back from lost quorum', () => {
+describe('The quorum recovery panel', () => {
   let services: Services;
   let calls: Call[];
   let fails: Error | undefined;
@@ -94,7 +94,7 @@ describe('The panel of the walk back from lost quorum', () => {
       .flatMap((group) => group.tabs)
       .filter((tab) => tab.label === `Recover: ${name}`);
 
-  it('reads the walk when it opens, once a cluster, and again when asked', async () => {
+  it('opens once per cluster, and loads the recovery steps on opening and on refresh', async () => {
     const { mine } = mockServices({});
     const of = entry();
     const panel = await showRecovery(mine, of);
@@ -109,7 +109,7 @@ describe('The panel of the walk back from lost quorum', () => {
     );
   });
 
-  it('asks for secrets itself, confirms with what is lost, and shows what came of it', async () => {
+  it('asks for secrets outside the page, asks for confirmation, and shows the result', async () => {
     const { mine, ui } = mockServices({ inputs: [KEY], confirm: true });
     const panel = await showRecovery(mine, entry());
     await panel.receive({ type: 'answer', on: '0.openKey.engine', value: 'a' });
@@ -123,7 +123,7 @@ describe('The panel of the walk back from lost quorum', () => {
     assert.ok(!JSON.stringify(panel.page.shown).includes(KEY));
   });
 
-  it('changes nothing when the person gives up', async () => {
+  it('changes nothing when the user cancels', async () => {
     for (const answers of [{ inputs: [undefined] }, { inputs: [KEY], confirm: false }]) {
       const { mine } = mockServices(answers);
       const panel = await showRecovery(mine, entry());
@@ -134,7 +134,7 @@ describe('The panel of the walk back from lost quorum', () => {
     }
   });
 
-  it('keeps the message of what failed beside the walk as it is then', async () => {
+  it('shows the error of a failed step together with the reloaded steps', async () => {
     const { mine } = mockServices({});
     const panel = await showRecovery(mine, entry());
     fails = coreErrors.unsupported({ message: 'It did not work.' });

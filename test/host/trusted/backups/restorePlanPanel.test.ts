@@ -63,7 +63,7 @@ describe('The panel of a restore plan', () => {
     assert.equal((await answer)?.plan.cluster, 'dry');
   });
 
-  it('answers when it is closed', async () => {
+  it('returns no confirmation when it is closed', async () => {
     const page = showRestorePlan(services, plan('one'), only);
     const answer = page.waitForConfirmation();
     await eventually(() => tabs('one').length === 1);
@@ -74,7 +74,7 @@ describe('The panel of a restore plan', () => {
     assert.equal(await page.waitForConfirmation(), undefined);
   });
 
-  it('is one a cluster: a new plan takes the place of the former', async () => {
+  it('opens once per cluster, and a new plan replaces the previous one', async () => {
     const first = showRestorePlan(services, plan('two'), only);
     const answer = first.waitForConfirmation();
     const second = showRestorePlan(services, plan('two'), only);
@@ -87,7 +87,7 @@ describe('The panel of a restore plan', () => {
     assert.equal(await closing, undefined);
   });
 
-  it('hands out the very plan that the page showed, with what was given for it', async () => {
+  it('returns exactly the plan that the page showed, with the entered secret values', async () => {
     const planned = { ...itemised('three'), fingerprint: 'as chosen' };
     const page = showRestorePlan(services, itemised('three'), {
       ...only,
@@ -134,7 +134,7 @@ describe('The panel of a restore plan', () => {
   });
 });
 
-describe('Asking for what a backup can not hold', () => {
+describe('Asking for a secret value that a backup does not contain', () => {
   let folder: string;
   before(async () => (folder = await mkdtemp(join(tmpdir(), 'cluster-backup-payload-'))));
   after(() => rm(folder, { recursive: true }));
@@ -148,12 +148,12 @@ describe('Asking for what a backup can not hold', () => {
     return { payload: await askSecretValue({ ui }, ASKED, 'file'), told: ui.told };
   };
 
-  it('takes a file byte for byte', async () => {
+  it('reads a file byte for byte', async () => {
     const bytes = Buffer.from([0, 255, 10]);
     assert.equal((await fromFile(bytes)).payload, bytes.toString('base64'));
   });
 
-  it('says why a file can not be taken', async () => {
+  it('reports a file that is empty, too large or unreadable', async () => {
     for (const [bytes, why] of [
       [Buffer.alloc(0), /is empty/],
       [Buffer.alloc((1 << 20) + 1), /has more than 1 MiB/],
@@ -165,7 +165,7 @@ describe('Asking for what a backup can not hold', () => {
     }
   });
 
-  it('takes what is typed, unseen', async () => {
+  it('reads a typed value from a password field', async () => {
     const ui = scriptedUi({});
     ui.input = (options) => {
       assert.equal(options.password, true);

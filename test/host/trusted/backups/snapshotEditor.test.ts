@@ -23,7 +23,7 @@ const TOP: RowsQuery = {
   sort: { by: 'size', descending: true },
 };
 
-describe('The editor of backups', () => {
+describe('The backup editor', () => {
   let folder: string;
   let services: Services;
   const documents: BackupDocument[] = [];
@@ -61,7 +61,7 @@ describe('The editor of backups', () => {
   const idOf = (document: BackupDocument) =>
     applicableEntries(shown(document).sheet.facts).find(([name]) => name === 'Snapshot')?.[1];
 
-  it('opens files with the name of a backup by itself', async () => {
+  it('opens by default for files that are named like a backup', async () => {
     for (const name of [OWN_NAME, 'a-20260301T021000Z-nightly-7k3q9z.safety.snap', 'b.snap.gpg']) {
       const uri = await file(fixture(SNAPSHOT), name);
       await vscode.commands.executeCommand('vscode.open', uri);
@@ -115,7 +115,7 @@ describe('The editor of backups', () => {
     }
   });
 
-  it('shows what is in a backup, the largest first, and finds things', async () => {
+  it('lists the contents of a backup, largest first, and finds objects', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
     assert.equal(shown(document).verification.result, 'ok');
@@ -134,7 +134,7 @@ describe('The editor of backups', () => {
     );
   });
 
-  it('keeps to itself what only the log may have', async () => {
+  it('shows the readable part of a damaged backup, without error details meant for the log', async () => {
     const bytes = fixture(SNAPSHOT);
     const document = open(await file(bytes.subarray(0, bytes.length - 40)));
     await document.read();
@@ -148,7 +148,7 @@ describe('The editor of backups', () => {
     assert.equal((await document.loadRows(TOP)).entries.length, 2, 'also inside');
   });
 
-  it('looks inside once more, unseen, when its process has gone', async () => {
+  it('reads the contents again in the background after its worker process has ended', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
     const before = await document.loadRows(TOP);
@@ -158,7 +158,7 @@ describe('The editor of backups', () => {
     assert.equal(document.stateMessage.state.kind, 'shown');
   });
 
-  it('asks for the passphrase again when it was wrong, and stays locked when given up', async () => {
+  it('asks again after a wrong passphrase, and stays locked when the user cancels', async () => {
     const document = open(await file(await encryptBytes(fixture(SNAPSHOT)), `${SNAPSHOT}.gpg`));
     await document.read();
     const locked = { kind: 'locked', by: 'passphrase' };
@@ -174,7 +174,7 @@ describe('The editor of backups', () => {
     assert.equal((await document.loadRows(TOP)).entries.length, 2);
   });
 
-  it('can be cancelled, and read after all', async () => {
+  it('can be cancelled and then read again', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     const reading = document.read();
     document.cancel();
@@ -203,7 +203,7 @@ describe('The editor of backups', () => {
     await until('its end to be noticed', () => document.stateMessage.file === 'deleted');
   });
 
-  it('tells what a check finds now', async () => {
+  it('shows the result of a new verification', async () => {
     const uri = await file(fixture(SNAPSHOT));
     const document = open(uri);
     await document.read();
@@ -235,7 +235,7 @@ describe('The editor of backups', () => {
     assert.equal((await vscode.env.clipboard.readText()).trim(), expected.trim());
   });
 
-  it('runs its page under a policy that allows nothing else', async () => {
+  it('runs its page under a strict content security policy', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
     const extension = vscode.Uri.file(projectFolder);
@@ -257,7 +257,7 @@ describe('The editor of backups', () => {
     panel.dispose();
   });
 
-  it('has the pages it needs', async () => {
+  it('has its scripts, styles and font in the build', async () => {
     for (const name of ['backup.js', 'backup.css', 'plan.js', 'codicon.ttf']) {
       assert.ok((await readFile(join(projectFolder, 'dist/webview', name))).length > 0, name);
     }

@@ -108,7 +108,7 @@ describe('Clusters in the editor', function () {
     );
   });
 
-  it('are tried as soon as their address is known, and what was typed is there again', async () => {
+  it('are tested as soon as the address is entered, and keep the typed address for a retry', async () => {
     const prefilled: unknown[] = [];
     const ui = scriptedUi({
       picks: ['HashiCorp Consul', 'Change Address', 'No token', 'None', /workspace/],
@@ -125,7 +125,7 @@ describe('Clusters in the editor', function () {
     assert.match(ui.told.join(), /Added tried: .*\[Back Up Now…\]/);
   });
 
-  it('say why one is not reachable, as a node that can be tried again', async () => {
+  it('show an error row with the reason when they are not reachable', async () => {
     await configure(services, {
       clusters: { gone: entry({ address: 'unix:///nobody/consul.sock' }) },
     });
@@ -141,7 +141,7 @@ describe('Clusters in the editor', function () {
     assert.match(item.contextValue ?? '', /^error/);
   });
 
-  it('try again from a red row, and plan a failed restore again instead of repeating it', async () => {
+  it('retry from an error row, and plan a failed restore again instead of repeating it', async () => {
     await configure(services, { clusters: { prod: entry() } });
     await backUp('to-restore');
     await configure(services, {
@@ -190,7 +190,7 @@ describe('Clusters in the editor', function () {
     assert.deepEqual([failures, made?.label, made?.mode], [2, 'before upgrade', 'stale']);
   });
 
-  it('have their secret as soon as the file names them', async () => {
+  it('have their secret stored before the configuration names them', async () => {
     const { secrets, store } = services;
     const storeSecret = secrets.store.bind(secrets);
     const errors: string[] = [];
@@ -249,7 +249,7 @@ describe('Clusters in the editor', function () {
     }
   });
 
-  it('are encrypted for a public key, with the backup that they have', async () => {
+  it('are encrypted for a public key, including their existing backups', async () => {
     const openpgp = await import('openpgp');
     const keys = await openpgp.generateKey({ userIDs: [{ name: 'Operator' }] });
     const keyFile = join(workspaceFolder(), 'operator.asc');
@@ -278,7 +278,7 @@ describe('Clusters in the editor', function () {
     await rm(keyFile);
   });
 
-  it('have the warnings about a new passphrase in the question, or in one notification', async () => {
+  it('show the warnings about a new passphrase in the confirmation, or in one notification', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     const warnings = /may forget secrets.*If an agent backs up/s;
     await writeSampleBackup(vault(), 'full', { created: new Date(), check: 'ok' });
@@ -336,7 +336,7 @@ describe('Clusters in the editor', function () {
     assert.match(backupRow({ ...ofUndo, state: 'present' }, new Date()).label, /^before-undo, \d/);
   });
 
-  it('know how they are, though the file was read anew while they were asked', async () => {
+  it('get their health even if the configuration is reloaded during the request', async () => {
     await configure(services, {
       clusters: { gone: entry({ address: 'unix:///nobody/consul.sock' }) },
     });
@@ -350,7 +350,7 @@ describe('Clusters in the editor', function () {
     assert.equal(shown?.health.state, 'unreachable');
   });
 
-  it('show what is wrong in the file beside what is right', async () => {
+  it('show configuration problems beside the valid clusters', async () => {
     await configure(services, {
       clusters: { good: entry(), bad: { system: 'consul', adress: 1 } },
     });
@@ -362,7 +362,7 @@ describe('Clusters in the editor', function () {
     assert.match(labels(roots)[0] ?? '', /adress/);
   });
 
-  it('warn where a certificate is not verified', async () => {
+  it('show a warning when certificate verification is off', async () => {
     await configure(services, { clusters: { open: entry({ insecureSkipVerify: true }) } });
     const [root] = tree.getChildren();
     assert.ok(root);
@@ -451,7 +451,7 @@ describe('Clusters in the editor', function () {
     await until('its absence is seen', () => dropped()?.state === 'missing');
   });
 
-  describe('whose vault answers late', () => {
+  describe('whose backup folder responds slowly', () => {
     /** A minimum: the watched configuration file may cause one more listing. */
     let listingCount: number;
     let releaseListings: () => void;
@@ -482,7 +482,7 @@ describe('Clusters in the editor', function () {
     const lay = () => writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
     const shown = () => services.store.entries[0]?.backups.map(({ manifest }) => manifest.id);
 
-    it('keep what the newest look found where an older one comes late', async () => {
+    it('keep the newest listing when an older listing arrives late', async () => {
       await delayListings(1);
       const older = services.store.refreshBackups();
       await until('the older one has looked', () => listingCount >= 1);
@@ -493,7 +493,7 @@ describe('Clusters in the editor', function () {
       assert.deepEqual(shown(), [id]);
     });
 
-    it('are listed again where their configuration was read meanwhile', async () => {
+    it('are listed again if the configuration was reloaded meanwhile', async () => {
       await delayListings(2);
       let isListed = false;
       const asked = services.store.refreshBackups().then(() => (isListed = true));
@@ -537,7 +537,7 @@ describe('Clusters in the editor', function () {
     assert.equal(labels(tree.getChildren(last)).at(-1), 'many-0');
   });
 
-  it('encrypt with a passphrase that is entered twice at first, and open what it encrypted', async () => {
+  it('encrypt with a passphrase that is entered twice, and open the encrypted backups', async () => {
     const encryption = { passphrase: { secret: 'prod.passphrase' } };
     await configure(services, { clusters: { prod: entry({ encryption }) } });
     const ui = scriptedUi({
@@ -564,7 +564,7 @@ describe('Clusters in the editor', function () {
     assert.match(told.told.join(), /is intact/);
   });
 
-  it('refuse a label that is none, before anything is asked of the cluster', async () => {
+  it('refuse an invalid label', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const [cluster] = services.store.entries;
     assert.ok(cluster);

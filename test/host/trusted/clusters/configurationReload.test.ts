@@ -26,7 +26,7 @@ describe('The configuration in the editor', () => {
   });
   afterEach(() => unconfigure(services));
 
-  it('is there as it was last written, also where it was being read at that moment', async () => {
+  it('matches the last write, even if the file was being read at that moment', async () => {
     await configure(services, clusters('old'));
     let written: Promise<string[]> | undefined;
     // The store fires a change event after reading the configuration and before reading the vaults.

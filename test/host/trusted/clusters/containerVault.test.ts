@@ -14,7 +14,7 @@ import {
 import type { Answers } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/vaultBackups';
 
-describe('A cluster without a vault of its own, in a container', () => {
+describe('A cluster in a container with no backup folder configured', () => {
   let services: Services;
   const system = { system: 'consul', address: 'unix:///nobody/consul.sock' };
 
@@ -39,7 +39,7 @@ describe('A cluster without a vault of its own, in a container', () => {
     return { vault: config.vault, backups, asked: ui.asked };
   }
 
-  it('gets one in the project, with the backups that it has, and is not asked again', async () => {
+  it('gets a backup folder in the workspace with its existing backups, and asks only once', async () => {
     await writeSampleBackup(services.store.folders.vault, 'prod', {
       created: new Date(),
       check: 'ok',
@@ -55,7 +55,7 @@ describe('A cluster without a vault of its own, in a container', () => {
     assert.deepEqual((await ask({})).asked, []);
   });
 
-  it('keeps the default one for a person who says so, once', async () => {
+  it('keeps the default backup folder if the user selects it, and saves that choice', async () => {
     const { vault } = services.store.folders;
     assert.equal((await ask({ picks: ['This Container'] })).vault, vault);
     const text = await readFile(join(workspaceFolder(), 'cluster-backup.jsonc'), 'utf8');

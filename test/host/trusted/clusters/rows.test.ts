@@ -57,7 +57,7 @@ describe('Rows of the Clusters view', () => {
     );
   });
 
-  it('are verified together, and each that is damaged is told', async () => {
+  it('are verified together, and each damaged backup is reported', async () => {
     for (const hours of [1, 2]) await lay(hours);
     await configure(services, { clusters: { prod: nobody } });
     const ui = scriptedUi({});
@@ -67,7 +67,7 @@ describe('Rows of the Clusters view', () => {
     assert.equal(ui.told.filter((text) => text.includes('is damaged')).length, 2, ui.told.join());
   });
 
-  it('leave the configuration to the letter, and come back: backups stay where they are', async () => {
+  it('can be removed from the configuration, and Undo restores the file exactly', async () => {
     await lay(1);
     const cluster = JSON.stringify(nobody);
     const text = `{\n  // Ask first.\n  "clusters": {\n    "prod": ${cluster}, // the old one\n    /* new */\n    "test": ${cluster}\n  }\n}\n`;
@@ -89,7 +89,7 @@ describe('Rows of the Clusters view', () => {
     await until('its backup is listed again', () => rows().length === 1);
   });
 
-  it('take a file that is dropped on them into the vault, and no other system’s', async () => {
+  it('import a dropped file into the backup folder, but not a file of another cluster type', async () => {
     await configure(services, { clusters: { prod: nobody } });
     const drop = async (name: string) => {
       const uri = vscode.Uri.file(join(workspaceFolder(), name));
@@ -114,7 +114,7 @@ describe('Rows of the Clusters view', () => {
     assert.match(ui.told.join(), /not a backup .*"prod" \(HashiCorp Consul\)/);
   });
 
-  it('of the Activity view are about the clusters of this window', async () => {
+  it('match the Activity view, which shows only the clusters of this window', async () => {
     await configure(services, { clusters: { prod: nobody } });
     for (const cluster of ['prod', 'of-another-workspace']) {
       const writer = await services.activityLog.start({ kind: 'verify', cluster, by: 'test' });
@@ -135,7 +135,7 @@ describe('Rows of the Clusters view', () => {
     ]);
   });
 
-  it('say that nobody runs the schedules, until this editor does', async () => {
+  it('show that schedules are not running, until this editor runs them', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     // Its own name, because a failed run stays in the activity log that all tests share.
     await configure(services, { clusters: { idle: { ...nobody, policy } } });

@@ -97,7 +97,7 @@ describe('A swarm in the editor', function () {
     return path;
   };
 
-  it('shows its groups before anything is asked, and asks when one is opened', async () => {
+  it('shows its groups at once, and loads a group only when it is expanded', async () => {
     const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'warning');
     assert.deepEqual(
       shown.map((node) => tree.getTreeItem(node).label),
@@ -121,7 +121,7 @@ describe('A swarm in the editor', function () {
     assert.match((shownNode.tooltip as vscode.MarkdownString).value, /Engine/);
   });
 
-  it('asks again with each look at its health, while a group is open', async () => {
+  it('reloads an expanded group with each health check', async () => {
     await expandGroup('volumes');
     await engine.docker('volume', 'create', 'late');
     await services.store.refreshHealth(entry());
@@ -141,7 +141,7 @@ describe('A swarm in the editor', function () {
     );
   });
 
-  it('offers menus by what an object is', async () => {
+  it('offers menu items that fit the type of object', async () => {
     const stack = await item('stacks', 'shop');
     const value = (node: ClusterTreeNode) => tree.getTreeItem(node).contextValue ?? '';
     assert.match(value(stack), /^item\+(.*\+)?scope(\+|$)/);
@@ -155,7 +155,7 @@ describe('A swarm in the editor', function () {
     assert.doesNotMatch(lost, /scope|compare/);
   });
 
-  it('says why it can’t be asked, and keeps nothing it does not know', async () => {
+  it('shows only an error row in a group when the engine is not reachable', async () => {
     await configure(services, {
       clusters: { prod: { system: 'swarm', host: 'unix:///nowhere.sock', vault: './vault' } },
     });
@@ -183,7 +183,7 @@ describe('A swarm in the editor', function () {
     assert.equal(input.viewType, 'clusterBackup.swarmArchive');
   });
 
-  it('lets its parts be chosen, with the usual ones ticked', async () => {
+  it('lets the user select the parts to back up, with the default parts preselected', async () => {
     const ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
@@ -196,7 +196,7 @@ describe('A swarm in the editor', function () {
     assert.equal(entry().backups[0]?.manifest.scope?.parts, undefined);
   });
 
-  it('has a service and its config undone from a comparison', async () => {
+  it('undoes the changes to a service and its config from a comparison', async () => {
     const { docker } = engine;
     const remove = () => docker('service', 'rm', 'mail').then(() => docker('config', 'rm', 'motd'));
     const deployAndBackUp = async (text: string) => {
@@ -224,7 +224,7 @@ describe('A swarm in the editor', function () {
     await docker('config', 'rm', config);
   });
 
-  it('has encrypted backups, which open with what is asked for once', async () => {
+  it('encrypts its backups, and opens them without asking for the passphrase again', async () => {
     const encryption = { passphrase: { secret: 'swarm.passphrase' } };
     await configure(services, {
       clusters: { prod: { system: 'swarm', host: engine.host, vault: './vault', encryption } },
@@ -247,7 +247,7 @@ describe('A swarm in the editor', function () {
     assert.match(told.told.join(), /is intact: checksums match, .* 453 files/);
   });
 
-  describe('has backups that', () => {
+  describe('with a backup', () => {
     let document: BackupDocument;
     beforeEach(async () => {
       const path = await backUpStack();
@@ -256,7 +256,7 @@ describe('A swarm in the editor', function () {
     });
     afterEach(() => document.dispose());
 
-    it('show what is in them, and a volume’s files page by page', async () => {
+    it('lists the contents, and the files of a volume page by page', async () => {
       const { state } = document.stateMessage;
       assert.ok(state.kind === 'shown', JSON.stringify(state));
       assert.equal(state.shown.verification.result, 'ok');
@@ -295,7 +295,7 @@ describe('A swarm in the editor', function () {
       assert.deepEqual(left, { binary: 0, large: 0 });
     });
 
-    it('open a definition as JSON and a stack as Compose, in documents of their own', async () => {
+    it('opens a definition as JSON and a stack as Compose, in separate documents', async () => {
       await openBackupText(services, document, 'service/shop_web', 'json');
       const json = vscode.window.activeTextEditor?.document;
       assert.equal(json?.languageId, 'json');
@@ -313,7 +313,7 @@ describe('A swarm in the editor', function () {
       );
     });
 
-    it('read a definition’s document anew when the window was opened again', async () => {
+    it('reloads the document of a definition after the window is reopened', async () => {
       await openBackupText(services, document, 'config/shop_site', 'json');
       const uri = vscode.window.activeTextEditor?.document.uri;
       assert.ok(uri);
@@ -323,7 +323,7 @@ describe('A swarm in the editor', function () {
       assert.equal(await provideDefinitionText(services, uri), text);
     });
 
-    it('compare with what the cluster has now', async () => {
+    it('compares a definition with the current cluster', async () => {
       const sides = async (): Promise<string[]> => {
         const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
         assert.ok(input instanceof vscode.TabInputTextDiff, 'no diff was opened');

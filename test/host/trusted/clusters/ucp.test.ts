@@ -59,7 +59,7 @@ const backup = (cluster: string): Backup =>
     state: 'present',
   }) as never;
 
-describe('UCP and MKE in the editor', function () {
+describe('A UCP or MKE cluster in the editor', function () {
   this.timeout(180_000);
   let services: Services;
   let tree: ClusterTree;
@@ -136,8 +136,8 @@ describe('UCP and MKE in the editor', function () {
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
   };
 
-  describe('what lies on the managers', () => {
-    it('is asked for when it is opened, and told in words', async () => {
+  describe('with backups on the managers', () => {
+    it('loads them when the group is expanded, and shows their state as text', async () => {
       const node = group();
       assert.equal(tree.getTreeItem(node).label, 'On the Managers');
       assert.deepEqual(ran('listHosted'), [], 'nobody opened it');
@@ -159,7 +159,7 @@ describe('UCP and MKE in the editor', function () {
       assert.match(String(tree.getTreeItem(node).description), /^2 · 1 failed$/);
     });
 
-    it('is an error to try again where it can’t be asked, and words where nothing was set up', async () => {
+    it('shows an error row if listing fails, and a note if no address is configured', async () => {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'It broke.' }));
       const node = group();
       tree.getChildren(node);
@@ -176,7 +176,7 @@ describe('UCP and MKE in the editor', function () {
       assert.match(note.sheet(new Date()).title, /^No address\./);
     });
 
-    it('is fetched into the vault, and what can’t be is refused with the reason', async () => {
+    it('downloads a backup to the backup folder, and refuses a failed one with the reason', async () => {
       const ui = scriptedUi({ inputs: ['from-manager'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
@@ -195,7 +195,7 @@ describe('UCP and MKE in the editor', function () {
       assert.equal(ran('fetchHosted').length, 1);
     });
 
-    it('is asked for its passphrase where the cluster’s own does not open it', async () => {
+    it('asks for a passphrase if the cluster’s passphrase does not open the download', async () => {
       fakes.fetchHosted = ({ cluster, decryption }) => {
         if (decryption?.passphrase === 'of the product') return backup(cluster.connected.name);
         throw coreErrors.needsPassphrase({ message: 'Encrypted.' });
@@ -207,22 +207,22 @@ describe('UCP and MKE in the editor', function () {
       assert.equal(ran('fetchHosted').length, 2);
     });
 
-    it('gives its id from the palette as well', async () => {
+    it('copies the ID of a backup from the palette', async () => {
       services.ui = scriptedUi({ picks: ['prod', 'broken.tar'] });
       await vscode.commands.executeCommand(commands.copyHostedId);
       assert.equal(await vscode.env.clipboard.readText(), 'b7e2');
     });
   });
 
-  describe('its backup', () => {
-    it('starts without a question where nothing is warned of, and offers the swarm afterwards', async () => {
+  describe('when it is backed up', () => {
+    it('starts without a confirmation if there are no warnings, and then offers a swarm backup', async () => {
       const ui = scriptedUi({ picks: ['Back Up Now'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), ['prod']);
       assert.match(ui.told.join(), /Backed up prod: .* \[Open\] \[Back Up the Swarm Too\]/);
     });
 
-    it('warns first, and is left alone when the person says no', async () => {
+    it('shows warnings first, and makes no backup if the user declines', async () => {
       fakes.planBackup = () => stops;
       const ui = scriptedUi({ picks: ['Back Up Now'], decisions: [undefined] });
       await backUp(ui);
@@ -234,7 +234,7 @@ describe('UCP and MKE in the editor', function () {
       assert.doesNotMatch(again.told.join(), /\[Back Up the Swarm Too\]/, 'it was offered before');
     });
 
-    it('is stopped by what stands in its way, with words', async () => {
+    it('reports a blocker, and makes no backup', async () => {
       const busy = { severity: 'blocker', code: 'ucp.busy', title: 'Another one runs' } as const;
       fakes.planBackup = () => ({ items: [busy] });
       const ui = scriptedUi({ picks: ['Back Up Now'] });
@@ -243,7 +243,7 @@ describe('UCP and MKE in the editor', function () {
       assert.match(ui.told.join(), /Another one runs\..*editor\.backupBlocked/);
     });
 
-    it('lets the manager be chosen where there are several, and plans anew for another', async () => {
+    it('lets the user select a manager, and plans again for that manager', async () => {
       const candidates = [
         { name: 'manager1', description: 'healthy, not the leader' },
         { name: 'manager2', description: 'leader' },
@@ -257,7 +257,7 @@ describe('UCP and MKE in the editor', function () {
       assert.deepEqual(on('planBackup'), [undefined, undefined, 'manager2']);
     });
 
-    it('is taken on the manager it was called on', async () => {
+    it('uses the manager whose row the command was started on', async () => {
       const item: ContentsItem = {
         id: 'manager/manager2',
         kind: 'manager',
@@ -274,7 +274,7 @@ describe('UCP and MKE in the editor', function () {
       assert.equal(run.params['mode'], 'container');
     });
 
-    it('over the API stays on the manager, and is offered to be fetched', async () => {
+    it('leaves an API backup on the manager, and offers to download it', async () => {
       const ui = scriptedUi({
         picks: ['Mode', 'HTTP API', 'Back Up Now'],
         inputs: [''],
@@ -288,13 +288,13 @@ describe('UCP and MKE in the editor', function () {
     });
   });
 
-  describe('the swarm beside it', () => {
+  describe('when its swarm is backed up too', () => {
     const both = { picks: ['Back Up Now'], decisions: ['Back Up the Swarm Too'] };
     beforeEach(() => {
       fakes.planBackup = () => stops;
     });
 
-    it('gets an entry of its own where it has none, and comes first', async () => {
+    it('adds the swarm to the configuration if needed, and backs it up first', async () => {
       const ui = scriptedUi({
         ...both,
         picks: ['Label', 'Back Up Now'],
@@ -320,12 +320,12 @@ describe('UCP and MKE in the editor', function () {
       assert.deepEqual(ran('backup').slice(2), ['prod-swarm', 'prod']);
     });
 
-    it('is not begun, nor the other, where the person gives no name', async () => {
+    it('backs up nothing if the user enters no name for the swarm', async () => {
       await backUp(scriptedUi({ ...both, inputs: [undefined] }));
       assert.deepEqual(ran('backup'), []);
     });
 
-    it('does not keep the other from being backed up when it fails, and that is told', async () => {
+    it('is still backed up if the swarm backup fails, and reports the failure', async () => {
       fakes.backup = ({ cluster: { connected } }) => {
         if (connected.system === 'swarm') throw coreErrors.unexpected({ message: 'No quorum.' });
         return { backup: backup(connected.name) };
@@ -337,7 +337,7 @@ describe('UCP and MKE in the editor', function () {
       assert.match(ui.told.join(), /Backed up prod/);
     });
 
-    it('is backed up from the notification', async () => {
+    it('starts the swarm backup from the notification', async () => {
       fakes.planBackup = () => calm;
       const presses = ['Back Up the Swarm Too'];
       await backUp(scriptedUi({ picks: ['Back Up Now'], inputs: ['prod-swarm'], presses }));
@@ -346,7 +346,7 @@ describe('UCP and MKE in the editor', function () {
     });
   });
 
-  it('has backups that open', async () => {
+  it('opens a .ucp.tar file in the UCP editor', async () => {
     const path = join(workspaceFolder(), 'taken.ucp.tar');
     await writeFile(path, await ucpArchive());
     await vscode.commands.executeCommand('vscode.open', vscode.Uri.file(path));

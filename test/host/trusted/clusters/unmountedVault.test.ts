@@ -14,7 +14,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/vaultBackups';
 
-describe('A vault that is empty and had backups', () => {
+describe('An empty backup folder that had backups before', () => {
   let services: Services;
   let tree: ClusterTree;
   const vault = () => join(workspaceFolder(), 'vault');
@@ -43,7 +43,7 @@ describe('A vault that is empty and had backups', () => {
     await unconfigure(services);
   });
 
-  it('is said not to be there, and never that there is no backup yet', async () => {
+  it('is shown as not found, never as "no backup yet"', async () => {
     const row = () => {
       const [root] = tree.getChildren();
       assert.ok(root);
@@ -53,7 +53,7 @@ describe('A vault that is empty and had backups', () => {
     assert.doesNotMatch(row(), /no backup/);
   });
 
-  it('is begun anew only by who was told what that means', async () => {
+  it('is started again only after a warning and a confirmation', async () => {
     const [entry] = services.store.entries;
     assert.ok(entry);
     const no = scriptedUi({ confirm: false });

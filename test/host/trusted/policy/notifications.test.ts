@@ -19,7 +19,7 @@ const HOUR = 3_600_000;
 const origin = { kind: 'schedule', schedule: '1h' } as const;
 const policy = { schedules: [{ interval: '1h', count: 3 }] };
 
-describe('Notices in a window', () => {
+describe('Notifications in a window', () => {
   let services: Services;
   let count = 0;
   let name: string;
@@ -91,7 +91,7 @@ describe('Notices in a window', () => {
       services.policyStatus.of(e).lines.map(({ code }) => code),
     );
 
-  it('tell of a failed run once, with its log, and are silent when all is well again', async () => {
+  it('report a failed run once, with a link to its log, and do not report the recovery', async () => {
     await lay(0);
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open(['Show Log']);
@@ -122,7 +122,7 @@ describe('Notices in a window', () => {
     );
   });
 
-  it('say nothing of a run that a person cancelled, or that a person began', async () => {
+  it('do not report a cancelled run or a manual run', async () => {
     await lay(0);
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open();
@@ -138,7 +138,7 @@ describe('Notices in a window', () => {
     assert.deepEqual(ui.told, []);
   });
 
-  it('wait until the person is at the window', async () => {
+  it('wait until the window has the focus', async () => {
     const damaged = await lay(0, 'damaged');
     focused = false;
     await configure(services, { clusters: { [name]: cluster } });
@@ -152,7 +152,7 @@ describe('Notices in a window', () => {
     assert.deepEqual(memory.get('notices.told'), [`damaged:${damaged.id}`]);
   });
 
-  it('tell of a missed backup only once it has been so for a while', async () => {
+  it('report a missed backup only after a delay', async () => {
     await lay(5);
     await configure(services, { clusters: { [name]: cluster } });
     await until('it is missed', () => codes().includes('missed'));
@@ -166,7 +166,7 @@ describe('Notices in a window', () => {
     assert.match(ui.told.join(), /The backup scheduled for .* was not made/);
   });
 
-  it('tell of many together', async () => {
+  it('combine many problems into one message', async () => {
     const names = ['a', 'b', 'c'].map((letter) => `${name}${letter}`);
     for (const one of names) {
       await writeSampleBackup(vault(), one, { created: new Date(), origin, check: 'damaged' });

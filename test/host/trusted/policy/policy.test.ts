@@ -69,7 +69,7 @@ describe('A policy in the editor', () => {
       assert.equal(services.statusBar.shown, false);
     });
 
-    it('tells of a missed backup, in words, in its tooltip and to screen readers', async () => {
+    it('shows a missed backup in its text, its tooltip and its screen reader label', async () => {
       await lay({ hours: 5, origin: schedule });
       await configure(services, {
         clusters: {
@@ -93,7 +93,7 @@ describe('A policy in the editor', () => {
       );
     });
 
-    it('is well again with the next backup', async () => {
+    it('stops showing a missed backup after the next backup', async () => {
       await lay({ hours: 5, origin: schedule });
       const policy = { schedules: [{ interval: '1h', count: 3 }] };
       await configure(services, { clusters: { prod: cluster(policy) } });
@@ -103,7 +103,7 @@ describe('A policy in the editor', () => {
       await until('it is well', () => !codes().includes('missed'));
     });
 
-    it('leads to the view, and to the cluster that stands worst', async () => {
+    it('reveals the cluster with the worst state when it is clicked', async () => {
       await lay({ hours: 5, origin: schedule });
       await configure(services, {
         clusters: {
@@ -130,7 +130,7 @@ describe('A policy in the editor', () => {
   });
 
   describe('Pins', () => {
-    it('are set and taken back, and held against the policy', async () => {
+    it('can be set and removed, and protect a backup from the policy', async () => {
       const old = await lay({ hours: 30 });
       await lay({ hours: 1 });
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
@@ -159,7 +159,7 @@ describe('A policy in the editor', () => {
   describe('Prune…', () => {
     const ids = () => entry().backups.map(({ manifest }) => manifest.id);
 
-    it('shows what goes with its reasons, and deletes just that once it is confirmed', async () => {
+    it('shows the backups to delete with reasons, and deletes only those after a confirmation', async () => {
       const [a, b, c] = [
         await lay({ hours: 50, label: 'first' }),
         await lay({ hours: 40 }),
@@ -196,7 +196,7 @@ describe('A policy in the editor', () => {
       assert.equal(ids().length, 2);
     });
 
-    it('says why nothing goes, and what to do', async () => {
+    it('explains why pruning is paused, and offers the plan', async () => {
       await lay({ hours: 50 });
       await lay({ hours: 49 });
       await lay({ hours: 1, check: 'damaged' });
@@ -208,7 +208,7 @@ describe('A policy in the editor', () => {
       assert.equal(ids().length, 3);
     });
 
-    it('tells where there is no policy', async () => {
+    it('reports that the cluster has no policy', async () => {
       await configure(services, { clusters: { prod: cluster() } });
       const ui = scriptedUi({});
       services.ui = ui;
@@ -218,7 +218,7 @@ describe('A policy in the editor', () => {
   });
 
   describe('Rows', () => {
-    it('say who made a backup, what holds it, and that its check is overdue', async () => {
+    it('show who made a backup, why it is kept, and that its verification is overdue', async () => {
       const made = await lay({ hours: 48, origin: schedule });
       const policy = {
         schedules: [{ interval: '1h', count: 3 }],

@@ -45,7 +45,7 @@ const AFTER = TEXT.replace('"count": 24', '"count": 12').replace(
   '// a week\n        ],\n        "manualCount": 3\n',
 );
 
-describe('The panel of a cluster’s policy', () => {
+describe('The policy panel', () => {
   let services: Services;
   let file: string;
 
@@ -72,7 +72,7 @@ describe('The panel of a cluster’s policy', () => {
     panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
-  it('is opened by its command, and shows who says what', async () => {
+  it('opens with its command, and shows where each setting comes from', async () => {
     services.ui = scriptedUi({ picks: ['prod'] });
     await vscode.commands.executeCommand(commands.editPolicy);
     await until('the page', () => tabs().some(({ label }) => label === 'Policy: prod'));
@@ -84,7 +84,7 @@ describe('The panel of a cluster’s policy', () => {
     assert.deepEqual(shown.backups, []);
   });
 
-  it('compares the file with what it will be, and saves that to the letter', async () => {
+  it('shows the change as a diff, and saves exactly that change', async () => {
     const panel = await open();
     await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
     await until('a comparison', () =>
@@ -115,7 +115,7 @@ describe('The panel of a cluster’s policy', () => {
     assert.equal(panel.shown.saved, undefined);
   });
 
-  it('saves nothing where the file was changed meanwhile, and shows it anew', async () => {
+  it('saves nothing if the file was changed meanwhile, and shows the new policy', async () => {
     const panel = await open();
     await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
     const other = TEXT.replace('"maxBackups": 30', '"maxBackups": 20');
@@ -128,7 +128,7 @@ describe('The panel of a cluster’s policy', () => {
     assert.equal(panel.shown.review, undefined);
   });
 
-  it('refuses what its page would not ask, and says what can’t be', async () => {
+  it('refuses fields that the page cannot edit, and reports an invalid policy', async () => {
     const panel = await open();
     await panel.receive({
       type: 'review',
@@ -141,7 +141,7 @@ describe('The panel of a cluster’s policy', () => {
     assert.match(panel.shown.problem.message, /no mode "sideways"/);
   });
 
-  it('opens the file at the place that counts', async () => {
+  it('opens the configuration at the selected setting', async () => {
     const panel = await open();
     await panel.receive({ type: 'open', on: 'vault' });
     await until('the file', () => vscode.window.activeTextEditor?.document.uri.fsPath === file);

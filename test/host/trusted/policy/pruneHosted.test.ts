@@ -21,7 +21,7 @@ const PASSWORD = 'CB_TEST_DCOS_PASSWORD';
 const day = (n: number) => `2026-01-0${n}T02:00:00.000000001Z`;
 const auto = (n: number) => `auto-1d-26010${n}020000`;
 
-describe('Prune… of backups on a platform', function () {
+describe('Prune… for backups on a platform', function () {
   this.timeout(120_000);
   let services: Services;
   let tree: ClusterTree;
@@ -85,7 +85,7 @@ describe('Prune… of backups on a platform', function () {
   const deletions = () =>
     dcos.requests.filter(({ path }) => path.includes('/backup/v1/delete')).length;
 
-  it('shows what goes with its reasons, deletes just that there, and reads the tree anew', async () => {
+  it('shows the backups to delete with reasons, deletes only those, and reloads the tree', async () => {
     await configure(services, { clusters: { prod: master() } });
     assert.match(context(), /\+prunes/);
     const group = tree
@@ -120,7 +120,7 @@ describe('Prune… of backups on a platform', function () {
     );
   });
 
-  it('shows in each row what holds a backup there, or that it goes, while the platform answers', async () => {
+  it('shows in each row why a backup is kept or deleted, only while the platform responds', async () => {
     const group = () => {
       const found = tree
         .getChildren({ kind: 'cluster', entry: entry() })
@@ -177,7 +177,7 @@ describe('Prune… of backups on a platform', function () {
     assert.doesNotMatch(row(auto(2))?.shown ?? '', /Deleted at|Kept/);
   });
 
-  it('shows the whole plan by names, with the reason of each', async () => {
+  it('shows the whole plan with the name and reason of each backup', async () => {
     await configure(services, { clusters: { prod: master() } });
     await prune({ ticks: [undefined], decisions: ['Show Plan'] });
     const text = () => vscode.window.activeTextEditor?.document.getText() ?? '';
@@ -190,7 +190,7 @@ describe('Prune… of backups on a platform', function () {
     assert.equal(deletions(), 0);
   });
 
-  it('says where nothing goes', async () => {
+  it('reports that there is nothing to prune', async () => {
     const kept = { schedules: [{ interval: '1d', count: 9 }] };
     await configure(services, { clusters: { prod: master({ policy: kept }) } });
     const ui = await prune({});
@@ -200,7 +200,7 @@ describe('Prune… of backups on a platform', function () {
     );
   });
 
-  it('is not offered where the platform deletes by itself, and leads to its settings', async () => {
+  it('is not offered if the platform prunes by itself, and links to its retention settings', async () => {
     await configure(services, { clusters: { shop, prod: master({}) } });
     assert.doesNotMatch(context('shop'), /prunes/);
     assert.match(context('shop'), /\+retention/);
@@ -212,7 +212,7 @@ describe('Prune… of backups on a platform', function () {
     );
   });
 
-  it('is about the vault where the policy’s mode leads there', async () => {
+  it('prunes the backup folder instead if the policy’s mode is export', async () => {
     await configure(services, {
       clusters: { prod: master({ policy: { ...policy, mode: 'export' } }) },
     });

@@ -22,7 +22,7 @@ import { retentionPlan, retentionSettings } from '../../../support/pages/sampleR
 
 const warning = { severity: 'warning', code: 'upsun.goes', title: 'Backup a2 goes' } as const;
 
-describe('The panel of a platform’s retention', () => {
+describe('The panel for retention on a platform', () => {
   let services: Services;
   let calls: { method: string; params: Record<string, unknown> }[];
   let settings: RetentionSettings;
@@ -80,7 +80,7 @@ describe('The panel of a platform’s retention', () => {
     panel.receive({ type: 'save', on: String(panel.shown.review?.number) });
   const tabs = () => vscode.window.tabGroups.all.flatMap((group) => group.tabs);
 
-  it('reads the settings when it opens, once a cluster', async () => {
+  it('opens once per cluster, and loads the settings', async () => {
     const { panel, name, entry, mine } = await open();
     await until('a tab', () => tabs().some(({ label }) => label === `Retention: ${name}`));
     assert.deepEqual(panel.shown.settings, settings);
@@ -90,7 +90,7 @@ describe('The panel of a platform’s retention', () => {
     assert.deepEqual(methods(), ['retention', 'retention']);
   });
 
-  it('shows the change in the editor’s own comparison, the page still in sight', async () => {
+  it('shows the change in the diff editor, beside the page', async () => {
     const { panel, name } = await open();
     await review(panel);
     assert.deepEqual(panel.shown.review, {
@@ -123,7 +123,7 @@ describe('The panel of a platform’s retention', () => {
     });
   });
 
-  it('sends only after it was asked, with the warnings and the cluster in the question', async () => {
+  it('sends a change only after a confirmation that names the cluster and the warnings', async () => {
     const { panel, ui, name } = await open({ decisions: [undefined, 'Send'] });
     await review(panel);
     await send(panel);
@@ -143,7 +143,7 @@ describe('The panel of a platform’s retention', () => {
     assert.equal(panel.shown.review, undefined);
   });
 
-  it('sends no other plan than the one that the page showed, and none that is blocked', async () => {
+  it('sends only the plan that the page showed, and never a blocked plan', async () => {
     const { panel } = await open({ decisions: [] });
     await panel.receive({ type: 'save', on: '1' });
     await review(panel);
@@ -155,7 +155,7 @@ describe('The panel of a platform’s retention', () => {
     assert.ok(!methods().includes('writeRetention'));
   });
 
-  it('reads the settings anew where they were changed meanwhile, and says so', async () => {
+  it('reloads the settings if they were changed meanwhile, and reports it', async () => {
     const { panel } = await open({ decisions: ['Send'] });
     await review(panel);
     fails = { writeRetention: coreErrors.planChanged({ message: 'It is other.' }) };
@@ -171,7 +171,7 @@ describe('The panel of a platform’s retention', () => {
     assert.equal(methods().filter((method) => method === 'writeRetention').length, 1);
   });
 
-  it('says what failed, keeps what it showed, and tries again', async () => {
+  it('shows an error, keeps the loaded settings, and can try again', async () => {
     fails = { retention: coreErrors.unsupported({ message: 'Not reached.' }) };
     const { panel } = await open();
     assert.equal(panel.shown.problem?.message, 'Not reached.');
@@ -190,7 +190,7 @@ describe('The panel of a platform’s retention', () => {
     assert.ok(!('problem' in panel.shown));
   });
 
-  it('leaves alone what is no request of its page', async () => {
+  it('ignores invalid messages from the page', async () => {
     const { panel } = await open();
     const wrong = [
       undefined,

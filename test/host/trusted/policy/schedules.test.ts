@@ -96,7 +96,7 @@ describe('Schedules that the editor runs itself', function () {
     );
   });
 
-  it('ask nobody: a secret that is missing is told once, with a button to enter it', async () => {
+  it('never prompt, and report a missing secret once with a button to enter it', async () => {
     const encryption = { passphrase: { secret: `timed.${Date.now()}` } };
     const ui = scriptedUi({
       presses: ['Enter Secret…'],

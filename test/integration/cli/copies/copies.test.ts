@@ -44,7 +44,7 @@ const copied = z.object({
 
 const OPENED = ['--passphrase-env', 'CLUSTER_BACKUP_SECRET_KEY'];
 
-describe('Copies by the command line', function () {
+describe('Copies on the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let s3: RunningS3;
@@ -77,7 +77,7 @@ describe('Copies by the command line', function () {
   const create = async (at: CliWorkspace): Promise<string> =>
     outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest.id;
 
-  it('are made after a backup, told of, and stand in for a file that is gone or damaged', async () => {
+  it('are made after a backup, are shown, and are used if the file is missing or damaged', async () => {
     const at = await place('one', { copies: [bucket, './elsewhere'] });
     const id = await create(at);
     const { backups } = listed.parse(await at.json(['list']));
@@ -157,7 +157,7 @@ describe('Copies by the command line', function () {
     });
   });
 
-  it('never fail a backup, and are made up for', async () => {
+  it('never make a backup fail, and are made later by "copy"', async () => {
     const at = await place('four', { copies: [bucket] });
     const wrong = { AWS_ACCESS_KEY_ID: 'another' };
     const made = await at.run(['create', 'prod', '--quiet'], wrong);
@@ -176,7 +176,7 @@ describe('Copies by the command line', function () {
     assert.deepEqual(idle.results[0]?.copies[0], { copied: [], removed: [] });
   });
 
-  it('stay as long as the policy says of them, apart from the vault', async () => {
+  it('have their own retention, independent of the backup folder', async () => {
     const there = './kept';
     const keep = { manualCount: 2 };
     const at = await place('five', { copies: [{ to: there, keep }], policy: { manualCount: 1 } });
@@ -195,7 +195,7 @@ describe('Copies by the command line', function () {
     assert.equal((await readdir(join(at.folder, 'kept', 'prod'))).length, 4);
   });
 
-  it('are whole or not there, wherever the process is killed, and are finished by the next', async () => {
+  it('are complete or absent wherever the process is killed, and the next run finishes them', async () => {
     const at = await place('killed');
     const values = Array.from({ length: 22 }, (_, index) => `/v1/kv/large/${index}`);
     for (const value of values) await consul.request('PUT', value, { body: randomBytes(500_000) });
@@ -239,7 +239,7 @@ describe('Copies by the command line', function () {
     assert.equal(verified.code, 0, verified.err);
   });
 
-  it('of two vaults lie at one place, and each lets go of its own', async () => {
+  it('from two backup folders can share a location, and each folder prunes only its own', async () => {
     const there = join(folder.path, 'shared');
     const fields = { copies: [there], policy: { manualCount: 1 } };
     const [one, two] = [await place('mine', fields), await place('theirs', fields)];
@@ -253,7 +253,7 @@ describe('Copies by the command line', function () {
     assert.match((await itself.run(['copy'])).out, /is the vault itself/);
   });
 
-  it('take no secret and no unknown place from the configuration', async () => {
+  it('refuse a location with keys in its address, an unknown option or an unknown protocol', async () => {
     for (const [to, told] of [
       ['s3://KEY:SECRET@bucket', /Do not write keys into the address/],
       ['s3://bucket?ednpoint=x', /Unknown option "ednpoint"/],

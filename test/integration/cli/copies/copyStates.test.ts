@@ -20,13 +20,13 @@ const listed = z.object({
   unreadable: z.array(z.object({ path: z.string(), error: z.object({ code: z.string() }) })),
 });
 
-describe('The state of copies, by the command line', function () {
+describe('The state of copies on the command line', function () {
   this.timeout(120_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   before(async () => (folder = await temporaryFolder('copy-states')));
   after(() => folder.remove());
 
-  it('tells copies that can’t be read from missing ones, and finds those of a renamed cluster', async () => {
+  it('distinguishes unreadable copies from missing ones, and finds those of a renamed cluster', async () => {
     const at = new CliWorkspace(folder.path);
     const there = join(folder.path, 'there');
     // Nothing listens at this address. The test does not need the cluster.

@@ -14,7 +14,7 @@ const AWS = {
   AWS_SECRET_ACCESS_KEY: 'made-up',
 };
 
-describe('create, with a location that never responds', function () {
+describe('A copy location that never responds', function () {
   this.timeout(120_000);
   const sockets = new Set<Socket>();
   let consul: RunningConsul;
@@ -33,7 +33,7 @@ describe('create, with a location that never responds', function () {
     await folder.remove();
   });
 
-  it('reports the backup, then the copy in a folder, and what is kept when it is stopped', async () => {
+  it('does not delay the report of "create", which says what is kept when it is stopped', async () => {
     const at = new CliWorkspace(folder.path, AWS);
     const { port } = server.address() as AddressInfo;
     const copies = [`s3://box?endpoint=http://127.0.0.1:${port}`, './elsewhere'];
@@ -63,7 +63,7 @@ describe('create, with a location that never responds', function () {
     assert.match(err, /not to s3:\/\/box/);
   });
 
-  it('is waited for once by list with an empty vault, which says that the copies are not known', async () => {
+  it('delays "list" only once if the backup folder is empty, and its copies are shown as unknown', async () => {
     const at = new CliWorkspace(join(folder.path, 'empty'), AWS);
     const { port } = server.address() as AddressInfo;
     const prod = {

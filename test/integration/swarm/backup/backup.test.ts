@@ -83,13 +83,13 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
   const json = async <T>(name: string): Promise<T> =>
     JSON.parse(await readFile(join(folder, name), 'utf8')) as T;
 
-  it('is whole by our own check and by sha256sum', async () => {
+  it('is intact according to our checker and to sha256sum', async () => {
     assert.equal(saved.report.format, 'swarm');
     await run('sha256sum', ['--strict', '-c', 'SHA256SUMS'], { cwd: folder });
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('says what is in it and what is not', () => {
+  it('lists in its manifest what it contains and what it lacks', () => {
     assert.equal(manifest.engine.name, 'node1');
     assert.deepEqual(manifest.definitions, {
       swarm: 1,
@@ -112,7 +112,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     assert.match(manifest.notes.join('\n'), /value of 1 secret/);
   });
 
-  it('has every definition as the engine gives it, and no token or payload', async () => {
+  it('has every definition as the engine returns it, and no join token or secret value', async () => {
     const service = await json<{ Spec: unknown }>('definitions/services/shop_web.json');
     assert.deepEqual(service.Spec, await specOf(engine, 'shop_web'));
     const config = await json<{ Spec: { Data: string } }>('definitions/configs/shop_site.json');
@@ -125,7 +125,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     assert.ok(!saved.bytes.includes(tokens.trim().slice(0, 30)));
   });
 
-  it('has volumes as they are: bytes, owners, modes, links, times', async () => {
+  it('has the bytes, owners, modes, links and times of the volumes', async () => {
     const out = join(engine.folder, 'volume');
     await mkdir(out);
     const pieces = join(folder, 'volumes/node1/shop_data');
@@ -140,7 +140,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     await run('diff', ['-r', '--exclude', 'pipe', original, out]);
   });
 
-  it('can be one stack, with what it needs, or one volume of one node', async () => {
+  it('can be limited to one stack or service with its dependencies, or to one volume', async () => {
     const adapter = station.adapter({ host: engine.host });
     const only = [{ kind: 'stack', name: 'shop' }];
     const stack = await save(adapter, { mode: 'live', scope: { only } });
@@ -163,7 +163,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     return Object.keys(definitions);
   }
 
-  it('leaves nothing when it is cancelled in the middle', async () => {
+  it('leaves nothing behind when it is cancelled', async () => {
     await inVolume(engine, 'lonely', 'dd if=/dev/urandom of=large bs=1M count=48');
     const stop = new AbortController();
     const adapter = station.adapter({ host: engine.host });
@@ -184,7 +184,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     assert.ok(seen < 40_000_000);
   });
 
-  it('leaves nothing when whoever reads it goes away', async () => {
+  it('leaves nothing behind when its reader stops', async () => {
     const adapter = station.adapter({ host: engine.host });
     const source = await adapter.backup({ mode: 'live' }, context());
     source.stream.on('error', () => undefined);

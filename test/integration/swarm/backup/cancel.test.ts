@@ -19,7 +19,7 @@ import { sharedSwarm } from '../support/sharedSwarm';
 
 const MAX_UNCANCELLED_RUNS = 10;
 
-describe('Docker Swarm: a backup in a process of its own, cancelled', function () {
+describe('Docker Swarm: a backup in a separate process', function () {
   this.timeout(600_000);
   let engine: RunningEngine;
   let site: SwarmFixture;
@@ -61,7 +61,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
 
   const files = async () => (await readdir(join(site.folder, 'vault'), { recursive: true })).sort();
 
-  it('leaves nothing behind in whichever phase it is', async () => {
+  it('leaves nothing behind when it is cancelled in any phase', async () => {
     const original = await specOf(engine, 'web');
     const started = await containerStartTimes(engine.socket);
     const phases = new Set<string>();
@@ -98,7 +98,7 @@ describe('Docker Swarm: a backup in a process of its own, cancelled', function (
     assert.deepEqual(await containerStartTimes(engine.socket), started);
   });
 
-  it('is made by a schedule with nobody to ask, once for its moment', async () => {
+  it('is made by a schedule without prompts, once per scheduled time', async () => {
     const cluster = site.cluster(engine);
     const run = { cluster, schedule: '1d', since: new Date().toISOString(), mode: 'consistent' };
     const made = await client.call('scheduledBackup', run);

@@ -36,7 +36,7 @@ describe('Docker Swarm: several backups of one cluster at once', function () {
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('leave nothing paused, and each says whether its volume was quiet', async () => {
+  it('leave nothing paused, and each reports whether its volume was read live', async () => {
     const started = await containerStartTimes(engine.socket);
     const request = { mode: 'consistent', scope };
     const results = await Promise.all(

@@ -123,7 +123,7 @@ describe('Docker Swarm: a consistent backup', function () {
     assert.deepEqual(await adapter.interrupted?.(), []);
   });
 
-  it('resumes containers before the vault has taken what was read', async () => {
+  it('resumes containers before the data is written to the backup folder', async () => {
     const openTempFile = () => openEncryptedTempFile(join(station.state, 'scratch'));
     const adapter = station.adapter({ host: engine.host }, openTempFile);
     const saved = await save(adapter, both);
@@ -161,7 +161,7 @@ describe('Docker Swarm: a consistent backup', function () {
     assert.match(source.notes.join(), /volumes data and log on node1.* pause ended .*\b1 second/);
   });
 
-  it('pauses nothing for longer than is allowed, or that the configuration names', async () => {
+  it('pauses no container if the pause would be too long or neverPause names it', async () => {
     const timeouts = { pause: 0.1 };
     const phases = context();
     const large = await save(station.adapter({ host: engine.host, timeouts }), both, phases);
@@ -182,7 +182,7 @@ describe('Docker Swarm: a consistent backup', function () {
     assert.equal(source.readLive?.length, 2);
   });
 
-  it('pauses nothing where containers could not be resumed', async () => {
+  it('pauses nothing if containers could not be resumed', async () => {
     const asked: string[] = [];
     const proxy = createServer((from, to) => {
       const { method = '', url: path = '', headers } = from;
@@ -253,7 +253,7 @@ describe('Docker Swarm: a consistent backup', function () {
     await engine.docker('rm', '--force', 'Lone.box_1', 'aa');
   });
 
-  it('finds what a lost machine left paused, from any other', async () => {
+  it('finds containers that a lost machine left paused, and resumes them from another machine', async () => {
     const [name = ''] = (
       await engine.docker('ps', '--filter', 'name=writer', '--format', '{{.Names}}')
     ).split('\n');

@@ -21,7 +21,7 @@ describe('Docker Swarm: two nodes with one host name', function () {
     await swarm.stop();
   });
 
-  it('are told apart in ids and in the archive, and said', async () => {
+  it('are distinguished in IDs and in the backup, with a note', async () => {
     const [manager, worker] = swarm.engines;
     assert.ok(manager && worker);
     const adapter = station.adapter({ host: manager.host, engines: [{ host: worker.host }] });

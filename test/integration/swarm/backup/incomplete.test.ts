@@ -22,7 +22,7 @@ import { sharedSwarm } from '../support/sharedSwarm';
  */
 const ALWAYS_CUT = '/sys/kernel/uevent_seqnum';
 
-describe('Docker Swarm: a backup without what could not be read', function () {
+describe('Docker Swarm: a backup with unreadable volumes', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;
@@ -64,7 +64,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     return () => (over ??= runInNode(engine.node, 'umount', '-l', big).then(() => undefined));
   }
 
-  it('leaves out by name a volume whose files never stand still, and keeps the rest', async () => {
+  it('leaves out and names a volume whose files keep shrinking, and keeps the rest', async () => {
     const leaveAlone = await cutBig();
     const saved = await take(station.adapter({ host: engine.host })).finally(leaveAlone);
     assert.deepEqual(saved.incomplete, ['volume/node1/busy'], saved.notes.join('\n'));
@@ -91,7 +91,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     }
   });
 
-  it('goes on where it was cut as soon as the volume is quiet', async () => {
+  it('continues with an interrupted volume as soon as its files stop changing', async () => {
     const leaveAlone = await cutBig();
     let calm: Promise<void> | undefined;
     const progress = ({ phase }: { phase: string }) => {
@@ -106,7 +106,7 @@ describe('Docker Swarm: a backup without what could not be read', function () {
     assert.equal(saved.report.counts['Volume'], 2);
   });
 
-  it('names a volume whose place does not answer, and one that the configuration leaves out', async () => {
+  it('names a volume that cannot be mounted, and one that the configuration excludes', async () => {
     const options = ['-o', 'type=none', '-o', 'o=bind', '-o', 'device=/no/such/folder'];
     await engine.docker('volume', 'create', ...options, 'share');
     const broken = await take(station.adapter({ host: engine.host }));

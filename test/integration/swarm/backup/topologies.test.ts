@@ -27,7 +27,7 @@ import { listContents } from '../../../support/capabilities';
 
 const run = promisify(execFile);
 
-describe('Docker Swarm: an engine that is in no swarm, then in one', function () {
+describe('Docker Swarm: a single engine, first without and then with a swarm', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;
@@ -45,7 +45,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
   afterEach(() => station.close());
   const adapter = (): ItemisedAdapter => station.adapter({ host: engine.host });
 
-  it('gives its volumes, and says what it is not', async () => {
+  it('backs up its volumes, and reports that it is in no swarm', async () => {
     const status = await adapter().status(context());
     assert.equal(status.health, 'degraded');
     assert.match(status.reason ?? '', /in no swarm/);
@@ -60,7 +60,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
     assert.deepEqual(await adapter().inventory(context()), { counts: { Volume: 1 } });
   });
 
-  it('names a volume that its engine can not mount, and takes the others', async () => {
+  it('names a volume that cannot be mounted, and backs up the others', async () => {
     const options = ['-o', 'type=none', '-o', 'o=bind', '-o', 'device=/no/such/folder'];
     await engine.docker('volume', 'create', ...options, 'broken');
     const manifest = manifestOf(await save(adapter()));
@@ -75,7 +75,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
     await engine.docker('volume', 'rm', 'broken');
   });
 
-  it('fails when the engine dies in the middle, and cleans up with the next run', async () => {
+  it('fails when the engine dies during a backup, and cleans up in the next run', async () => {
     const cut = adapter();
     const source = await cut.backup({ mode: 'live' }, context());
     let seen = 0;
@@ -94,7 +94,7 @@ describe('Docker Swarm: an engine that is in no swarm, then in one', function ()
   });
 
   for (const autolock of [false, true]) {
-    it(`gives its Raft state, hot and cold, autolock ${autolock ? 'on' : 'off'}`, async () => {
+    it(`backs up its Raft state, hot and cold, autolock ${autolock ? 'on' : 'off'}`, async () => {
       if (!autolock) await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
       await engine.docker('swarm', 'update', `--autolock=${autolock}`);
       const swarmFolder = join(engine.dataRoot, 'swarm');
@@ -151,7 +151,7 @@ describe('Docker Swarm: volumes on several nodes', function () {
     await swarm.stop();
   });
 
-  it('takes those of each engine that is listed, and names those of the others', async () => {
+  it('are backed up from each configured engine, and those on other nodes are named', async () => {
     const [manager, second, third] = swarm.engines;
     assert.ok(manager && second && third);
     const engines = [{ host: second.host, node: second.hostname }];
@@ -192,7 +192,7 @@ describe('Docker Swarm: volumes on several nodes', function () {
     );
   });
 
-  it('are paused wherever they are, and none of them ends', async () => {
+  it('have their containers paused on every node, and no container restarts', async () => {
     const [manager, second, third] = swarm.engines;
     assert.ok(manager && second && third);
     const engines = [{ host: second.host }, { host: third.host }];
@@ -211,7 +211,7 @@ describe('Docker Swarm: volumes on several nodes', function () {
   });
 });
 
-describe('Docker Swarm: the contract of adapters', function () {
+describe('Docker Swarm: the adapter contract', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;

@@ -6,7 +6,7 @@ import type { EngineHosts } from '../support/swarmFixture';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 
 // Engines support both since 23.0. Swarm plugins are experimental.
-describe('Docker Swarm: volumes of the cluster and services of plugins', function () {
+describe('Docker Swarm: cluster volumes and plugin services', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: SwarmFixture;
@@ -24,7 +24,7 @@ describe('Docker Swarm: volumes of the cluster and services of plugins', functio
     await site.remove();
   });
 
-  it('are in a backup once, and come back', async () => {
+  it('are backed up once, and are restored', async () => {
     const socket = swarm.engines[0]?.socket ?? '';
     await engineRequest(socket, 'POST', '/volumes/create', {
       Name: 'disk',

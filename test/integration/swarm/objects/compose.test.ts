@@ -132,7 +132,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     await engine.stop();
   });
 
-  it('is the same with the defaults that the engine adds when asked to', async () => {
+  it('is unchanged by the defaults that the engine inserts on request', async () => {
     const names = nameMapOf(first);
     let added = 0;
     for (const one of first.filter(({ kind }) => kind === 'service')) {
@@ -148,7 +148,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     assert.ok(added > 100, String(added));
   });
 
-  it('is deployed from what was written, and no field differs', async () => {
+  it('is deployed from the generated Compose file, and no field differs', async () => {
     const written = composeOf('shop', first);
     assert.ok('yaml' in written, JSON.stringify(written));
     await removeStack('shop');
@@ -183,7 +183,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     }
   });
 
-  it('names the loss of services made by hand that Compose can not say', async () => {
+  it('names the fields of manually created services that Compose cannot express', async () => {
     const label = { [STACK_LABEL]: 'hand' };
     const network = await engineRequest(engine.socket, 'POST', '/networks/create', {
       Name: 'hand_net',
@@ -227,7 +227,7 @@ describe('a stack as a Compose file and as portable definitions, on a real engin
     ]);
   });
 
-  it('replays services made by hand, the swarm, a node and a volume: no field differs', async () => {
+  it('replays manually created services, the swarm, a node and a volume without differences', async () => {
     const [node] = (await engineRequest(engine.socket, 'GET', '/nodes')) as { ID: string }[];
     assert.ok(node);
     const common = definition(await read(), 'network/common').value['Id'] as string;

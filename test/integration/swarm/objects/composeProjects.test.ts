@@ -42,7 +42,7 @@ secrets:
   key: { file: ./key.txt }
 `;
 
-describe('Compose projects on an engine in no swarm', function () {
+describe('Docker Compose on an engine without a swarm', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;

@@ -162,7 +162,7 @@ describe('Docker without a swarm', function () {
     await site.remove();
   });
 
-  it('leaves everything onto the engine it was made of', async () => {
+  it('plans no changes on the engine that was backed up', async () => {
     const plan = await site.plan(backup, source);
     assert.deepEqual(
       actions(plan).filter((line) => !line.endsWith(' leave')),
@@ -172,7 +172,7 @@ describe('Docker without a swarm', function () {
     assert.ok(!plan.changes?.some(({ name }) => name === 'passing'));
   });
 
-  it('brings containers, networks and volumes onto an empty engine, as they were', async () => {
+  it('restores containers, networks and volumes onto an empty engine', async () => {
     const results = await site.restore(backup, target);
     assert.deepEqual(
       results.filter(({ result }) => result !== 'done'),
@@ -259,7 +259,7 @@ describe('Docker without a swarm', function () {
 
   for (const done of [false, true]) {
     const what = done ? 'removes the previous container' : 'puts the previous container back';
-    it(`${what} after a restore that was cut off ${done ? 'behind' : 'before'} the start`, async () => {
+    it(`${what} after a restore that was interrupted ${done ? 'behind' : 'before'} the start`, async () => {
       await wipeEngine(target);
       const { docker } = target;
       const make = async (name: string) =>
@@ -301,7 +301,7 @@ describe('Docker without a swarm', function () {
     });
   }
 
-  it('names a missing image, a taken port and a missing folder before anything is done', async () => {
+  it('reports a missing image and a port in use in the plan', async () => {
     await wipeEngine(target);
     await target.docker('run', '-d', '--name', 'other', '-p', '8080:1', 'shell:1', 'sleep', '9999');
     const taken = await site.plan(backup, target);

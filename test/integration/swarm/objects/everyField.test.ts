@@ -38,7 +38,7 @@ function withSomeFields(value: unknown, keeps: () => boolean): unknown {
   );
 }
 
-describe('Docker Swarm: a service that is held and brought back', function () {
+describe('Docker Swarm: a service that is stopped and started again', function () {
   this.timeout(300_000);
   let machine: RunningEngine;
   let engine: DockerEngine;
@@ -116,7 +116,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
     return spec;
   }
 
-  it('has every field that the engine knows, as it was', async () => {
+  it('keeps every field that the engine supports', async () => {
     const spec = await supportedSpec();
     const [before, between, after] = await heldAndReleased(spec);
     const api = await engine.apiVersion(signal);
@@ -131,7 +131,7 @@ describe('Docker Swarm: a service that is held and brought back', function () {
     assert.deepEqual(after, before);
   });
 
-  it('has whichever fields it had, and no others', async () => {
+  it('keeps any random subset of fields, and gains no others', async () => {
     const whole = await supportedSpec();
     let tried = 0;
     await fc.assert(

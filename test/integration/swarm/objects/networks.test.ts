@@ -8,7 +8,7 @@ import type { EngineHosts } from '../support/swarmFixture';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 import { createService, untilRunning } from '../support/adapterFixture';
 
-describe('Docker Swarm: networks that a list of the swarm does not show', function () {
+describe('Docker Swarm: networks that the swarm does not list', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: SwarmFixture;
@@ -43,7 +43,7 @@ describe('Docker Swarm: networks that a list of the swarm does not show', functi
   const subnetOf = (engine: RunningEngine, name: string) =>
     engine.docker('network', 'inspect', '-f', '{{(index .IPAM.Config 0).Subnet}}', name);
 
-  it('come back on each node with the settings that this node had, and the service starts', async () => {
+  it('are restored on each node with that node’s settings, and the service starts', async () => {
     for (const [index, engine] of swarm.engines.entries()) {
       const subnet = ['--subnet', `172.29.${index}.0/24`];
       await engine.docker('network', 'create', '--config-only', ...subnet, 'lan-settings');
@@ -86,7 +86,7 @@ describe('Docker Swarm: networks that a list of the swarm does not show', functi
     await first.docker('service', 'rm', 'app');
   });
 
-  it('bring an ingress network of one’s own back, when replacing was chosen', async () => {
+  it('include a custom ingress network, which is restored if replacing is selected', async () => {
     const ingress = async (name: string, subnet: string) => {
       await gone(first, 'ingress');
       const create = ['network', 'create', '-d', 'overlay', '--ingress', '--subnet', subnet, name];

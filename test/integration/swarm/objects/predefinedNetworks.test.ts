@@ -14,7 +14,7 @@ const LABEL = 'com.docker.stack.namespace=edge';
 const STACK = ['--label', LABEL, '--container-label', LABEL];
 const SERVICES = { onhost: 'host', onbridge: 'bridge' };
 
-describe('Docker Swarm: services on the networks that every node has', function () {
+describe('Docker Swarm: services on predefined networks', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
@@ -57,7 +57,7 @@ describe('Docker Swarm: services on the networks that every node has', function 
     assert.match(compose, /networks:\n +bridge:\n(?: +.*\n)*? +external: true/);
   });
 
-  it('are restored onto another swarm; the networks are left as they are there', async () => {
+  it('are restored onto another swarm without changing its predefined networks', async () => {
     const backup = await site.backUp(source);
     const again = await site.plan(backup, source);
     assert.deepEqual(

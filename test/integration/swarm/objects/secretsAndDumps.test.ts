@@ -99,7 +99,7 @@ describe('The values of secrets, dumps and images', function () {
     assert.equal(dump.out.split('\n').length, 200_001);
   });
 
-  it('come back without a question, and the dump loads into the new task', async () => {
+  it('are restored without a question, and the dump is loaded into the new task', async () => {
     const args = ['restore', id, '--to', 'next', '--init-swarm', empty.address];
     const plan = await run(...args, '--dry-run');
     assert.match(plan.out, /secret\/password.*\n?.*Restored with its value/);
@@ -147,7 +147,7 @@ describe('The values of secrets, dumps and images', function () {
     assert.match(plan.out, /\[noContent\]\n.*exit code 3/);
   });
 
-  it('stand in no output and in no file but the encrypted backup', async () => {
+  it('appear in no output and in no file except the encrypted backup', async () => {
     assert.ok(!output.includes('hush-5f1c'));
     const found = await engine.docker('version').then(() => grep(at.folder, 'hush-5f1c'));
     assert.deepEqual(found, []);

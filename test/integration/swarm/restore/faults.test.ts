@@ -18,7 +18,7 @@ import { inVolume, expectError } from '../support/adapterFixture';
 const sumOf = (engine: RunningEngine, volume: string): Promise<string> =>
   inVolume(engine, volume, 'find . -type f | sort | xargs sha256sum');
 
-describe('Docker Swarm: a restore that is disturbed', function () {
+describe('Docker Swarm: a restore with faults', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
@@ -96,7 +96,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     return results;
   };
 
-  it('is cancelled in the middle of a volume: the half is taken away, the rest is done by the next run', async () => {
+  it('deletes a half-restored volume when it is cancelled, and the next run does the rest', async () => {
     const control = new AbortController();
     const plan = await site.plan(backup, target);
     const running = site.runPlan(backup, target, plan, { signal: control.signal });
@@ -117,7 +117,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     assert.equal(results.find(({ id }) => id === 'volume/alpha/v2')?.result, 'done');
   });
 
-  it('is killed in the middle of a volume: the next run makes that one anew', async () => {
+  it('creates a volume again if the previous run was killed while restoring it', async () => {
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
       site.folder,
@@ -146,7 +146,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     await completes();
   });
 
-  it('loses its engine half-way: what was done is told, and the next run completes it', async () => {
+  it('reports what was done if the engine is lost, and the next run completes it', async () => {
     const plan = await site.plan(backup, target);
     const running = site.runPlan(backup, target, plan).then(
       () => assert.fail('it went well'),
@@ -169,7 +169,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     await completes();
   });
 
-  it('does nothing when the addresses of a network were taken since the plan was made', async () => {
+  it('does nothing if the subnet of a network was taken after the plan was made', async () => {
     const plan = await site.plan(backup, target);
     await target.docker('network', 'create', '-d', 'overlay', '--subnet', '10.88.0.0/16', 'wide');
     const error = await expectError(site.runPlan(backup, target, plan), 'core.planChanged');
@@ -179,7 +179,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     assert.equal(changeOf(again, 'service/web').code, 'dependencyMissing');
   });
 
-  it('takes a network away again that got no addresses, and tells what hangs on it', async () => {
+  it('deletes a network that got no addresses, and reports the dependent service as not reached', async () => {
     // Takes the name after the adapter's last plan, while everything else is blocked.
     const plan = await site.plan(backup, target);
     let isTaken = false;
@@ -204,7 +204,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     await completes();
   });
 
-  it('refuses a hostile archive, and nothing of it reaches the engine', async () => {
+  it('refuses a backup with unsafe files, and sends nothing of it to the engine', async () => {
     const cases = {
       'snapshot.escapes': [
         { name: './', type: 'directory' as const },
@@ -258,14 +258,14 @@ describe('Docker Swarm: a restore that is disturbed', function () {
       await writeFile(file, changed);
     };
 
-    it('names what is damaged, though the sum of the file tells that it is', async () => {
+    it('names the damaged volume, not only the checksum of the file', async () => {
       await damage();
       const [item] = (await site.plan(backup, target)).items;
       assert.equal(item?.code, 'snapshot.badChecksum');
       assert.match(item.detail ?? '', /^volumes\/alpha\/v2 does not match/);
     });
 
-    it('keeps no volume that is not the one that was checked', async () => {
+    it('keeps no volume whose content changed after it was verified', async () => {
       const only = ['v1', 'v2'].map((name) => ({ kind: 'volume', name }));
       const plan = await site.plan(backup, target, { choices: { only } });
       await damage();
@@ -279,7 +279,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     });
   });
 
-  it('does nothing with another backup than the planned one, as whole as that may be', async () => {
+  it('does nothing if the file was replaced with another intact backup after the plan', async () => {
     const path = join(site.folder, 'exchanged.swarm.tar');
     const write = async (Data: string): Promise<void> => {
       const value = { ID: 'c1', Spec: { Name: 'c', Labels: {}, Data } };
@@ -294,7 +294,7 @@ describe('Docker Swarm: a restore that is disturbed', function () {
     assert.equal(await target.docker('config', 'ls', '-q'), '');
   });
 
-  it('refuses a damaged archive before anything is asked', async () => {
+  it('refuses a damaged backup with a single blocker', async () => {
     const bytes = await swarmArchive({
       volumes: [],
       definitions: [

@@ -21,7 +21,7 @@ const FILL = `
   mkdir empty; chmod 1777 empty; chmod 750 .`;
 
 /** Tests what docs/swarm.md and docs/reference/swarm-format.md say is preserved of a volume's files. */
-describe('Docker Swarm: what is kept of a volume’s files', function () {
+describe('Docker Swarm: the backup and restore of a volume’s files', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: SwarmFixture;

@@ -54,7 +54,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     await site.remove();
   });
 
-  it('brings a folder back with everything that was in it, and touches nothing else', async () => {
+  it('restores a folder with all its contents, and changes nothing else', async () => {
     const before = await sh(LIST('etc'));
     assert.match(before, /pipe\|p/);
     assert.match(before, /cap_net_bind_service/);
@@ -83,7 +83,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     assert.equal(await sh(LIST('etc')), before);
   });
 
-  it('creates missing folders above a file as they were, and takes every path that ls prints', async () => {
+  it('creates missing parent folders as they were, and accepts every path that ls prints', async () => {
     const before = await sh(LIST('a'));
     await sh('rm -r a');
     const plan = await site.plan(backup, engine, only(['a/b/c/file']));
@@ -104,7 +104,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     );
   });
 
-  it('links the second name of a file to the first one if that is as it was', async () => {
+  it('restores a hard link as a link if its target is unchanged', async () => {
     await sh('rm other/zweite');
     const plan = await site.plan(backup, engine, only(['other/zweite']));
     const { reason, linkTo } = changeOf(plan, `${VOLUME}/other/zweite`);
@@ -117,7 +117,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     assert.match(changeOf(other, `${VOLUME}/other/zweite`).reason ?? '', /a separate file/);
   });
 
-  it('brings the second name of a file back with its content, and says that it is no link any more', async () => {
+  it('restores a hard link as a separate file if its target is missing, and says so', async () => {
     await sh('rm -f other/first other/zweite');
     const [result] = await site.restore(backup, engine, only(['other/zweite']));
     assert.equal(result?.result, 'done');
@@ -127,7 +127,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     assert.equal((await sh('stat -c %h other/first other/zweite')).trim(), '2\n2');
   });
 
-  it('replaces a folder by a file, or a file by a folder, only if told to', async () => {
+  it('replaces a folder with a file, or a file with a folder, only on request', async () => {
     await sh(
       'rm etc/app.conf; mkdir etc/app.conf; echo precious > etc/app.conf/mine; rm -r a; echo file > a',
     );
@@ -146,7 +146,7 @@ describe('Docker Swarm: restoring single files and folders', function () {
     assert.equal(await sh('cat etc/app.conf a/b/c/file'), 'one\ndeep\n');
   });
 
-  it('says which times an engine can’t set, and finds the volume the same afterwards', async () => {
+  it('reports times that the engine cannot set, and treats the volume as unchanged afterwards', async () => {
     const choices = { only: [{ kind: 'volume', name: 'photos' }] };
     await engine.docker('volume', 'rm', 'photos');
     const plan = await site.plan(backup, engine, { choices });

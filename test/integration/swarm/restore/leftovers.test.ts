@@ -65,7 +65,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
       },
     );
 
-  it('is removed by the next start: of a merge into a volume in use', async () => {
+  it('is removed at the next start, after a merge into a volume in use', async () => {
     const holder = (
       await engine.docker('run', '-d', '-v', 'data:/v', 'shell:1', 'sleep', '100000')
     ).trim();
@@ -84,7 +84,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
     }
   });
 
-  it('is removed by the next start: of a look at a volume', async () => {
+  it('is removed at the next start, after a comparison of a volume', async () => {
     await killedAtHelper({ only, conflict: 'replace' }, /Comparing/);
     assert.match((await resumed()).join(), /Removed temporary .*volumes on alpha/);
     assert.equal(await leftoverIds(engine), '');

@@ -81,7 +81,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
     await manager.docker('service', 'rm', 'cache');
   });
 
-  it('does nothing on a node whose engine is not given, and says which', async () => {
+  it('skips a node whose engine is not configured, and names it', async () => {
     await remove();
     const plan = await site.plan(backup, { host: manager.host }, { choices: { only } });
     assert.equal(changeOf(plan, idOn(manager)).action, 'create');
@@ -96,7 +96,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
     assert.equal(await worker.docker('volume', 'ls', '-q'), '');
   });
 
-  it('lets another node take the place of one: the volume goes there under another name', async () => {
+  it('restores the volume of one node to another node, under another name', async () => {
     const other = await startEngine();
     try {
       await other.importBusybox('shell:1');
@@ -117,7 +117,7 @@ describe('Docker Swarm: a restore of several nodes', function () {
     }
   });
 
-  it('says that a service finds its volume under one name only, unless all nodes get the same', async () => {
+  it('reports a service whose volume would get different names on different nodes', async () => {
     const choices = { rename: { [idOn(worker)]: 'beside' } };
     const plan = await site.plan(backup, both, { choices });
     assert.equal(changeOf(plan, 'service/cache').code, 'volumeSplit');

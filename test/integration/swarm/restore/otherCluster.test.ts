@@ -88,7 +88,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     return target.docker('exec', id, 'cat', ...files);
   }
 
-  it('brings one stack back to the end: its tasks read the config, the secret and the volume', async () => {
+  it('restores one stack so that its tasks can read the config, the secret and the volume', async () => {
     const choices = {
       only: [
         { kind: 'stack', name: 'shop' },
@@ -108,7 +108,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     assert.ok(!limit.includes(':3'), limit);
   });
 
-  it('uses what is there under the same names, whatever their ids', async () => {
+  it('reuses existing objects with the same names, whatever their IDs', async () => {
     // Creates objects with the same names but different IDs than in the backup.
     await makeShop(target, { settings: 'listen 80;', key: 'another secret' });
     const plan = await site.plan(backup, target);
@@ -128,7 +128,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     }
   });
 
-  it('changes the settings of the swarm only when it is chosen by itself, and never its CA or tokens', async () => {
+  it('changes swarm settings only if they are selected, and never the CA or join tokens', async () => {
     const swarm = async () => {
       const value = (await engineRequest(target.socket, 'GET', '/swarm')) as {
         JoinTokens: object;
@@ -164,7 +164,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     await target.docker('swarm', 'update', '--task-history-limit', '5');
   });
 
-  it('replaces a network that nobody uses, and never one that is used', async () => {
+  it('replaces an unused network, but never one that is in use', async () => {
     const choices = { only: [{ kind: 'network', name: 'shop_net' }], conflict: 'replace' as const };
     const make = ['network', 'create', '-d', 'overlay', '--attachable', '--internal', 'shop_net'];
     const id = (await target.docker(...make)).trim();
@@ -202,7 +202,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     assert.match(now, /"Subnet"/);
   });
 
-  it('takes no payload that an engine would refuse, and restores all that needs none', async () => {
+  it('refuses secret values that an engine would reject, and restores what needs no value', async () => {
     const asked = (key: string) =>
       site.plan(backup, target, { payloads: { 'secret/shop_key': key } });
     const wrong = {
@@ -234,7 +234,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     await untilRunning(target, 'shop_web', 1);
   });
 
-  it('does not let an engine make a volume that went away after the plan', async () => {
+  it('does not let the engine recreate a volume that was removed after the plan', async () => {
     const choices = { only: [{ kind: 'volume', name: 'shop_data' }], conflict: 'replace' as const };
     await inVolume(target, 'shop_data', 'echo mine > mine');
     const given = { choices: { ...choices, accept: ['volumeInUse'] } };
@@ -259,7 +259,7 @@ describe('Docker Swarm: a restore onto another cluster', function () {
     assert.equal(await leftoverIds(target), '');
   });
 
-  it('refuses a volume whose sparse file claims more than any disk has, before a byte of it is written', async () => {
+  it('refuses a volume with an impossibly large sparse file before writing anything', async () => {
     const pax = { 'GNU.sparse.realsize': '1099511627776', 'GNU.sparse.name': './big' };
     const entries = [
       { name: './', type: 'directory' as const },

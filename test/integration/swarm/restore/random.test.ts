@@ -12,7 +12,7 @@ describe('Docker Swarm: random swarms, backed up and restored to an empty one', 
   this.timeout(180_000);
 
   for (const seed of seedsOf(2)) {
-    it(`contains the same afterwards (seed ${seed})`, async () => {
+    it(`have the same contents afterwards (seed ${seed})`, async () => {
       const folder = await temporaryFolder('swarm-random');
       const start = async () => {
         const engine = await startEngine({ hostname: 'node1' });

@@ -115,13 +115,13 @@ describe('Docker Swarm: a restore', function () {
     await site.remove();
   });
 
-  it('leaves everything onto the cluster it was made of', async () => {
+  it('plans no changes on the cluster that was backed up', async () => {
     const plan = await site.plan(backup, source);
     assert.deepEqual([...new Set(actions(plan).map((line) => line.split(' ')[1]))], ['leave']);
     assert.equal(plan.possible, false);
   });
 
-  it('offers a swarm to an engine in none, and is refused until it has an address', async () => {
+  it('offers to create a swarm on an engine without one, and is blocked until it has an address', async () => {
     const plan = await site.plan(backup, target);
     assert.equal(plan.possible, false);
     const item = plan.items.find(({ code }) => code === 'swarm.notInSwarm');
@@ -132,7 +132,7 @@ describe('Docker Swarm: a restore', function () {
     await expectError(site.runPlan(backup, target, plan), 'core.notRestorable');
   });
 
-  it('brings everything onto a second, empty engine: specs field by field, files byte by byte', async () => {
+  it('restores all specs and files exactly onto a second, empty engine', async () => {
     const given = { payloads, choices: { answers: { initSwarm: target.address } } };
     const phases = new Set<string>();
     const results = await site.restore(backup, target, {
@@ -196,7 +196,7 @@ describe('Docker Swarm: a restore', function () {
     );
   });
 
-  it('takes one stack only, and gives other names beside what is there', async () => {
+  it('can be limited to one stack, and can rename objects that already exist', async () => {
     const choices = {
       only: [{ kind: 'stack', name: 'shop' }],
       conflict: 'rename' as const,
@@ -209,14 +209,14 @@ describe('Docker Swarm: a restore', function () {
     assert.equal(changeOf(plan, 'service/shop_web').code, 'portTaken');
   });
 
-  describe('of what is there and differs', () => {
+  describe('of objects that exist and differ', () => {
     before(async () => {
       await target.docker('service', 'update', '--detach', '--env-add', 'A=other', 'shop_web');
       await target.docker('volume', 'rm', 'lonely');
       await inVolume(target, 'lonely', 'echo more > file; echo mine > mine');
     });
 
-    it('skips it, and does the rest', async () => {
+    it('marks them as conflicts, with their differences', async () => {
       const plan = await site.plan(backup, target, { payloads });
       assert.equal(changeOf(plan, 'service/shop_web').action, 'conflict');
       assert.deepEqual(changeOf(plan, 'service/shop_web').differences, [
@@ -226,7 +226,7 @@ describe('Docker Swarm: a restore', function () {
       assert.deepEqual(changeOf(plan, 'volume/alpha/lonely').differences, ['content']);
     });
 
-    it('never touches a volume in use unless told so; then files that are not in the backup stay', async () => {
+    it('writes to a volume in use only on request, and keeps files that are not in the backup', async () => {
       const holder = (
         await target.docker('run', '-d', '-v', 'lonely:/v', 'shell:1', 'sleep', '100000')
       ).trim();
@@ -246,7 +246,7 @@ describe('Docker Swarm: a restore', function () {
       }
     });
 
-    it('replaces a volume whole: what the engine would merge is gone; with a safety backup first', async () => {
+    it('replaces a volume completely, after a safety backup', async () => {
       const choices = { conflict: 'replace' as const };
       const given = { choices, payloads, safetyBackup: true };
       const plan = await site.plan(backup, target, given);
@@ -270,7 +270,7 @@ describe('Docker Swarm: a restore', function () {
       assert.match(await inVolume(target, 'lonely', 'cat mine'), /mine/);
     });
 
-    it('reads a volume once for plans that follow each other, and anew before anything is done', async () => {
+    it('reads a volume once for consecutive plans, and again before it changes anything', async () => {
       await target.docker('volume', 'rm', 'lonely');
       const only = [{ kind: 'volume', name: 'lonely' }];
       await site.restore(backup, target, { choices: { only } });
@@ -297,7 +297,7 @@ describe('Docker Swarm: a restore', function () {
       );
     });
 
-    it('does not go on when the cluster is not what it was when the plan was made', async () => {
+    it('stops if the cluster changed after the plan was made', async () => {
       const choices = { conflict: 'replace' as const, only: [{ kind: 'volume', name: 'lonely' }] };
       const plan = await site.plan(backup, target, { choices });
       await target.docker('volume', 'rm', 'lonely');
@@ -310,7 +310,7 @@ describe('Docker Swarm: a restore', function () {
       await wipeEngine(target);
     });
 
-    it('sees that the image is nowhere, and creates the service all the same when that is accepted', async () => {
+    it('reports a missing image, and creates the service anyway if that is accepted', async () => {
       await target.docker('rmi', '-f', 'shell:1');
       try {
         const plan = await site.plan(backup, target, { payloads });
@@ -323,7 +323,7 @@ describe('Docker Swarm: a restore', function () {
       }
     });
 
-    it('sees a node label that is gone, after those that come back', async () => {
+    it('reports a missing node label, unless the label is restored too', async () => {
       await target.docker('node', 'update', '--label-rm', 'zone', 'beta');
       const choices = { except: ['node/alpha'] };
       const plan = await site.plan(backup, target, { choices, payloads });
@@ -333,7 +333,7 @@ describe('Docker Swarm: a restore', function () {
       assert.equal(changeOf(back, 'service/shop_web').action, 'create');
     });
 
-    it('replaces a config, which no engine can change, under a name by its content, and services use it', async () => {
+    it('replaces a config with one named after its content, and points the services to it', async () => {
       const file = join(target.folder, 'other.conf');
       await writeFile(file, 'listen 81;\n');
       await target.docker('config', 'create', 'shop_site', file);
@@ -354,7 +354,7 @@ describe('Docker Swarm: a restore', function () {
       assert.equal(changeOf(again, 'service/shop_web').action, 'leave');
     });
 
-    it('puts all of it beside what is there, under other names', async () => {
+    it('restores a volume under another name, beside the existing one', async () => {
       await target.docker('volume', 'create', 'lonely');
       await inVolume(target, 'lonely', 'echo mine > file');
       const choices = { only: [{ kind: 'volume', name: 'lonely' }], conflict: 'rename' as const };
@@ -365,7 +365,7 @@ describe('Docker Swarm: a restore', function () {
       assert.equal(changeOf(again, 'volume/alpha/lonely').action, 'leave');
     });
 
-    it('sees a subnet that is taken before an engine says yes to it', async () => {
+    it('reports a subnet that is in use, even though the engine would accept it', async () => {
       await target.docker('network', 'create', '-d', 'overlay', '--subnet', '10.77.0.0/16', 'wide');
       const only = [{ kind: 'network', name: 'shop_net' }];
       const plan = await site.plan(backup, target, { choices: { only } });

@@ -135,7 +135,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('is killed while a service is stopped: the next start brings it back', async () => {
+  it('restarts a stopped service at the next start if the restore was killed', async () => {
     await inVolume(engine, 'data', 'head -c 40M /dev/urandom > file');
     const mount = ['--mount', 'type=volume,source=data,target=/v', ...QUICK];
     await createService(engine, 'db', mount);

@@ -11,7 +11,7 @@ import { inVolume, expectError } from '../support/adapterFixture';
 import { sharedSwarm } from '../support/sharedSwarm';
 
 // Engine 20.10 reports the change time of a volume's folder as its creation time. Newer engines do not.
-describe('Docker Swarm: a volume that is written to stays the same volume', function () {
+describe('Docker Swarm: a volume that changes during an operation', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: SwarmFixture;
@@ -38,7 +38,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
   const ofEngine = async (): Promise<DockerEngine> =>
     openEngine(await resolveEngineTarget(parseDockerConnection({ host: engine.host }), {}), {});
 
-  it('is not taken for another one, and not removed, when it is read just then', async () => {
+  it('is not mistaken for another volume or removed if it is written to while it is read', async () => {
     const real = await ofEngine();
     let written = 0;
     const busy: DockerEngine = {
@@ -67,7 +67,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
     }
   });
 
-  it('is told from one that the engine made in its place, which goes away again', async () => {
+  it('is distinguished from an empty volume that the engine created instead, which is removed', async () => {
     await engine.docker('volume', 'create', 'gone');
     const real = await ofEngine();
     const losing: DockerEngine = {
@@ -91,7 +91,7 @@ describe('Docker Swarm: a volume that is written to stays the same volume', func
     }
   });
 
-  it('is read before it counts as restored, whatever an earlier run has done', async () => {
+  it('is compared before it counts as restored, whatever an earlier run did', async () => {
     const backup = await site.backUp(engine);
     await engine.docker('volume', 'rm', 'data');
     await site.restore(backup, engine);

@@ -202,7 +202,7 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     return target;
   };
 
-  it('runs again on an empty engine, with its rows, and nobody is asked for a secret', async () => {
+  it('runs again on an empty engine with its database rows, without asking for a secret', async () => {
     const source = first;
     await source.docker('swarm', 'init', '--advertise-addr', source.address);
     const project = await writeProject('stack');
@@ -220,7 +220,7 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     await remove(target);
   });
 
-  it('does so as a Compose project without a swarm, and Compose changes nothing', async () => {
+  it('also runs again as a Compose project without a swarm, and Compose changes nothing', async () => {
     const program = await ensureCompose(noLog);
     const source = await start('second');
     const project = await writeProject('shop');

@@ -30,7 +30,7 @@ describe('the agent’s configuration', () => {
   };
   const consul = { system: 'consul', address: 'http://127.0.0.1:8500' };
 
-  it('holds what was read before of an entry that can’t be read any more, and names the problem', async () => {
+  it('keeps the previous settings of a cluster that became invalid, and names the problem', async () => {
     const configuration = open();
     await write({ prod: { ...consul, policy: { schedules } }, other: consul });
     const [first] = await configuration.clusters();
@@ -66,7 +66,7 @@ describe('the agent’s configuration', () => {
     assert.deepEqual(configuration.find(first?.key ?? '')?.policy, { schedules });
   });
 
-  it('holds a policy that was replaced by one that contradicts itself', async () => {
+  it('keeps the previous policy if the new one is invalid', async () => {
     const configuration = open();
     await write({ prod: { ...consul, policy: { schedules } } });
     await configuration.clusters();
@@ -76,7 +76,7 @@ describe('the agent’s configuration', () => {
     assert.match(held.problem?.message ?? '', /no such mode/);
   });
 
-  it('knows of an entry that was never read whole where its backups lie, and who is told', async () => {
+  it('knows the backup folder and notification targets of a cluster that was never valid', async () => {
     await write(
       {
         typo: { ...consul, adress: 'x', vault: './other', policy: { schedules } },
@@ -100,7 +100,7 @@ describe('the agent’s configuration', () => {
     assert.deepEqual(vaults, [own, shared, shared]);
   });
 
-  it('leaves one alone that asks for no policy, and says what is wrong with it', async () => {
+  it('ignores an invalid cluster without a policy, and logs a warning', async () => {
     await write({ byHand: { ...consul, adress: 'x' }, prod: { ...consul, policy: { schedules } } });
     const clusters = await open().clusters();
     assert.deepEqual(

@@ -18,7 +18,7 @@ describe('the agent, copying backups', () => {
     return work.copy(cluster, '/mnt', new AbortController().signal, () => undefined);
   };
 
-  it('takes a place where another vault copies just now for no failure, and is not done', async () => {
+  it('treats a location that is locked as not done yet, not as a failure', async () => {
     assert.equal(await copying(['']), true);
     assert.equal(await copying(['vault.locked']), false);
     await assert.rejects(copying(['copies.full']), { code: 'copies.full' });

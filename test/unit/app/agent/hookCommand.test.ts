@@ -71,14 +71,14 @@ describe('a hook that is a command', function () {
     assert.ok(cwd?.endsWith(folder), cwd);
   });
 
-  it('has secrets taken out of what it prints, from both of its outputs', async () => {
+  it('has secrets redacted from its stdout and stderr', async () => {
     const { lines } = await run(`console.log('one hunter22'); console.error('two hunter22 two')`, {
       secrets: ['hunter22'],
     });
     assert.deepEqual(lines.sort(), [`info ${NODE}: one •••`, `info ${NODE}: two ••• two`]);
   });
 
-  it('prints as much as it likes, and the beginning of it is kept', async () => {
+  it('may print any amount, and only the beginning is logged', async () => {
     const { failure, lines } = await run(
       `for (let i = 0; i < 20000; i++) console.log('0123456789'.repeat(5))`,
     );
@@ -88,7 +88,7 @@ describe('a hook that is a command', function () {
     assert.match(lines.at(-1) ?? '', /cut off/);
   });
 
-  it('has failed with another exit code, or when killed', async () => {
+  it('fails with a non-zero exit code, or when it is killed', async () => {
     const three = await run('process.exit(3)');
     assert.equal(three.failure?.code, 'agent.hookFailed');
     assert.ok(three.failure.message.includes(`"${NODE}" ended with exit code 3.`));
@@ -97,7 +97,7 @@ describe('a hook that is a command', function () {
     assert.match(killed.failure?.message ?? '', /by SIGKILL/);
   });
 
-  it('says which program is not there, and never its arguments', async () => {
+  it('names a missing program, but never its arguments', async () => {
     requireUnixFeature('the exit code of cmd.exe');
     const { failure } = await run('', { command: ['./no-such-hook', 'token=geheim'] });
     assert.equal(failure?.code, 'agent.hookNotStarted');
@@ -113,7 +113,7 @@ describe('a hook that is a command', function () {
     spawn(process.execPath, ['-e', deaf], { stdio: 'inherit' });
     setInterval(() => {}, 1000);`;
 
-  it('is ended with all that it started when its time is over', async () => {
+  it('is stopped with all its child processes when it times out', async () => {
     requireUnixFeature('taskkill /T');
     // Leaves time for both programs to start on a busy machine, or there would be nothing to kill.
     const { failure } = await run(stubborn, { timeoutMs: 6_000, graceMs: 200 });
@@ -122,7 +122,7 @@ describe('a hook that is a command', function () {
     await waitFor('the grandchild to end', () => (isAlive(pid) ? undefined : true), PATIENCE);
   });
 
-  it('is ended with all that it started when cancelled, and not begun after that', async () => {
+  it('is stopped with all its child processes when cancelled, and is not started after that', async () => {
     requireUnixFeature('taskkill /T');
     const controller = new AbortController();
     const running = run(stubborn, { graceMs: 200 }, controller.signal);
@@ -135,7 +135,7 @@ describe('a hook that is a command', function () {
     assert.deepEqual(after.lines, []);
   });
 
-  it('is not waited for by what it left running in the background', async () => {
+  it('does not wait for a process that it left running in the background', async () => {
     const { failure } = await run(`
       const { spawn } = require('node:child_process');
       const { writeFileSync } = require('node:fs');

@@ -18,7 +18,7 @@ const env = {
 const named = new Set(['PROD_TOKEN', 'ADDRESS']);
 
 describe('the environment of a hook', () => {
-  it('has what the process has, without a secret, and what happened', () => {
+  it('has the variables of the process without secrets, and describes the event', () => {
     const given = hookEnvironment(env, named, {
       ...event({ schedule: '1d' }),
       error: { code: 'http.unreachable', message: 'Gone.', next: 'Look.' },
@@ -35,7 +35,7 @@ describe('the environment of a hook', () => {
     });
   });
 
-  it('takes any text of an error, as programs and webhooks do', () => {
+  it('accepts any error text, as does the webhook body', () => {
     const odd = event({ text: `disk full\0 at=node1\n\ud800${'x'.repeat(200_000)}` });
     const { CLUSTER_BACKUP_MESSAGE: message = '' } = hookEnvironment(env, named, odd);
     assert.match(message, /^disk full at=node1\n\ufffdx+…$/);
@@ -43,7 +43,7 @@ describe('the environment of a hook', () => {
     assert.equal((JSON.parse(webhookBody(odd)) as { text: string }).text, message);
   });
 
-  it('knows the values that must not show in what it prints', () => {
+  it('lists the secret values to redact from the output of the hook', () => {
     assert.deepEqual(secretsInEnvironment(env, named).sort(), [
       '/run/secrets/prod',
       'a passphrase',
@@ -53,7 +53,7 @@ describe('the environment of a hook', () => {
     ]);
   });
 
-  it('goes by every variable that the configuration names, wherever it stands', () => {
+  it('finds every variable that the configuration refers to, at any depth', () => {
     const found = referencedVariables([
       { connection: { token: { env: 'A' }, managers: [{ password: { env: 'B' } }] } },
       {
@@ -72,7 +72,7 @@ describe('the environment of a hook', () => {
 });
 
 describe('the secret addresses of hooks', () => {
-  it('are told with their place, bound to webhooks; plain ones and commands are none', () => {
+  it('are listed with their field, but plain addresses and commands are not', () => {
     const needs = webhookNeeds({
       name: 'prod',
       policy: {

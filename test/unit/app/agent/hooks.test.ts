@@ -18,7 +18,7 @@ import { startProxy } from '../../../support/httpProxy';
 
 const never = new AbortController().signal;
 
-describe('hooks and notices', function () {
+describe('hooks and notifications', function () {
   this.timeout(60_000);
   let server: Server;
   let origin: string;
@@ -67,7 +67,7 @@ describe('hooks and notices', function () {
       return error;
     };
 
-    it('gets what happened as JSON, and any 2xx is good', async () => {
+    it('receives the event as JSON, and succeeds with any 2xx status', async () => {
       let type: string | undefined;
       let path: string | undefined;
       answer = (request, response) => {
@@ -84,7 +84,7 @@ describe('hooks and notices', function () {
       assert.deepEqual(bodies, [{ event: kind, ...rest, version: VERSION }]);
     });
 
-    it('gives name and password of its address as such', async () => {
+    it('sends the user and password in its address as basic authentication', async () => {
       let given: string | undefined;
       answer = (request, response) => {
         given = request.headers.authorization;
@@ -95,14 +95,14 @@ describe('hooks and notices', function () {
       assert.equal(given, `Basic ${Buffer.from('me:p@ss').toString('base64')}`);
     });
 
-    it('has failed with another status, whose text is not repeated', async () => {
+    it('fails with any other status, without repeating the response body', async () => {
       answer = (_request, response) => response.writeHead(500).end('geheim');
       const error = await failing(call('/T0'));
       assert.equal(error.code, 'agent.webhookFailed');
       assert.match(error.message, new RegExp(`webhook at ${origin} .*status 500`));
     });
 
-    it('is not followed elsewhere', async () => {
+    it('does not follow a redirect', async () => {
       answer = (request, response) => {
         if (request.url === '/elsewhere') response.end();
         else response.writeHead(307, { location: '/elsewhere?geheim' }).end();
@@ -113,7 +113,7 @@ describe('hooks and notices', function () {
       assert.equal(bodies.length, 1);
     });
 
-    it('is not waited for too long: without an answer, or with one that does not end', async () => {
+    it('times out without a response or with an endless one, and can be cancelled', async () => {
       answer = () => undefined;
       assert.equal((await failing(call('/T0', { timeout: 300 }))).code, 'agent.hookTimeout');
       answer = (_request, response) => {
@@ -147,7 +147,7 @@ describe('hooks and notices', function () {
       }
     });
 
-    it('has failed where nobody listens, and where its address is none', async () => {
+    it('fails if nothing listens or the address is invalid', async () => {
       const error = await failing(
         callWebhook('http://127.0.0.1:1/T0', event(), { timeoutMs: 5_000, env: {} }, never),
       );
@@ -198,7 +198,7 @@ describe('hooks and notices', function () {
   const noted = async () =>
     (await readFile(join(folder, 'noted'), 'utf8').catch(() => '')).split('\n').filter(Boolean);
 
-  it('go in their order before a backup, and the first that fails is the last', async () => {
+  it('run in order before a backup, and stop at the first failure', async () => {
     const { hooks: tells, cluster } = hooks(
       { before: [noting('one'), noting('two', 4), noting('three')] },
       { env: { TOKEN: 'geheim' } },
@@ -211,7 +211,7 @@ describe('hooks and notices', function () {
     assert.deepEqual(await noted(), ['one before undefined', 'two before undefined']);
   });
 
-  it('all go after a backup, and one that fails is told and changes nothing', async () => {
+  it('all run after a backup, and a failure is only reported', async () => {
     const {
       hooks: tells,
       cluster,
@@ -230,7 +230,7 @@ describe('hooks and notices', function () {
     );
   });
 
-  it('notices are tried three times more, each by itself, and fail without a word of the secret', async () => {
+  it('retry a failed notification three times per target, without logging its secret address', async () => {
     let asked = 0;
     answer = (_request, response) => response.writeHead(++asked < 4 ? 503 : 200).end();
     const {
@@ -256,7 +256,7 @@ describe('hooks and notices', function () {
     assert.equal(text.match(/\[config\.secretMissing\]/g)?.length, 1);
   });
 
-  it('notices arrive in their order, and a target that hangs holds up no other', async () => {
+  it('deliver notifications in order, and a hanging target delays no other', async () => {
     const controller = new AbortController();
     answer = (request, response) => {
       if (request.url === '/T0') response.end();
@@ -283,7 +283,7 @@ describe('hooks and notices', function () {
     await Promise.all(telling);
   });
 
-  it('so many notices wait for one target and no more, and all end soon when the agent stops', async () => {
+  it('queue a limited number of notifications per target, and end soon when the agent stops', async () => {
     const controller = new AbortController();
     answer = () => undefined;
     const {
@@ -303,7 +303,7 @@ describe('hooks and notices', function () {
     assert.ok(performance.now() - began < 20_000);
   });
 
-  it('each try of a notice has a signal of its own, so that nothing of it stays in one that lives as long as the agent', async () => {
+  it('use a new abort signal for each attempt, so that the agent does not leak memory', async () => {
     const any = AbortSignal.any.bind(AbortSignal);
     const followed: AbortSignal[] = [];
     AbortSignal.any = (signals) => {
@@ -326,7 +326,7 @@ describe('hooks and notices', function () {
     assert.equal(new Set(followed).size, followed.length, 'none is followed twice');
   });
 
-  it('notices are given up when the agent stops', async () => {
+  it('stop retrying notifications when the agent stops', async () => {
     answer = () => undefined;
     const controller = new AbortController();
     const {

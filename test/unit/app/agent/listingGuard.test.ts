@@ -9,7 +9,7 @@ const never = new AbortController().signal;
 const forgets = () => new Promise<never>(() => undefined);
 
 describe('a listing', () => {
-  it('that hangs ends after its limit, and no other begins at its place until it is over', async () => {
+  it('that hangs times out, and no other starts in that folder until it ends', async () => {
     const listings = new ListingGuard(20);
     let end: (() => void) | undefined;
     let isCancelled = false;
@@ -28,7 +28,7 @@ describe('a listing', () => {
     assert.equal(await listings.listWithTimeout('/dead', list), 2);
   });
 
-  it('that fails is not one that hangs', async () => {
+  it('that fails does not count as hanging', async () => {
     const listings = new ListingGuard(1_000);
     await assert.rejects(
       listings.listWithTimeout('/vault', () => Promise.reject(new Error('Broken.'))),
@@ -38,8 +38,8 @@ describe('a listing', () => {
   });
 });
 
-describe('a vault that may be dead', () => {
-  it('is asked once however many wait, and not again before it answers', async () => {
+describe('a backup folder that may be unresponsive', () => {
+  it('is probed once for all callers, and not again before it responds', async () => {
     const asked: string[] = [];
     let answer = (): void => undefined;
     const ask = (vault: string) => {
@@ -60,7 +60,7 @@ describe('a vault that may be dead', () => {
     assert.deepEqual(asked, ['/dead', '/dead']);
   });
 
-  it('is watched, and told of when it dies and when it is back', async () => {
+  it('is watched, and reported when it stops responding and when it is back', async () => {
     let answer = (): void => undefined;
     const listings = new ListingGuard(60, () => new Promise<void>((resolve) => (answer = resolve)));
     const changes: (string | undefined)[] = [];
@@ -85,8 +85,8 @@ describe('a vault that may be dead', () => {
   });
 });
 
-describe('a vault that does not answer', () => {
-  it('has nothing begun in it, and keeps no other waiting', async () => {
+describe('a backup folder that does not respond', () => {
+  it('gets no new operations, and does not delay other backup folders', async () => {
     const began: string[] = [];
     const begin = (name: string) => () => {
       began.push(name);

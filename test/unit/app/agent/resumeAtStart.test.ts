@@ -5,7 +5,7 @@ import { coreErrors } from '../../../../src/core/errors';
 import { memoryLog } from './fixtures';
 
 describe('the agent, when it starts', () => {
-  it('completes interrupted runs of each cluster, and one that fails holds up no other', async () => {
+  it('completes interrupted runs of each cluster, even if one of them fails', async () => {
     const resumed: string[] = [];
     const log = memoryLog();
     const find = (name: string) => ({

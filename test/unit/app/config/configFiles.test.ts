@@ -28,7 +28,7 @@ describe('a configuration file', () => {
     ['UTF-16, big end first', Buffer.from(`\ufeff${text}`, 'utf16le').swap16(), 'utf16be'],
     ['UTF-16 without a mark', utf16, 'utf16le'],
   ] as [string, Buffer, TextEncoding][]) {
-    it(`is read in ${what}, and written back so`, async () => {
+    it(`is read in ${what}, and written back in the same encoding`, async () => {
       await writeFile(file, bytes);
       const parsed = await read();
       assert.deepEqual(parsed?.problems, []);
@@ -43,7 +43,7 @@ describe('a configuration file', () => {
     });
   }
 
-  it('is read in a code page, and its line is told', async () => {
+  it('is read in a code page, with a warning to save it as UTF-8', async () => {
     await writeFile(file, Buffer.from(text, 'latin1'));
     const parsed = await read();
     assert.equal(parsed?.clusters.length, 1);

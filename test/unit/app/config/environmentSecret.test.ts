@@ -28,7 +28,7 @@ describe('a secret from the environment', () => {
     ['in UTF-16', utf16(`\ufeff${secret}\r\n`)],
     ['in UTF-16, big end first', utf16(`\ufeff${secret}\r\n`).swap16()],
   ] as const) {
-    it(`is the same ${what} in a file, and old backups open as it was read before`, async () => {
+    it(`is the same ${what} in a file, and its previous reading still opens old backups`, async () => {
       await writeFile(file, bytes);
       const env = { PW_FILE: file };
       assert.equal(await readEnvironmentSecret(env, 'PW'), secret);
@@ -37,13 +37,13 @@ describe('a secret from the environment', () => {
     });
   }
 
-  it('is read from a variable without what $(cat file) leaves of a file of Windows', async () => {
+  it('is read from a variable without the BOM and carriage return of a Windows file', async () => {
     const env = { PW: `\ufeff ${secret} \r` };
     assert.equal(await readEnvironmentSecret(env, 'PW'), ` ${secret} `);
     assert.deepEqual(await readPreviousSecrets(env, 'PW'), [env.PW]);
   });
 
-  it('may have several lines, as keys have', async () => {
+  it('may have several lines, like a private key', async () => {
     const key = '-----BEGIN PRIVATE KEY-----\r\nabc\r\n-----END PRIVATE KEY-----';
     assert.equal(await readEnvironmentSecret({ KEY: `${key}\r\n` }, 'KEY'), key);
   });
@@ -61,7 +61,7 @@ describe('a secret from the environment', () => {
     assert.match(await refusal({ PW_FILE: file }), /secretMissing The file .*PW_FILE is empty/);
   });
 
-  it('has former ones, one a line', async () => {
+  it('can have previous values, one per line', async () => {
     await writeFile(file, utf16('\ufeffone\r\ntwo\r\n'));
     const found = await readPreviousSecrets({ PW: 'three', PW_FORMER_FILE: file }, 'PW');
     assert.deepEqual(found.slice(0, 2), ['one', 'two']);

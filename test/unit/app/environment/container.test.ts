@@ -12,7 +12,7 @@ describe('folders of a container', function () {
   if (process.platform !== 'linux') return;
   const lost = (folder: string, env = {}) => isDeletedWithContainer(folder, env, MOUNTS);
 
-  it('are deleted with it where they are on no mount', async () => {
+  it('are deleted with the container unless they are on a mount', async () => {
     for (const env of [{ REMOTE_CONTAINERS: 'true' }, { CODESPACES: 'true' }]) {
       assert.equal(await lost('/home/vscode/.local/share', env), true);
       assert.equal(await lost('/workspaces/shopping', env), true);
@@ -22,7 +22,7 @@ describe('folders of a container', function () {
     }
   });
 
-  it('are only told of in containers', async () => {
+  it('are never reported as temporary outside a container', async () => {
     const machine = '27 1 254:0 / / rw,relatime - ext4 /dev/vda rw,discard\n';
     assert.equal(await isDeletedWithContainer('/home/ada', {}, machine), false);
   });

@@ -49,7 +49,7 @@ describe('backups in the folders of a snap', function () {
   });
   afterEach(() => rm(home.path, { recursive: true, force: true }));
 
-  it('are moved from all revisions, each once, with what is known of them', async () => {
+  it('are moved from all revisions, each once, with their manifests', async () => {
     const at = (day: number) => new Date(Date.UTC(2026, 4, day));
     await writeBackup(home.old('227'), Buffer.from('first'), { created: at(1), label: 'keep-me' });
     // An update copies the data; after a revert, the newer revision has backups that no other has.
@@ -74,7 +74,7 @@ describe('backups in the folders of a snap', function () {
     assert.deepEqual(await home.contents(), all.slice(1), 'what was deleted does not come back');
   });
 
-  it('are both kept where two have one name', async () => {
+  it('are both kept if two have the same name', async () => {
     for (const [vault, text] of [
       [home.old('227'), 'old'],
       [openFolderVault({ folder: home.to.vault, clock }), 'new'],
@@ -91,7 +91,7 @@ describe('backups in the folders of a snap', function () {
     assert.deepEqual((await home.contents()).sort(), ['new', 'old']);
   });
 
-  it('bring along what was interrupted, of the current revision only', async () => {
+  it('are moved with the records of interrupted runs, from the current revision only', async () => {
     for (const revision of ['226', '227']) {
       const folder = join(home.revision(revision), 'state', 'swarm', 'prod-1');
       await mkdir(folder, { recursive: true });

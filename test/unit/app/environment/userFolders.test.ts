@@ -6,14 +6,14 @@ const HOME = '/home/ada';
 const OWN = normalize('/home/ada/.local/share/cluster-backup');
 
 describe('the folders of a user', () => {
-  it('are one folder where CLUSTER_BACKUP_HOME names one', () => {
+  it('are all below CLUSTER_BACKUP_HOME if it is set', () => {
     assert.equal(
       userFolders({ CLUSTER_BACKUP_HOME: '/srv/backup' }).vault,
       normalize('/srv/backup/vault'),
     );
   });
 
-  it('are never those of a snap, which go with it', () => {
+  it('are never inside the folders of a snap, which are deleted with the snap', () => {
     // The values as VS Code sets them. The second of each pair is the user's original value.
     const snaps = [
       ['/home/ada/snap/code/227/.local/share', ''],
@@ -28,7 +28,7 @@ describe('the folders of a user', () => {
     assert.equal(linuxDataFolder(env, HOME), normalize('/mnt/data/cluster-backup'));
   });
 
-  it('follow XDG_DATA_HOME where it is absolute', () => {
+  it('follow XDG_DATA_HOME if it is an absolute path', () => {
     assert.equal(
       linuxDataFolder({ XDG_DATA_HOME: '/mnt/snap/data' }, HOME),
       normalize('/mnt/snap/data/cluster-backup'),

@@ -236,7 +236,7 @@ describe('the index of a cluster', () => {
     assert.deepEqual([table.backups.map(({ id }) => id), derivations], [idsOf(...backups), 1]);
   });
 
-  it("can't be opened with a plain backup after encryption was turned on", async () => {
+  it('cannot be opened with a plain backup after encryption was turned on', async () => {
     const plain = await backUpValue('a');
     const { bytes } = await readBackupSecret(plain, vaultParts(), {});
     const earlierKey = unwrapKey(

@@ -28,7 +28,7 @@ import { coreContext } from '../../core/mocks';
 /** A key file as openssl writes it, with nothing in it. */
 const KEY = '-----BEGIN PRIVATE KEY-----\nMC4C\n-----END PRIVATE KEY-----\n';
 
-describe('The tree of a backup that is no snapshot', () => {
+describe('The contents tree of a backup', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let operations: Operations;
   const run = coreContext();
@@ -75,7 +75,7 @@ describe('The tree of a backup that is no snapshot', () => {
     return found.map(({ path, kind }) => `${kind} ${path}`);
   };
 
-  it('has what a swarm has by the ids of today, and the files of its volumes below them', async () => {
+  it('lists the objects of a swarm by their IDs, with the files below their volumes', async () => {
     const session = await open(await smallCluster());
     assert.deepEqual(await all(session), [
       'config config/site',
@@ -102,7 +102,7 @@ describe('The tree of a backup that is no snapshot', () => {
     await assert.rejects(read(session, 'config/site'), { code: 'core.unknownBackup' });
   });
 
-  it('gives files that stand in several pieces, also of an encrypted backup', async () => {
+  it('reads files that are split into several pieces, also from an encrypted backup', async () => {
     const large = Buffer.alloc(3_500_000);
     for (let i = 0; i < large.length; i += 4) large.writeUInt32LE(i, i);
     const tar = await tarWith([
@@ -116,7 +116,7 @@ describe('The tree of a backup that is no snapshot', () => {
     }
   });
 
-  it('gives files with holes', async () => {
+  it('reads sparse files', async () => {
     // More chunks of zeros than an archive stores in full.
     const empty = Buffer.alloc((MAX_FULL_ZERO_PIECES + 3) * PIECE_BYTES);
     empty.write('end', empty.length - 3);
@@ -142,7 +142,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(end.buffer.toString('utf8', 0, end.bytesRead), 'end');
   });
 
-  it('writes a folder into one of ours: no link, nowhere else, over nothing', async () => {
+  it('saves a folder without links, without leaving the target, and without overwriting', async () => {
     const tar = await tarWith([
       { name: './etc/app.conf', content: 'a=1' },
       { name: './etc/old.conf', content: 'new' },
@@ -171,7 +171,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(await readFile(join(into, 'etc/old.conf'), 'utf8'), 'old');
   });
 
-  it('of Consul keys each is a file of its own, also where their names lead out', async () => {
+  it('saves each Consul key as a file inside the target, even if its name contains ".."', async () => {
     const keys = ['app/a', 'app/../../../evil', 'app/b/c'];
     const session = await open(await snapOf(stateBin(keys.map((key) => kv(key, 'x')))));
     const into = join(folder.path, 'keys');
@@ -187,7 +187,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(await stat(join(folder.path, 'evil')).catch(() => undefined), undefined);
   });
 
-  it('masks what speaks of a secret, until it is asked for', async () => {
+  it('masks values that look like secrets, unless they are requested', async () => {
     const TaskTemplate = { ContainerSpec: { Env: ['DB_PASSWORD=hunter2', 'MODE=fast'] } };
     const session = await open({
       definitions: [{ kind: 'service', name: 'db', value: { Spec: { Name: 'db', TaskTemplate } } }],
@@ -203,7 +203,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(await text(session, 'volume/n/v/key.pem', true), KEY);
   });
 
-  it('sorts a folder by name, size and time, folders first where they have none', async () => {
+  it('sorts a folder by name, size and time', async () => {
     const file = (name: string, length: number, minute: number) => ({
       name,
       content: 'x'.repeat(length),
@@ -230,7 +230,7 @@ describe('The tree of a backup that is no snapshot', () => {
     assert.equal(await sorted('time', false), 'd/ c a b');
   });
 
-  it('compares by what objects mean and by the content of files', async () => {
+  it('compares objects by meaning and files by content', async () => {
     const before = await smallCluster();
     const after = await smallCluster();
     for (const definition of after.definitions ?? []) definition.value['ID'] = 'another';
@@ -258,7 +258,7 @@ describe('The tree of a backup that is no snapshot', () => {
     );
   });
 
-  it('gives all names of a hard-linked file its content', async () => {
+  it('returns the content of a hard-linked file under all its names', async () => {
     const volume = async (content: string) => ({
       node: 'n',
       name: 'v',
@@ -289,7 +289,7 @@ describe('The tree of a backup that is no snapshot', () => {
     );
   });
 
-  it('writes a volume’s files with and without a last slash', async () => {
+  it('saves the files of a volume, with and without a trailing slash in the path', async () => {
     const value = { Name: 'v', Driver: 'local' };
     const tar = await tarWith([{ name: './etc/app.conf', content: 'a=1' }]);
     const session = await open({
@@ -305,7 +305,7 @@ describe('The tree of a backup that is no snapshot', () => {
     }
   });
 
-  it('does not call removed or added what a partial backup never had', async () => {
+  it('does not report objects outside a partial backup as removed or added', async () => {
     const whole = await open(await smallCluster());
     const archive = await smallCluster();
     const definitions = archive.definitions?.filter(({ kind }) => kind !== 'service') ?? [];
@@ -326,7 +326,7 @@ describe('The tree of a backup that is no snapshot', () => {
     }
   });
 
-  it('has the files of a backup of UCP as they lie in it, keys masked', async () => {
+  it('lists the files of a UCP backup under their own paths, with keys masked', async () => {
     const session = await open(await ucpArchive());
     const files = ucpMembers().filter(({ type }) => type !== 'directory');
     assert.deepEqual(
@@ -350,7 +350,7 @@ describe('The tree of a backup that is no snapshot', () => {
     return { paths, left: inFiles.left };
   };
 
-  it('is searched in the text of files, too, wherever it is cut', async () => {
+  it('finds a text in files, even across block boundaries', async () => {
     const config = Buffer.alloc(2_500_000, 'a line of a log\n');
     // The first chunk also contains the tar header.
     const piece = PIECE_BYTES - 512;
@@ -387,7 +387,7 @@ describe('The tree of a backup that is no snapshot', () => {
     }
   });
 
-  it('is searched in files page by page, below a folder, and not in their private keys', async () => {
+  it('searches files page by page and below a folder, and skips masked private keys', async () => {
     const files = ['a', 'b', 'c'].map((name) => ({ name: `./${name}`, content: 'the same' }));
     // A name occurs twice, and only the last entry is restored.
     const tar = await tarWith([
@@ -415,7 +415,7 @@ describe('The tree of a backup that is no snapshot', () => {
     await assert.rejects(stopping, { code: 'core.cancelled' });
   });
 
-  it('is searched in the files of a backup of UCP', async () => {
+  it('searches the files of a UCP backup', async () => {
     for (const passphrase of [undefined, 'a passphrase']) {
       const session = await open(await ucpArchive(), passphrase);
       const { paths } = await findByValue(session, 'ucp-kv 2');
@@ -425,7 +425,7 @@ describe('The tree of a backup that is no snapshot', () => {
     }
   });
 
-  it('has groups, apps and pods of an export of DC/OS, each by itself', async () => {
+  it('lists each group, app and pod of a Marathon export separately', async () => {
     const env = { DB_PASSWORD: 'hunter2', MODE: 'fast' };
     const tree = {
       id: '/',

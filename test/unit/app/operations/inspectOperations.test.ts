@@ -50,7 +50,7 @@ describe('The sheet of a backup', () => {
   const told = ({ sheet }: OpenedBackup) => JSON.stringify(sheet.notices);
 
   describe('of Consul', () => {
-    it('tells what was checked, and adds its records up', async () => {
+    it('shows what was verified, and the totals by record type', async () => {
       const opened = await open('a.snap', fixture(MIXED));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
       const { sheet } = opened;
@@ -66,7 +66,7 @@ describe('The sheet of a backup', () => {
       assert.equal(sheet.title, 'Consul snapshot');
     });
 
-    it('names the cluster that it is of, where its manifest does', async () => {
+    it('names the cluster if the manifest does', async () => {
       const vault = join(repositoryRoot, 'test/support/stored/version1/vault/prod');
       const path = join(vault, 'latest.snap');
       const opened = await inspect(path, 'consul');
@@ -78,7 +78,7 @@ describe('The sheet of a backup', () => {
       );
     });
 
-    it('tells what is wrong with a damaged one, and what could be read', async () => {
+    it('shows the error and the readable part of a damaged snapshot', async () => {
       const cut = await open('cut.snap', fixture(MIXED).subarray(0, 4000));
       assert.equal(cut.error?.code, 'snapshot.truncated');
       assert.deepEqual(verdict(cut), ['bad', 'Damaged']);
@@ -90,7 +90,7 @@ describe('The sheet of a backup', () => {
       assert.ok(table(cut, 'types').rows.length > 0);
     });
 
-    it('says so when it can’t be told whose a file is', async () => {
+    it('reports a file whose format is not recognised', async () => {
       for (const [name, bytes] of [
         ['a.snap', Buffer.from('\0nothing of ours'.repeat(99))],
         ['b.snap', await tarWith([{ name: 'etc/hosts', content: 'x' }])],
@@ -123,7 +123,7 @@ describe('The sheet of a backup', () => {
       return open('a.swarm.tar', await swarmArchive({ ...(await smallCluster()), change }));
     };
 
-    it('tells stacks, services and volumes with what can be done with each', async () => {
+    it('shows stacks, services and volumes with their actions', async () => {
       const opened = await open('a.swarm.tar', await swarmArchive(await smallCluster()));
       assert.deepEqual(verdict(opened), ['good', 'Verified']);
       assert.equal(opened.sheet.title, 'Docker Swarm backup of production');
@@ -153,7 +153,7 @@ describe('The sheet of a backup', () => {
       assert.match(told(opened), /password=\*{8}: no such host/);
     });
 
-    it('calls one incomplete that lacks what was asked for, and says once why', async () => {
+    it('marks a backup as incomplete if requested data is missing, and gives the reason once', async () => {
       const opened = await lacking('notKept');
       assert.deepEqual(verdict(opened), ['warning', 'Incomplete']);
       assert.match(opened.sheet.verdict.text ?? '', /^Missing: volume orders on n2\. /);
@@ -168,7 +168,7 @@ describe('The sheet of a backup', () => {
   });
 
   describe('of UCP or MKE', () => {
-    it('holds the vendor’s rule, volumes, and certificates with their end', async () => {
+    it('shows the vendor’s rule, the volumes, and the certificates with their expiry', async () => {
       // Encrypted, with a name that does not reveal the format.
       const opened = await open('backup.tar', await encryptBytes(await ucpArchive()), 'ucp');
       const names = applicableEntries(opened.sheet.facts).map(([name]) => name);
@@ -182,7 +182,7 @@ describe('The sheet of a backup', () => {
       assert.match(ends.sort().join(), /^Expired .* ago\n.*Valid for /s);
     });
 
-    it('never calls one verified that is not sound or not whole', async () => {
+    it('never shows an unusable or incomplete backup as verified', async () => {
       const few = await open('few.ucp.tar', await tarWith(ucpMembers().slice(0, 9)));
       assert.deepEqual(verdict(few), ['bad', 'Complete, but not usable']);
       assert.match(text(table(few, 'conditions').rows[0]?.cells[2]), /missing or empty/);
@@ -198,7 +198,7 @@ describe('The sheet of a backup', () => {
     });
   });
 
-  it('is that of what the bytes are, whatever the file is taken for', async () => {
+  it('follows the actual format of the file, not the expected one', async () => {
     const consul = await open('other.tar', fixture(MIXED), 'ucp');
     assert.equal(consul.sheet.title, 'Consul snapshot');
     const swarm = await open('x.tar', await swarmArchive(await smallCluster()), 'ucp');

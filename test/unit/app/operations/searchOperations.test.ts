@@ -136,7 +136,7 @@ describe('Searching all backups', () => {
     return lines.sort();
   }
 
-  it('finds what reading every backup finds, with and without notes', async function () {
+  it('finds the same as reading every backup, with and without the index', async function () {
     this.timeout(60_000);
     const names = ['a', 'b', 'b/c', 'db/password', 'NeeDle/x', 'y/needle'];
     for (let round = 0; round < 15; round++) {
@@ -215,13 +215,13 @@ describe('Searching all backups', () => {
     assert.deepEqual((await search(['prod'])).lines, ['kv/z value 1-1 true']);
   });
 
-  it('keeps the notes that it made before it was cancelled', async () => {
+  it('keeps the index entries that it wrote before it was cancelled', async () => {
     for (const day of [1, 2, 3]) await writeKeys('prod', day, { a: 'needle' });
     await assert.rejects(search(['prod'], {}, new AbortController()), { code: 'core.cancelled' });
     assert.equal((await search(['prod'], { by: 'path' })).opened.length, 2);
   });
 
-  it('uses another backup of a version if one is damaged, and does not guess about the rest', async () => {
+  it('reads a value from another backup if one is damaged, and reports the rest as unknown', async () => {
     await writeKeys('prod', 1, { a: 'needle', b: 'needle' });
     const { id, path } = await writeKeys('prod', 2, { a: 'needle', b: 'other' });
     await search(['prod']);

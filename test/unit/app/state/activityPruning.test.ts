@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createActivityPruner } from '../../../../src/app/state/activityFolder';
 
-describe('a journal of activities that grows', () => {
+describe('the pruning of the activity log', () => {
   let folder: string;
 
   beforeEach(async () => {
@@ -17,7 +17,7 @@ describe('a journal of activities that grows', () => {
   };
   const left = async () => (await readdir(folder)).sort().reverse();
 
-  it('keeps the newest, and beyond them as many again that a person had done', async () => {
+  it('keeps the newest activities, and as many older manual ones in addition', async () => {
     const prune = createActivityPruner(folder, 3);
     // Every fourth activity is manual.
     for (let n = 10; n < 40; n++) await begun(`${n}`, n % 4 === 0 ? {} : { scheduled: true });
@@ -34,7 +34,7 @@ describe('a journal of activities that grows', () => {
     assert.deepEqual(await left(), ['44', '43', '42', '41', '36', '32']);
   });
 
-  it('takes what it can’t read for a person’s, and goes on where one has gone already', async () => {
+  it('treats an unreadable activity as manual, and ignores one that is already deleted', async () => {
     const prune = createActivityPruner(folder, 1);
     await begun('3', {});
     await writeFile(join(folder, '2'), 'cut by a cra');

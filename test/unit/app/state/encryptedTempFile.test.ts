@@ -5,13 +5,13 @@ import { openEncryptedTempFile } from '../../../../src/app/state/encryptedTempFi
 import { isWindows } from '../../../support/platform';
 import { temporaryFolder } from '../../../programs/folders';
 
-describe('the scratch', () => {
+describe('the encrypted temporary file', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   before(async () => (folder = await temporaryFolder('scratch')));
   after(() => folder.remove());
 
   for (const how of ['write', 'append'] as const) {
-    it(`gives back what ${how} took, from any place, also while it grows`, async () => {
+    it(`returns what ${how} wrote, from any offset, also while it grows`, async () => {
       // Uses a separate folder, because Windows removes the file's name only after the last write.
       const tempFile = openEncryptedTempFile(join(folder.path, how));
       try {
@@ -34,7 +34,7 @@ describe('the scratch', () => {
     });
   }
 
-  it('has no name, on Windows none once it is closed, and clears what a crash left', () => {
+  it('is unlinked at once (on Windows when closed), and deletes files left by a crash', () => {
     const place = join(folder.path, 'place');
     mkdirSync(place);
     writeFileSync(join(place, 'left'), 'of a process that was killed in between');
@@ -46,7 +46,7 @@ describe('the scratch', () => {
     assert.deepEqual(readdirSync(place), []);
   });
 
-  it('says where there is no room for it', () => {
+  it('reports a folder in which it cannot be created', () => {
     const file = join(folder.path, 'file');
     writeFileSync(file, '');
     assert.throws(() => openEncryptedTempFile(join(file, 'below')), { code: 'contents.noScratch' });

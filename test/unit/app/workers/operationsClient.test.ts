@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { OperationsClient } from '../../../../src/app/workers/operationsClient';
 import type { Log } from '../../../../src/core/ports';
 
-describe('a process of the operations', function () {
+describe('the worker process for operations', function () {
   this.timeout(30_000);
 
-  it('ends with the one that started it', async () => {
+  it('exits when its parent disconnects', async () => {
     const file = join(__dirname, '../../../../src/app/workers/operations.worker.js');
     const started = spawn(process.execPath, [file], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
@@ -21,7 +21,7 @@ describe('a process of the operations', function () {
     assert.deepEqual(await once(started, 'exit'), [0, null]);
   });
 
-  it('fails its calls where it breaks down, and the log says how', async () => {
+  it('fails its calls if it crashes, and logs the reason', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-'));
     await writeFile(join(folder, 'operations.worker.js'), "throw new Error('no memory left');");
     const logged: string[] = [];

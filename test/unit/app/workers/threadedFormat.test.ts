@@ -23,14 +23,14 @@ async function check(checker: SnapshotChecker, bytes: Buffer) {
   }
 }
 
-describe('a checker in a thread of its own', () => {
-  it('reports what one in the same thread reports', async () => {
+describe('a checker in a worker thread', () => {
+  it('reports the same as a checker in the main thread', async () => {
     const { report } = await check(threaded.checker(), snap);
     assert.equal(report?.counts.KVS, 40);
     assert.deepEqual({ report }, await check(consulFormat.checker(), snap));
   });
 
-  it('refuses damage by the same error', async () => {
+  it('reports damage with the same error code', async () => {
     const flipped = Buffer.from(snap);
     flipped[3000] = (flipped[3000] ?? 0) ^ 1;
     for (const bytes of [flipped, snap.subarray(0, 4000), Buffer.from('no snapshot')]) {
@@ -40,7 +40,7 @@ describe('a checker in a thread of its own', () => {
     }
   });
 
-  it('checks many pieces whose memory is used again, and notices one byte', async () => {
+  it('verifies many chunks in reused buffers, and detects one changed byte', async () => {
     const swarm = threadedFormat(swarmFormat, join(__dirname, '../../../../src/app/workers'));
     const tar = await tarWith([{ name: './big', content: randomBytes(24 << 20) }]);
     const archive = await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] });
@@ -63,7 +63,7 @@ describe('a checker in a thread of its own', () => {
     await assert.rejects(all(flipped), /SHA-256/);
   });
 
-  it('tells what it has read when no more comes, and when it found damage', async () => {
+  it('reports how much it has read of truncated or invalid input', async () => {
     for (const bytes of [snap.subarray(0, 4000), Buffer.from('no snapshot at all')]) {
       const checker = threaded.checker();
       await checker.push(bytes);
@@ -73,7 +73,7 @@ describe('a checker in a thread of its own', () => {
     }
   });
 
-  it('rejects whoever waits when it is stopped', async () => {
+  it('rejects a pending call when it is stopped', async () => {
     const checker = threaded.checker();
     await checker.push(snap.subarray(0, 1000));
     const finishing = assert.rejects(checker.finish());

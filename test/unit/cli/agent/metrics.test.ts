@@ -6,7 +6,7 @@ import { parseMetrics } from './exposition';
 const PROBLEM = { code: 'vault.notMounted', message: 'x', next: 'y' };
 
 describe('the metrics of the agent', () => {
-  it('say how each cluster stands, in seconds and bytes, by the conventions of Prometheus', async () => {
+  it('report the state of each cluster in seconds and bytes, by Prometheus conventions', async () => {
     const { text } = await renderMetrics(
       agentState({
         clusters: [
@@ -74,7 +74,7 @@ describe('the metrics of the agent', () => {
     }
   });
 
-  it('leave out what is not known yet, and clusters that are gone', async () => {
+  it('omit values that are not known yet, and clusters that were removed', async () => {
     const first = parseMetrics((await renderMetrics(agentState())).text).samples;
     assert.equal(first.get('cluster_backup_overdue{cluster="prod"}'), 0);
     assert.equal(first.get('cluster_backup_problem{cluster="prod"}'), 0);

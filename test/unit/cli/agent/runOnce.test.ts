@@ -38,14 +38,14 @@ describe('agent --once', () => {
     return { error: await ended, log: log.lines.join('\n') };
   };
 
-  it('says that all is done where it is', async () => {
+  it('reports that all due tasks are done', async () => {
     const { error, log } = await run();
     assert.equal(error, undefined);
     assert.match(log, /All due tasks are done\./);
     assert.equal(cli.outcome.exit, 0);
   });
 
-  it('names each cluster with something due that is not done, and why', async () => {
+  it('names each cluster whose due task was not done, with the reason', async () => {
     const problem = { code: 'config.invalid', message: 'It has a typo.', next: '' };
     world.clusters.push({ key: 'x', name: 'three', policy: {}, problem, unread: true });
     const message = 'The token of "two" is missing.';
@@ -58,7 +58,7 @@ describe('agent --once', () => {
     assert.doesNotMatch(log, /All due tasks/);
   });
 
-  it('ends with 4 where the worst is an incomplete backup', async () => {
+  it('exits with 4 if the worst result is an incomplete backup', async () => {
     const backups = world.work.backups.bind(world.work);
     world.work.backups = async (cluster) =>
       (await backups(cluster)).map((backup) => ({ ...backup, incomplete: ['volume:data'] }));

@@ -14,7 +14,7 @@ import type { AgentState } from '../../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../../src/core/errors';
 import { agentState, clusterState, memoryLog, NOW } from '../../app/agent/fixtures';
 
-describe('the address of the agent', () => {
+describe('the listen address of the agent', () => {
   it('is a host and a port', () => {
     assert.equal(DEFAULT_LISTEN_ADDRESS, '127.0.0.1:9745', 'loopback, unless told otherwise');
     assert.deepEqual(parseListenAddress('127.0.0.1:9745'), { host: '127.0.0.1', port: 9745 });
@@ -36,7 +36,7 @@ describe('the address of the agent', () => {
     }
   });
 
-  it('answers on loopback to names of loopback only, and elsewhere to all', () => {
+  it('accepts only loopback host names on loopback, and any host name elsewhere', () => {
     for (const good of ['127.0.0.1:9745', 'localhost', 'LOCALHOST:1', '[::1]:9745', '127.8.0.1']) {
       assert.ok(isHostAllowed(good, '127.0.0.1'), good);
     }
@@ -58,21 +58,21 @@ describe('the address of the agent', () => {
 
 describe('the health of the agent', () => {
   const now = new Date(NOW);
-  it('is good while its loop comes round, however the backups stand', () => {
+  it('is ok while its loop runs, whatever the state of the backups', () => {
     const bad = clusterState({ standing: { state: 'bad', lines: [] } });
     assert.deepEqual(agentHealth(agentState({ clusters: [bad] }), now), {
       status: 200,
       body: { status: 'ok', clusters: { prod: 'bad' } },
     });
   });
-  it('is bad when the loop stands still, also before its first turn', () => {
+  it('is stalled when the loop stops, also before its first iteration', () => {
     assert.equal(agentHealth(agentState({ lastTurn: NOW - 179_000 }), now).status, 200);
     const stalled = agentHealth(agentState({ lastTurn: NOW - 181_000 }), now);
     assert.deepEqual([stalled.status, stalled.body.status], [503, 'stalled']);
     const { lastTurn: _, ...never } = agentState({ started: NOW - 181_000 });
     assert.equal(agentHealth(never, now).status, 503);
   });
-  it('is degraded where something keeps the agent from its work, which a restart would not mend', () => {
+  it('is degraded if a problem that a restart would not fix blocks the agent’s work', () => {
     const problem = { code: 'vault.notMounted', message: 'In /srv/secret-project.', next: 'y' };
     const programGone = { code: 'agent.programGone', message: 'x', next: 'y' };
     const clusters = [clusterState(), clusterState({ name: 'other', problem })];
@@ -97,7 +97,7 @@ describe('the health of the agent', () => {
       },
     });
   });
-  it('is bad while there is no configuration, and not when one that was read can be read no more', () => {
+  it('is notConfigured without a configuration, but ok if one was read earlier', () => {
     const error = { code: 'config.invalid', message: 'x', next: 'y' };
     assert.equal(
       agentHealth(agentState({ clusters: [], error }), now).body.status,
@@ -107,7 +107,7 @@ describe('the health of the agent', () => {
   });
 });
 
-describe('what the agent tells over HTTP', function () {
+describe('the HTTP server of the agent', function () {
   this.timeout(30_000);
   let server: RunningServer;
   let state: AgentState;
@@ -143,7 +143,7 @@ describe('what the agent tells over HTTP', function () {
     return { status: reply.statusCode, headers: reply.headers, text };
   };
 
-  it('metrics, health and a line of text, and nothing else', async () => {
+  it('serves only metrics, health and a line of text', async () => {
     const metrics = await ask('/metrics?x=1');
     assert.equal(metrics.status, 200);
     assert.match(metrics.headers['content-type'] ?? '', /^text\/plain; version=0\.0\.4/);
@@ -159,7 +159,7 @@ describe('what the agent tells over HTTP', function () {
     }
   });
 
-  it('to GET and HEAD, to hosts of this machine', async () => {
+  it('accepts only GET and HEAD, and only local host names', async () => {
     const head = await ask('/metrics', { method: 'HEAD' });
     assert.equal(head.status, 200);
     assert.equal(head.text, '');
@@ -173,7 +173,7 @@ describe('what the agent tells over HTTP', function () {
     assert.ok(!rebound.text.includes('cluster_backup'));
   });
 
-  it('to nobody who sends too much or too slowly', async () => {
+  it('refuses requests that are too large or too slow', async () => {
     const raw = async (text: string) => {
       const socket = connect(server.address.port, server.address.host);
       let got = '';
@@ -189,7 +189,7 @@ describe('what the agent tells over HTTP', function () {
     assert.match(await raw('GET /metrics HTTP/1.1\r\nHost: localhost\r\n'), /^HTTP\/1\.1 408 /);
   });
 
-  it('says who is in the way when it can not listen', async () => {
+  it('reports an address that is in use or not available', async () => {
     const inUse = await start('127.0.0.1', server.address.port).then(
       () => undefined,
       (error: unknown) => toErrorInfo(error),

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { backup, cluster, run } from '../mocks';
 
-describe('a vault that nobody has chosen', function () {
+describe('the default backup folder in a container', function () {
   if (process.platform !== 'linux') return;
   const operations = { backup: () => Promise.resolve({ backup: backup() }) };
   const env = { REMOTE_CONTAINERS: 'true' };
   const deleted = /vault \/vault .*in this container.* is deleted .* "vault" in \/home\/me/;
 
-  it('is told of in a container, which is deleted with it', async () => {
+  it('causes a warning that it is deleted with the container', async () => {
     const config = { clusters: [cluster({ isDefaultVault: true })] };
     for (const command of [['create', 'prod'], ['doctor']]) {
       const world = { config, operations, backups: [backup()] };
@@ -18,7 +18,7 @@ describe('a vault that nobody has chosen', function () {
     }
   });
 
-  it('is no matter where the configuration names it', async () => {
+  it('causes no warning if the configuration names the folder', async () => {
     const { err } = await run(['create', 'prod'], {
       config: { clusters: [cluster()] },
       operations,

@@ -82,14 +82,14 @@ describe('--at', () => {
     }
   });
 
-  it('still shows what it deletes, and asks', async () => {
+  it('still shows what it deletes, and asks for confirmation', async () => {
     const { code, err, calls } = await call('delete prod --at 2026-11-18', { typed: 'no' });
     assert.equal(code, 130);
     assert.match(err, new RegExp(`Using backup ${OTHER_ID}[^]*Type YYYYYY to confirm`));
     assert.ok(!calls.some(({ name }) => name === 'remove'));
   });
 
-  it('refuses what is unclear, and says what to do', async () => {
+  it('refuses unclear arguments, and says what to do', async () => {
     const problems = [{ cluster: 'broken', offset: 0, line: 1, message: 'No address.' }];
     const broken = { config: { problems } };
     for (const [line, message, world] of [
@@ -129,7 +129,7 @@ describe('--at', () => {
       operations: { listHosted: () => Promise.resolve({ backups: list, warnings: [] }) },
     });
 
-    it('chooses among the backups there', async () => {
+    it('selects among the backups on the platform', async () => {
       for (const line of ['show prod', 'hosted show prod', 'hosted show']) {
         const { out, err } = await call(`${line} --at 2026-11-19 --json`, world(main));
         assert.deepEqual((JSON.parse(out) as { hosted: unknown }).hosted, main[1], err);
@@ -139,7 +139,7 @@ describe('--at', () => {
       assert.deepEqual(source, { kind: 'hosted', id: 'old', group: 'main' });
     });
 
-    it('never chooses the environment', async () => {
+    it('never guesses the environment', async () => {
       const both = world([hosted('other', 'test', 19), ...main]);
       const refused = await call('delete prod --at 2026-11-19 --yes', both);
       assert.equal(refused.code, 2);

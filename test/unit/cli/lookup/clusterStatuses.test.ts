@@ -6,8 +6,8 @@ const CLUSTERS = 500;
 const status: ClusterStatus = { health: 'healthy', servers: [], warnings: [] };
 const clusters = Array.from({ length: CLUSTERS }, (_, i) => cluster({ name: `c${i}` }));
 
-describe('Asking many clusters', () => {
-  it('waits for no silent one before it asks the next', async () => {
+describe('Querying many clusters', () => {
+  it('does not wait for an unresponsive cluster before it queries the next', async () => {
     let asked = 0;
     let answer = (_: ClusterStatus): void => undefined;
     const answered = new Promise<ClusterStatus>((resolve) => (answer = resolve));
@@ -28,7 +28,7 @@ describe('Asking many clusters', () => {
     assert.equal(out.match(/"health": "healthy"/g)?.length, CLUSTERS);
   }).timeout(60_000);
 
-  it('asks few at a time while they answer, and tells how many have', async () => {
+  it('queries a limited number at a time, and shows the progress', async () => {
     let open = 0;
     let most = 0;
     const world = {

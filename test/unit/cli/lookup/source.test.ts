@@ -28,7 +28,7 @@ describe('BACKUP on the command line', () => {
   const ids = (text: string) =>
     matchBackups(found, text, '/vault/prod').map((f) => f.backup.manifest.id);
 
-  it('is an id, a file name or path, or 6 characters or more of the beginning or end of an id', () => {
+  it('is an ID, a file name, a path, or at least 6 characters from either end of an ID', () => {
     assert.deepEqual(ids(ID), [ID]);
     assert.deepEqual(ids(ID.toLowerCase()), [ID]);
     assert.deepEqual(ids('prod-20261120T120000Z-eaya38.snap'), [ID]);
@@ -41,14 +41,14 @@ describe('BACKUP on the command line', () => {
     assert.deepEqual(ids(''), []);
   });
 
-  it('names every candidate where it means several', async () => {
+  it('names every candidate if it is ambiguous', async () => {
     const outcome = await run(['show', '01M7ZEBK'], { backups: found.map((f) => f.backup) });
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /\[cli\.ambiguousBackup\]/);
     for (const id of [ID, OTHER_ID]) assert.ok(outcome.err.includes(id));
   });
 
-  it('is looked for in what was dropped into the vault too, before it is called unknown', async () => {
+  it('is reported as unknown if no backup matches', async () => {
     const outcome = await run(['show', 'nothing'], {});
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /\[core\.unknownBackup\]/);
@@ -87,7 +87,7 @@ describe('FILE|BACKUP on the command line', () => {
   };
   const asBackup = () => ({ kind: 'backup', vault: join(folder, 'vault'), id: ID });
 
-  it('is a file where it is a path, a backup where no such file is here', async () => {
+  it('is a file if such a file exists, and a backup otherwise', async () => {
     await writeFile(join(folder, 'x.snap'), 'x');
     const file = { kind: 'file', path: join(folder, 'x.snap') };
     await means('./x.snap', file);
@@ -97,7 +97,7 @@ describe('FILE|BACKUP on the command line', () => {
     await means(kept.manifest.file, asBackup());
   });
 
-  it('is the backup where the path leads to one, also by a link', async () => {
+  it('is the backup if the path leads to one, also through a link', async () => {
     await means(kept.path, asBackup());
     requireUnixFeature('symbolic links');
     await symlink(kept.path, join(folder, kept.manifest.file));
@@ -105,7 +105,7 @@ describe('FILE|BACKUP on the command line', () => {
     await means(kept.manifest.file, asBackup());
   });
 
-  it('is refused where a file here bears the name of a backup', async () => {
+  it('is refused if a file in the current folder has the name of a backup', async () => {
     for (const name of [kept.manifest.file, 'eaya38', ID]) {
       await writeFile(join(folder, name), 'planted');
       await isRefused(name, 'cli.ambiguousSource');
@@ -121,7 +121,7 @@ describe('FILE|BACKUP on the command line', () => {
     await isRefused('y.snap', 'cli.noConfiguration', { noConfig: true });
   });
 
-  it('is neither for a folder and for what is not there', async () => {
+  it('is refused if it is a folder or does not exist', async () => {
     await isRefused('./vault', 'config.unreadable');
     await isRefused('nothing.snap', 'config.unreadable');
   });

@@ -9,7 +9,7 @@ describe('backups that can’t be read', () => {
   const message = `Reading the manifest failed at ${path}: permission was denied (EACCES).`;
   const problems = [{ path, error: toErrorInfo(vaultErrors.notReadable({ message })) }];
 
-  it('are in the list of --json, with the reason', async () => {
+  it('are listed with the reason in --json', async () => {
     const { code, out } = await run(['list', '--json'], { backups: [backup()], problems });
     assert.equal(code, 0);
     const { backups, unreadable } = JSON.parse(out) as Record<string, unknown[]>;
@@ -20,7 +20,7 @@ describe('backups that can’t be read', () => {
     ]);
   });
 
-  it('are not taken for an empty vault', async () => {
+  it('are not mistaken for an empty backup folder', async () => {
     for (const command of ['list', 'doctor']) {
       const { code, out, err } = await run([command], { problems });
       assert.equal(code, 1, out + err);
@@ -29,7 +29,7 @@ describe('backups that can’t be read', () => {
     }
   });
 
-  it('are named by their ID, and not unknown', async () => {
+  it('are reported with the reason when they are named, not as unknown', async () => {
     const world = { backups: [backup()], problems, config: { clusters: [cluster()] } };
     for (const name of ['7f3k2a', file]) {
       const { code, err } = await run(['show', name], world);

@@ -15,7 +15,7 @@ describe('Output of the command line', () => {
     },
   };
 
-  it('keeps results and the rest apart', async () => {
+  it('has results on stdout, and warnings and notes on stderr', async () => {
     const { out, err } = await run(['create', 'prod'], { operations });
     assert.equal(
       out,
@@ -25,25 +25,25 @@ describe('Output of the command line', () => {
     assert.equal(err, 'Warning: Mind this.\nNote: Answered by a follower.\n');
   });
 
-  it('is with --quiet the id and nothing else', async () => {
+  it('is only the ID with --quiet', async () => {
     const { out, err } = await run(['create', 'prod', '--quiet'], { operations });
     assert.equal(out, `${ID}\n`);
     assert.equal(err, '');
   });
 
-  it('has with --verbose the log', async () => {
+  it('includes the log with --verbose', async () => {
     const { err } = await run(['create', 'prod', '--verbose'], { operations });
     assert.match(err, /^info: Told\.\nwarn: Mind this\.\nerror: Printed once/);
   });
 
-  it('is with --json one document, and lines of JSON beside it', async () => {
+  it('is one document on stdout and JSON lines on stderr with --json', async () => {
     const { out, err } = await run(['create', 'prod', '--json'], { operations });
     const b = backup({ notes: ['Answered by a follower.'] });
     assert.deepEqual(JSON.parse(out), { backup: { ...b, vault: '/vault' } });
     assert.equal(err, '{"type":"warning","message":"Mind this."}\n');
   });
 
-  it('draws progress and colours on a terminal only, and where they are wanted', async () => {
+  it('has progress and colours only on a terminal, and only if they are not turned off', async () => {
     const err = async (argv: string[], world: CliScenario = {}) =>
       (await run(['create', 'prod', ...argv], { operations, ...world })).err;
     const terminal = { stderrIsTerminal: true };
@@ -97,7 +97,7 @@ yyyyyy  prod     1 day ago  36.4 kB  ok
     );
   });
 
-  it('lists what is left of a cluster that is not configured any more, but no unknown name', async () => {
+  it('lists the backups of a cluster that is no longer configured, but refuses an unknown name', async () => {
     const backups = [backup({ cluster: 'gone' })];
     assert.equal((await run(['list', 'gone'], { backups })).code, 0);
     assert.equal((await run(['list', 'never'], { backups })).code, 2);
@@ -105,7 +105,7 @@ yyyyyy  prod     1 day ago  36.4 kB  ok
     assert.deepEqual([empty.code, empty.out, empty.err], [0, '', 'No backups.\n']);
   });
 
-  it('shows clusters that answer and those that do not, each in its time', async () => {
+  it('shows responding, failing and timed-out clusters in one list', async () => {
     const clusters = ['up', 'down', 'slow'].map((name) => cluster({ name }));
     const { code, out, err } = await run(['clusters', '--timeout', '1'], {
       config: { clusters },
@@ -139,7 +139,7 @@ slow  consul  cli.noAnswer           -        -                    0  never
     assert.match(err, /up: Not verified\.\ndown: Gone\. .*\nslow: Cluster "slow" /);
   });
 
-  it('changes a label, and takes it away', async () => {
+  it('changes and removes a label', async () => {
     const backups = [backup({ label: 'old' })];
     const named = await run(['label', ID, 'new-one'], { backups });
     assert.equal((paramsOfCall(named, 'update') as { label?: string }).label, 'new-one');

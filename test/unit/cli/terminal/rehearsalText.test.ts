@@ -5,7 +5,7 @@ import type { Manifest } from '../../../../src/core/model';
 import { systemById } from '../../../../src/systems/registry';
 import { manifest } from '../mocks';
 
-describe('what is told of a rehearsal', () => {
+describe('the text about a rehearsal', () => {
   const at = '2026-12-20T12:00:00.000Z';
   const told = (kind: string, changes: Partial<Manifest>) => {
     const own = manifest({ system: { kind }, ...changes });
@@ -15,7 +15,7 @@ describe('what is told of a rehearsal', () => {
     return /^Rehearsal +(.*)$/m.exec(details)?.[1];
   };
 
-  it('is what was checked instead where none can be had, and what proves more', () => {
+  it('describes the verification instead if the cluster type cannot be rehearsed', () => {
     const verification = { at, by: '1', result: 'ok' } as const;
     const counts = { Volume: 4, File: 27 };
     const whole = told('ucp', { verification, counts });
@@ -26,7 +26,7 @@ describe('what is told of a rehearsal', () => {
     assert.match(told('ucp', { verification: undefined }) ?? '', /cluster-backup verify/);
   });
 
-  it('is how long it took, and what was restored', () => {
+  it('says how long it took, and what was restored', () => {
     const drill = { at, by: '1', result: 'ok', seconds: 4.2 } as const;
     const restored = { volume: 2, service: 1 };
     const whole = told('swarm', { drill: { ...drill, restored } });
@@ -34,7 +34,7 @@ describe('what is told of a rehearsal', () => {
     assert.match(told('swarm', { drill }) ?? '', /restored in 4\.2 s$/);
   });
 
-  it('is nothing where one can be had and was not', () => {
+  it('is empty if a rehearsal is possible but was not run', () => {
     assert.equal(told('consul', {}), undefined);
   });
 });

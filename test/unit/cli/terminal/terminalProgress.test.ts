@@ -7,7 +7,7 @@ import type { RunContext } from '../../../../src/core/ports';
 import { backup, run } from '../mocks';
 
 describe('Progress on a terminal', () => {
-  it('shows phase, bar, share, bytes and rate', () => {
+  it('shows phase, bar, percentage, bytes and rate', () => {
     const update = { phase: 'Backing up', done: 50e6, total: 200e6, unit: 'bytes' as const };
     assert.equal(
       formatProgressLine(update, 12.5e6),
@@ -15,7 +15,7 @@ describe('Progress on a terminal', () => {
     );
   });
 
-  it('shows no bar where the end is not known, and never more than all', () => {
+  it('shows no bar if the total is unknown, and never more than 100%', () => {
     assert.equal(
       formatProgressLine({ phase: 'Reading', done: 1500, unit: 'bytes' }),
       'Reading  1.50 kB',
@@ -24,7 +24,7 @@ describe('Progress on a terminal', () => {
     assert.match(formatProgressLine({ phase: 'Reading', done: 3, total: 2 }), /100%/);
   });
 
-  it('tells a percentage once, whether its end is said or not', () => {
+  it('shows a percentage only once, with or without a total', () => {
     const update = { phase: 'Restoring', done: 42.6, unit: 'percent' } as const;
     const line = 'Restoring  [########............]   42%';
     assert.equal(formatProgressLine(update), line);
@@ -61,7 +61,7 @@ describe('Progress on a terminal', () => {
     assert.ok(err.includes("Reading the cafe's ?..."), err);
   });
 
-  it('tells the rate of this phase only', () => {
+  it('shows the rate of the current phase only', () => {
     const written: string[] = [];
     let now = 0;
     const progress = new TerminalProgress({

@@ -20,7 +20,7 @@ describe('the agent', () => {
     await world.ended;
   });
 
-  it('makes the first backup at once, and then one at each planned moment, and prunes after each', async () => {
+  it('makes the first backup at once, then one per scheduled time, and prunes after each', async () => {
     await begin();
     await world.clock.advance(2 * HOUR);
     assert.deepEqual(world.made(), ['11-22T09:30:00', '11-22T10:00:00', '11-22T11:00:00']);
@@ -40,7 +40,7 @@ describe('the agent', () => {
     assert.deepEqual(world.notices, []);
   });
 
-  it('makes up once for what a machine slept through', async () => {
+  it('makes one catch-up backup after the machine has slept', async () => {
     await begin();
     await world.clock.jump(3 * 24 * HOUR);
     assert.deepEqual(world.made(), ['11-22T09:30:00', '11-25T09:30:00']);
@@ -49,7 +49,7 @@ describe('the agent', () => {
     assert.deepEqual(world.notices, []);
   });
 
-  it('a clock that is set back or forth neither stops it nor has it make two for a moment', async () => {
+  it('keeps running if the clock jumps, and makes no second backup for a scheduled time', async () => {
     await begin();
     await world.clock.advance(31 * MINUTE);
     await world.clock.jump(-2 * MINUTE);
@@ -60,7 +60,7 @@ describe('the agent', () => {
     assert.deepEqual(world.made().slice(2), ['10-13T10:01:00', '10-13T11:00:00', '10-13T12:00:00']);
   });
 
-  it('does not begin another for a moment though its own is dated after a clock that was set back', async () => {
+  it('makes no second backup if the clock is set back to before the last one', async () => {
     await begin();
     await world.clock.advance(29 * MINUTE);
     world.takes = 3 * MINUTE;
@@ -71,7 +71,7 @@ describe('the agent', () => {
     assert.equal(world.made().length, 2);
   });
 
-  it('one thing at a time for a cluster, four clusters at a time', async () => {
+  it('runs one task per cluster, and four clusters at a time', async () => {
     world = new MockAgentWorld(START);
     world.takes = 10 * MINUTE;
     for (const name of ['a', 'b', 'c', 'd', 'e']) world.add(name);
@@ -91,7 +91,7 @@ describe('the agent', () => {
     assert.equal(world.story.filter((line) => /backup a$/.test(line)).length, 3);
   });
 
-  it('keeps no cluster waiting for silent ones, and no more of these at once than fit', async () => {
+  it('does not let unresponsive clusters delay others, and limits how many run at once', async () => {
     world = new MockAgentWorld(START, { slotIdleMs: 1_000 });
     const silent = Array.from({ length: 40 }, (_, at) => `silent${at}`);
     for (const name of [...silent, 'living']) world.add(name);
@@ -112,7 +112,7 @@ describe('the agent', () => {
     assert.equal(world.made('living').length, 1);
   });
 
-  it('tells of a missed backup while one takes so long that the next moment has passed as well', async () => {
+  it('reports a missed backup if one runs past the next scheduled time', async () => {
     await begin();
     world.takes = 5 * HOUR;
     await world.clock.runTo('2026-11-22T10:59:00Z');
@@ -131,7 +131,7 @@ describe('the agent', () => {
     );
   });
 
-  it('goes by what it read before where the configuration breaks, and takes it anew when it is well', async () => {
+  it('keeps the previous configuration while the file is invalid, and reloads it once fixed', async () => {
     await begin();
     const clusters = world.work.clusters.bind(world.work);
     world.work.clusters = () => Promise.reject(failure('config.invalid', 'usage'));
@@ -151,7 +151,7 @@ describe('the agent', () => {
     assert.deepEqual(world.made('two'), ['11-22T10:30:00']);
   });
 
-  it('a vault that can’t be read keeps no backup from being tried, and none is made twice', async () => {
+  it('still backs up if the backup folder cannot be listed, and makes no backup twice', async () => {
     await begin();
     const backups = world.work.backups.bind(world.work);
     world.work.backups = () => Promise.reject(failure('vault.unreadable'));
@@ -162,7 +162,7 @@ describe('the agent', () => {
     assert.equal(world.made().length, 4);
   });
 
-  it('tells who prunes which guard has held the last one up, until it lets go', async () => {
+  it('passes to each prune the guard that stopped the previous one', async () => {
     world = new MockAgentWorld(START);
     const heldBy = ['newestSmaller', 'newestSmaller', undefined, 'newestDamaged'] as const;
     const known: unknown[] = [];
@@ -178,7 +178,7 @@ describe('the agent', () => {
     assert.deepEqual(known.slice(0, 5), [undefined, ...heldBy]);
   });
 
-  it('prunes once a day besides, tells once that it fails, and when it goes again', async () => {
+  it('also prunes once a day, and reports a failure once and then the recovery', async () => {
     await begin({ manualCount: 3 });
     await world.clock.advance(47 * HOUR);
     assert.equal(world.story.filter((line) => line.includes('prune')).length, 2);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { BackupAttempts, RetryTimer, retryDelay } from '../../../../src/core/agent/backOff';
 
 describe('a pause between two attempts', () => {
-  it('is not over at once, and is over when it said, for a clock that shows whole milliseconds', () => {
+  it('ends exactly at the time it reports, on a clock with whole milliseconds', () => {
     for (let step = 0; step < 1000; step += 1) {
       const now = Date.parse('2027-11-26T06:00:00Z') + step * 86_400_007;
       const pause = new RetryTimer();
@@ -14,7 +14,7 @@ describe('a pause between two attempts', () => {
     }
   });
 
-  it('does not go on where the clock was set back to before it began', () => {
+  it('ends if the clock is set back to before it began', () => {
     const pause = new RetryTimer();
     pause.begin(5_000, 60_000);
     assert.equal(pause.isOver(4_999), true);
@@ -22,11 +22,11 @@ describe('a pause between two attempts', () => {
   });
 });
 
-describe('attempts at the backup of a planned moment', () => {
+describe('attempts to make a scheduled backup', () => {
   const NOON = Date.parse('2026-03-17T12:00:00Z');
   const moment = (since: number) => ({ since, next: since + 1_800_000 });
 
-  it('make none for the last one that has its backup, also after another failed meanwhile', () => {
+  it('are not allowed for the last completed time, even after another time failed', () => {
     const attempts = new BackupAttempts();
     attempts.done(NOON);
     // The clock is set back to an earlier scheduled time that has no backup.
@@ -42,7 +42,7 @@ describe('attempts at the backup of a planned moment', () => {
     );
   });
 
-  it('make another where the clock was set back by far, and others got theirs since', () => {
+  it('are allowed again for a time if the clock was set far back and other backups were made', () => {
     const attempts = new BackupAttempts();
     attempts.done(NOON);
     attempts.done(NOON - 7_200_000);

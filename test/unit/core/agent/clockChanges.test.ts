@@ -51,8 +51,8 @@ const steps = fc.array(
   { minLength: 1, maxLength: 25 },
 );
 
-describe('the agent, wherever the clock walks', () => {
-  it('makes one backup for each planned moment that it lives through, and none twice', async () => {
+describe('the agent with random clock changes', () => {
+  it('makes exactly one backup for each scheduled time while it runs', async () => {
     await fc.assert(
       fc.asyncProperty(
         interval,

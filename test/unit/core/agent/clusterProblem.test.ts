@@ -4,7 +4,7 @@ import { MockAgentWorld, HOURLY, failure, madeAt } from './mockAgent';
 const MINUTE = 60_000;
 const typo = { code: 'config.invalid', message: 'clusters.jsonc:4: "adress".', next: 'Mend it.' };
 
-describe('the agent that can’t do its work', () => {
+describe('the agent with a problem in a cluster', () => {
   let world: MockAgentWorld;
 
   beforeEach(() => {
@@ -25,7 +25,7 @@ describe('the agent that can’t do its work', () => {
   };
   const told = () => world.notices.map(({ kind, error }) => [kind, error?.code]);
 
-  it('goes on by what it read before of an entry with a typo, and tells it as a failed backup within a minute', async () => {
+  it('uses the previous settings after a typo, and reports a failure within a minute', async () => {
     await world.start();
     await change({ problem: typo });
     assert.deepEqual(world.state().problem, typo);
@@ -42,7 +42,7 @@ describe('the agent that can’t do its work', () => {
     assert.equal(world.state().standing.state, 'good');
   });
 
-  it('tells nobody of an entry that was wrong for a moment', async () => {
+  it('sends no notification if the configuration was invalid only briefly', async () => {
     await world.start();
     await change({ problem: typo });
     await world.clock.advance(MINUTE / 4);
@@ -51,7 +51,7 @@ describe('the agent that can’t do its work', () => {
     assert.deepEqual(told(), []);
   });
 
-  it('tells it of every cluster where the whole file can’t be read', async () => {
+  it('reports every cluster if the whole file cannot be read', async () => {
     world.add('two', HOURLY, [madeAt('2026-11-22T09:00:00Z')]);
     await world.start();
     const clusters = world.work.clusters.bind(world.work);
@@ -70,7 +70,7 @@ describe('the agent that can’t do its work', () => {
     ]);
   });
 
-  it('does nothing for an entry that was never read whole, and says that a backup is missing', async () => {
+  it('does nothing for a cluster that was never valid, and reports a missed backup', async () => {
     await world.start();
     await change({ problem: typo, unread: true });
     const before = world.story.length;
@@ -89,7 +89,7 @@ describe('the agent that can’t do its work', () => {
     assert.equal(world.made().length, 2);
   });
 
-  it('tells of a vault that went away at its next look, keeps the figures, and tells that it is back', async () => {
+  it('reports a missing backup folder and its return, and keeps the metrics meanwhile', async () => {
     await world.start();
     const backups = world.work.backups.bind(world.work);
     world.work.backups = () => Promise.reject(failure('vault.notMounted'));
@@ -105,7 +105,7 @@ describe('the agent that can’t do its work', () => {
     assert.equal(world.state().problem, undefined);
   });
 
-  it('tells of a vault that falls silent while a backup is made, without waiting for that', async () => {
+  it('reports a backup folder that stops responding during a backup, without waiting for it', async () => {
     world.takes = 6 * 60 * MINUTE;
     await world.start();
     await world.clock.advance(31 * MINUTE);
@@ -118,7 +118,7 @@ describe('the agent that can’t do its work', () => {
     assert.equal(world.state().running?.kind, 'backup');
   });
 
-  it('tells of an incomplete backup once, and goes on by its schedule', async () => {
+  it('reports an incomplete backup once, and continues with its schedule', async () => {
     const backups = world.work.backups.bind(world.work);
     let incomplete: string[] | undefined = ['volume:data'];
     world.work.backups = async (cluster) =>
@@ -151,7 +151,7 @@ describe('the agent that can’t do its work', () => {
     assert.deepEqual(world.state().runs, { done: 1, incomplete: 3, failed: 0 });
   });
 
-  it('run once, says which cluster another run held when something was due', async () => {
+  it('records with --once that another run had the lock when a task was due', async () => {
     world.fails.backUp.push(failure('vault.locked'));
     world.backups.set('one', []);
     await world.once();

@@ -23,7 +23,7 @@ describe('the agent’s copies', () => {
   const problems = () =>
     world.state().copies?.map(({ to, problem }) => [to, problem?.code] as const);
 
-  it('are made where the newest backup has none', async () => {
+  it('are made if the newest backup has no copy', async () => {
     world.add('a', COPIED, [madeAt('2026-11-12')]);
     world.add('b', COPIED, [{ ...madeAt('2026-11-12'), copies: [BUCKET] }]);
     world.add('c', HOURLY, [madeAt('2026-11-12')]);
@@ -33,7 +33,7 @@ describe('the agent’s copies', () => {
     assert.deepEqual(copies(), [`09:30:00 copy a to ${BUCKET}`]);
   });
 
-  it('that fail are tried ever later, and told once until they are made again', async () => {
+  it('are retried with growing delays after a failure, which is reported once', async () => {
     world.add('a', COPIED, [madeAt('2026-11-12')]);
     world.fails.copy.push(failure('copies.denied'), failure('copies.denied'));
     await world.start();
@@ -47,7 +47,7 @@ describe('the agent’s copies', () => {
     assert.deepEqual(kinds(), ['copyFailed', 'recovered']);
   });
 
-  it('end a failure where somebody else made them, and nobody is told of a location that was removed', async () => {
+  it('count as recovered if someone else made them, but not if their location was removed', async () => {
     world.add('a', COPIED, [madeAt('2026-11-12')]);
     world.add('b', COPIED, [madeAt('2026-11-12')]);
     world.locations.set(BUCKET, () => Promise.reject(failure('copies.denied')));
@@ -79,7 +79,7 @@ describe('the agent’s copies', () => {
     ]);
   });
 
-  it('that are refused lengthen only the interval of their location', async () => {
+  it('that are refused increase the retry delay only for their own location', async () => {
     world.add('a', TO_BOTH);
     world.locations.set(BUCKET, () => Promise.reject(failure('copies.unreachable')));
     await world.start();
@@ -92,7 +92,7 @@ describe('the agent’s copies', () => {
     assert.deepEqual(times(copies(DISK)), times(made));
   });
 
-  it('are made once to each location by an agent that runs once, after the backup', async () => {
+  it('are made once per location after the backup with --once', async () => {
     world.add('a', TO_BOTH, [madeAt('2026-11-12')]);
     world.add('b', HOURLY);
     world.takes = 20 * MINUTE;
@@ -103,7 +103,7 @@ describe('the agent’s copies', () => {
     assert.deepEqual(copies(), [`09:50:00 copy a to ${BUCKET}`, `09:50:00 copy a to ${DISK}`]);
   });
 
-  it('rehearses a restore when it is due, with the newest good backup, and tells what failed', async () => {
+  it('come with rehearsals, which use the newest good backup when due and report a failure', async () => {
     const DRILLED = { manualCount: 5, drill: { every: '1w' } };
     world.add('a', DRILLED, [madeAt('2026-11-12'), madeAt('2026-11-13')]);
     const young = { at: Date.parse('2026-11-20'), isGood: true };

@@ -5,7 +5,7 @@ import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './mockAgent';
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
-describe('the agent’s tries', () => {
+describe('the agent after a failed backup', () => {
   let world: MockAgentWorld;
 
   async function begin(policy: PolicyConfig = HOURLY): Promise<void> {
@@ -20,7 +20,7 @@ describe('the agent’s tries', () => {
     await world.ended;
   });
 
-  it('tries again ever later, tells it at first and when it gives up, and starts afresh at the next moment', async () => {
+  it('retries with growing delays, reports the first and last failure, and then starts afresh', async () => {
     world = new MockAgentWorld(START);
     world.add('one', { ...HOURLY, retries: 3 });
     world.backups.set('one', [madeAt('2026-11-22T09:00:00Z')]);
@@ -51,7 +51,7 @@ describe('the agent’s tries', () => {
     assert.equal(world.state().lastError, undefined);
   });
 
-  it('waits an hour between two tries at most, and a tenth of a short interval at first', async () => {
+  it('waits at most an hour between attempts, and at first a tenth of a short interval', async () => {
     await begin({ schedules: [{ interval: '1d', count: 7 }], retries: 20 });
     await world.clock.runTo('2026-11-22T23:59:00Z');
     world.failsAlways = failure('test.broken');
@@ -85,7 +85,7 @@ describe('the agent’s tries', () => {
     );
   });
 
-  it('does not repeat what only a person can put right before the next moment', async () => {
+  it('does not retry a usage error before the next scheduled time', async () => {
     await begin();
     world.fails.backUp.push(failure('core.unsupported', 'usage'));
     await world.clock.advance(1.9 * HOUR);
@@ -96,7 +96,7 @@ describe('the agent’s tries', () => {
     );
   });
 
-  it('a lock that another holds is no failure: it looks again soon', async () => {
+  it('does not count a held lock as a failure, and tries again soon', async () => {
     await begin();
     world.fails.backUp.push(...Array.from({ length: 8 }, () => failure('vault.locked')));
     world.hooks.splice(0);
@@ -110,7 +110,7 @@ describe('the agent’s tries', () => {
     assert.equal(world.state().runs.failed, 0);
   });
 
-  it('makes none where a hook before it fails, and says so with its code', async () => {
+  it('reports the error code of a failed before hook, and makes no backup in that attempt', async () => {
     await begin();
     world.fails.before.push(failure('agent.hookFailed'));
     world.hooks.splice(0);

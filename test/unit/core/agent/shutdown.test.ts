@@ -5,7 +5,7 @@ import { MockAgentWorld, HOUR, HOURLY, failure, madeAt } from './mockAgent';
 const MINUTE = 60_000;
 const START = '2026-11-22T09:30:00Z';
 
-describe('the agent’s end', () => {
+describe('the shutdown of the agent', () => {
   let world: MockAgentWorld;
 
   async function begin(policy: PolicyConfig = HOURLY): Promise<void> {
@@ -20,7 +20,7 @@ describe('the agent’s end', () => {
     await world.ended;
   });
 
-  it('stops at once while it waits, and ends what runs through its signal', async () => {
+  it('is immediate while the agent waits, and cancels a running task', async () => {
     await begin();
     world.halt();
     await world.clock.settle();
@@ -38,7 +38,7 @@ describe('the agent’s end', () => {
     assert.deepEqual(world.notices, []);
   });
 
-  it('a notice that does not arrive holds up neither the next one nor, for long, the end', async () => {
+  it('is delayed only briefly by a hanging notification, which does not block the next one', async () => {
     await begin({ ...HOURLY, retries: 0 });
     world.noticesTake = new Promise(() => undefined);
     world.fails.backUp.push(failure('test.broken'));
@@ -53,7 +53,7 @@ describe('the agent’s end', () => {
   });
 
   for (const interval of ['1s', '1h']) {
-    it(`run once, makes one backup with ${interval} and checks each backup once, and ends`, async () => {
+    it(`with --once follows one backup with ${interval} and one verification of each backup`, async () => {
       world = new MockAgentWorld(START);
       const verify = { every: '1s' };
       world.add('one', { schedules: [{ interval, count: 9 }], verify }, [
@@ -73,7 +73,7 @@ describe('the agent’s end', () => {
     });
   }
 
-  it('run once, does not wait to try again what failed', async () => {
+  it('with --once does not wait for a retry', async () => {
     world = new MockAgentWorld(START);
     world.add('one', { schedules: [{ interval: '2s', count: 9 }], retries: 9 });
     world.failsAlways = failure('test.broken');
@@ -83,7 +83,7 @@ describe('the agent’s end', () => {
     assert.equal(world.state().runs.failed, 1);
   });
 
-  it('leaves behind what does not end when it is stopped, after a while', async () => {
+  it('abandons a task that ignores the cancellation after a while', async () => {
     await begin();
     world.work.backUp = () => new Promise(() => undefined);
     await world.clock.runTo('2026-11-22T10:05:00Z');

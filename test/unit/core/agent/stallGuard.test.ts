@@ -14,7 +14,7 @@ function dependants(signal: AbortSignal): number {
   return made?.size ?? 0;
 }
 
-describe('what the agent runs', () => {
+describe('a task of the agent', () => {
   let world: MockAgentWorld;
   let free: (() => void)[];
 
@@ -46,7 +46,7 @@ describe('what the agent runs', () => {
     return began;
   }
 
-  it('is given up when it hangs and does not even end, gives its place back, and is left alone until it has ended', async () => {
+  it('that hangs is abandoned, frees its slot, and is not restarted until it has ended', async () => {
     const began = overrideBackups(() => new Promise((resolve) => free.push(resolve)));
     await world.start();
     await world.clock.advance(14 * MINUTE);
@@ -72,7 +72,7 @@ describe('what the agent runs', () => {
     assert.equal(world.notices.at(-1)?.kind, 'recovered');
   });
 
-  it('gives its place back at once where it ends as it is cancelled', async () => {
+  it('that hangs frees its slot at once if it ends when cancelled', async () => {
     overrideBackups(
       (_, signal) =>
         new Promise((_resolve, reject) =>
@@ -85,7 +85,7 @@ describe('what the agent runs', () => {
     assert.equal(world.notices[0]?.error?.code, 'agent.runSilent');
   });
 
-  it('is let go on for as long as it shows that it does', async () => {
+  it('may run for as long as it reports progress', async () => {
     overrideBackups(async (heard, signal) => {
       for (let times = 0; times < 5; times += 1) {
         await world.clock.wait(14 * MINUTE, signal);
@@ -98,7 +98,7 @@ describe('what the agent runs', () => {
     assert.ok(!world.notices.some(({ kind }) => kind === 'failed'));
   });
 
-  it('may be silent while a hook before it runs, and while the machine sleeps', async () => {
+  it('may be silent while a before hook runs, and while the machine sleeps', async () => {
     const backUp = world.work.backUp.bind(world.work);
     world.work.backUp = async (cluster, options, signal) => {
       const made = await backUp(cluster, options, signal);
@@ -114,7 +114,7 @@ describe('what the agent runs', () => {
     assert.ok(!world.notices.some(({ kind }) => kind === 'failed'));
   });
 
-  it('is given up as a check, too, without holding up the cluster’s backups or the checks of others', async () => {
+  it('that is a hanging verification is abandoned without delaying backups or other clusters', async () => {
     const checked: string[] = [];
     const check = world.work.check.bind(world.work);
     world.work.check = (cluster, ...rest) => {
@@ -139,7 +139,7 @@ describe('what the agent runs', () => {
     assert.ok(world.made('three').length >= 3);
   });
 
-  it('has a signal of its own each time, and the agent’s own keeps nothing of it', async () => {
+  it('gets its own abort signal, and leaves no listener on the agent’s signal', async () => {
     const signals: AbortSignal[] = [];
     const kept: AbortSignal[] = [];
     /** Derives a signal, as the operations do under a lock. */

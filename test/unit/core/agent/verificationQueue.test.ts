@@ -7,7 +7,7 @@ const DAY = 24 * HOUR;
 const START = '2026-11-22T09:30:00Z';
 const CHECKED: PolicyConfig = { verify: { every: '4d' } };
 
-describe('the agent’s checks', () => {
+describe('the agent’s verifications', () => {
   let world: MockAgentWorld;
 
   beforeEach(() => {
@@ -23,7 +23,7 @@ describe('the agent’s checks', () => {
   const checks = () => world.story.filter((line) => line.includes('check'));
   const kinds = () => world.notices.map(({ kind }) => kind);
 
-  it('one at a time over all clusters, the oldest first, and again as it is due', async () => {
+  it('run one at a time across all clusters, oldest first, and again when due', async () => {
     world.checkTakes = 10 * MINUTE;
     world.add('a', CHECKED, [madeAt('2026-11-12'), madeAt('2026-11-10')]);
     world.add('b', CHECKED, [madeAt('2026-11-11')]);
@@ -38,7 +38,7 @@ describe('the agent’s checks', () => {
     assert.equal(world.state('a').checksOverdue, 0);
   });
 
-  it('a slow one holds up no backup, and none is begun while one is made', async () => {
+  it('do not delay a backup, and do not start during one', async () => {
     world.add('a', { ...HOURLY, ...CHECKED }, [madeAt('2026-11-12'), madeAt('2026-11-22T09:00Z')]);
     world.checkTakes = 3 * HOUR;
     await world.start();
@@ -55,7 +55,7 @@ describe('the agent’s checks', () => {
     assert.deepEqual(checks().slice(1), ['13:20:00 check a']);
   });
 
-  it('tells of each damaged one once, the moment it is found, and when there is none any more', async () => {
+  it('report each damaged backup once and at once, and report when none is left', async () => {
     const bad = madeAt('2026-11-12');
     world.damaged.add(bad.id);
     world.add('a', CHECKED, [bad, madeAt('2026-11-20')]);
@@ -71,7 +71,7 @@ describe('the agent’s checks', () => {
     assert.deepEqual(kinds(), ['damaged', 'recovered']);
   });
 
-  it('one that can’t be checked keeps no other from it, is tried ever later and told once', async () => {
+  it('retry an unreadable backup with growing delays, report it once, and verify the others', async () => {
     world.add('a', CHECKED, [madeAt('2026-11-12'), madeAt('2026-11-13')]);
     world.fails.check.push(failure('vault.unreadable'));
     await world.start();
@@ -87,7 +87,7 @@ describe('the agent’s checks', () => {
     assert.deepEqual(kinds(), ['checkFailed', 'recovered']);
   });
 
-  it('one that another agent is at is looked at again soon', async () => {
+  it('soon retry a backup that another agent is verifying', async () => {
     world.add('a', CHECKED, [madeAt('2026-11-12')]);
     const check = world.work.check.bind(world.work);
     world.work.check = () => {

@@ -39,8 +39,8 @@ const OWN = { schedules: SCHEDULES, verify: { every: '30d', rate: 20 }, manualCo
 const linesNotIn = (text: string, other: string) =>
   text.split('\n').filter((line) => !other.split('\n').includes(line));
 
-describe('A policy in the text of a configuration', () => {
-  it('is read with who says what', () => {
+describe('A policy in the configuration text', () => {
+  it('is read together with the source of each setting', () => {
     assert.deepEqual(readPolicy(TEXT, 'prod'), {
       own: OWN,
       inherited: { maxBackups: 30, timeZone: 'Europe/Berlin' },
@@ -52,7 +52,7 @@ describe('A policy in the text of a configuration', () => {
     assert.equal(encryption, 'nobody');
   });
 
-  it('is refused where the cluster is gone or the policy is wrong', () => {
+  it('is refused if the cluster does not exist or the policy is invalid', () => {
     assert.throws(() => readPolicy(TEXT, 'gone'), { code: 'config.invalid' });
     const wrong = editConfig(TEXT, ['clusters', 'prod', 'policy', 'manualCount'], -1);
     assert.throws(() => readPolicy(wrong, 'prod'), {
@@ -62,12 +62,12 @@ describe('A policy in the text of a configuration', () => {
     assert.throws(() => readPolicy('{', 'prod'), { code: 'config.invalid' });
   });
 
-  it('stays as it is, to the letter, where nothing is changed', () => {
+  it('leaves the text exactly as it is if nothing is changed', () => {
     assert.equal(editPolicy(TEXT, 'prod', OWN), TEXT);
     assert.equal(editPolicy(TEXT, 'test', {}), TEXT);
   });
 
-  it('changes nothing but the figure that was changed', () => {
+  it('changes only the number that was edited', () => {
     const schedules = SCHEDULES.map((row) => (row.interval === '1d' ? { ...row, count: 14 } : row));
     const text = editPolicy(TEXT, 'prod', { ...OWN, schedules });
     assert.deepEqual(linesNotIn(text, TEXT), [
@@ -76,7 +76,7 @@ describe('A policy in the text of a configuration', () => {
     assert.equal(text.split('\n').length, TEXT.split('\n').length);
   });
 
-  it('takes out the row that went, and no other', () => {
+  it('removes only the line of a deleted schedule', () => {
     const text = editPolicy(TEXT, 'prod', {
       ...OWN,
       schedules: SCHEDULES.filter((row) => row.interval !== '1d'),
@@ -95,7 +95,7 @@ describe('A policy in the text of a configuration', () => {
     assert.doesNotMatch(shorter, /a year|by hand/);
   });
 
-  it('puts a further row and a further field below the remark on the one before', () => {
+  it('adds a schedule or a field after the comment of the previous line', () => {
     const schedules = [...SCHEDULES, { interval: '1y', count: 2 }];
     const text = editPolicy(TEXT, 'prod', { ...OWN, schedules, maxBackups: 50 });
     assert.match(text, /"1M", "count": 12 }, \/\/ a year\n\s+\{\s+"interval": "1y",/);
@@ -104,13 +104,13 @@ describe('A policy in the text of a configuration', () => {
     assert.deepEqual(readPolicy(text, 'prod').own?.schedules, schedules);
   });
 
-  it('is made where there was none, and is taken out with its last field', () => {
+  it('is created if there was none, and is removed with its last field', () => {
     const text = editPolicy(TEXT, 'test', { schedules: [{ interval: '1d', count: 7 }] });
     assert.deepEqual(readPolicy(text, 'test').own, { schedules: [{ interval: '1d', count: 7 }] });
     assert.deepEqual(readPolicy(editPolicy(text, 'test', {}), 'test').own, undefined);
   });
 
-  it('leaves hooks and notices as they are', () => {
+  it('leaves hooks and notifications as they are', () => {
     const hooked = editConfig(TEXT, ['clusters', 'test', 'policy'], {
       before: [{ command: ['sync'] }],
       retries: 2,
@@ -129,7 +129,7 @@ describe('A policy in the text of a configuration', () => {
     assert.equal(editPolicy(text, 'a', { retries: 1 }), text.replace(line, `${line},\n${policy}`));
   });
 
-  it('keeps a comma after the last field, and the ends of lines', () => {
+  it('keeps a trailing comma and the line endings', () => {
     const text =
       '{\r\n\t"clusters": {\r\n\t\t"a": {\r\n\t\t\t"system": "consul", // here\r\n\t\t},\r\n\t},\r\n}\r\n';
     const edited = editPolicy(text, 'a', { retries: 1 });
@@ -141,7 +141,7 @@ describe('A policy in the text of a configuration', () => {
     assert.doesNotMatch(edited, /[^\r]\n/);
   });
 
-  it('is found in the text, or what comes closest', () => {
+  it('is located in the text by field, or by the closest existing parent', () => {
     const at = (field: string, cluster = 'prod') =>
       TEXT.slice(fieldOffset(TEXT, cluster, field)).split('\n')[0];
     assert.match(at('policy') ?? '', /^"policy": \{/);

@@ -16,7 +16,7 @@ const consul = (fields: string) =>
   `{ "clusters": { "a": {\n"system": "consul"${fields === '' ? '' : ','}\n${fields}\n} } }`;
 
 describe('mistakes in a configuration', () => {
-  describe('are told in words, at their own line', () => {
+  describe('are reported in plain words, at their line, for', () => {
     const reference = /is a reference, never .*\{"env": "NAME"\}/;
 
     for (const [what, text, expected] of [
@@ -28,23 +28,23 @@ describe('mistakes in a configuration', () => {
         /"encryption\.passphrase": A secret is a reference/,
       ],
       [
-        'one key where a list is due',
+        'one key instead of a list',
         '"encryption": { "publicKeys": "alice.asc" }',
         /"encryption\.publicKeys": Write a list: \["…"\]/,
       ],
-      ['an encryption that is none', '"encryption": "aes"', /Write "none", \{"passphrase"/],
-      ['a list where one value is due', '"caFile": ["ca.pem"]', /"caFile": Write a single value/],
+      ['an unknown encryption', '"encryption": "aes"', /Write "none", \{"passphrase"/],
+      ['a list instead of one value', '"caFile": ["ca.pem"]', /"caFile": Write a single value/],
       ['a mistyped field', '"adress": "x"', /"adress": .*Did you mean "address"\?/],
       ['another letter case', '"CAFile": "x"', /Did you mean "caFile"\?/],
       [
-        'a mistyped field further in',
+        'a mistyped nested field',
         '"policy": { "schedule": [] }',
         /"policy\.schedule": .*Did you mean "schedules"\?/,
       ],
-      ['a field of nothing', '"colour": "red"', /"colour": Unknown field\./],
+      ['an unknown field', '"colour": "red"', /"colour": Unknown field\./],
       ['a field of one letter', '"x": "red"', /"x": Unknown field\./],
       [
-        'a text where a number is due',
+        'a text instead of a number',
         '"policy": { "manualCount": "3" }',
         /"policy\.manualCount": Write a number without quotes\./,
       ],
@@ -54,12 +54,12 @@ describe('mistakes in a configuration', () => {
         /"token\.secret": .* with "env".* only one/,
       ],
       [
-        'a variable with its sign',
+        'a variable name with a dollar sign',
         '"token": { "env": "$TOKEN" }',
         /"token\.env": .*only the name .*"TOKEN"/,
       ],
       [
-        'a name for a secret that is none',
+        'an invalid secret name',
         '"token": { "secret": "my secret" }',
         /"token\.secret": .*up to 64 letters, digits, "_", "\." and "-"/,
       ],
@@ -83,7 +83,7 @@ describe('mistakes in a configuration', () => {
       ['too small a number', '"timeouts": { "connect": 0 }', /Write a number greater than 0\./],
       ['too large a number', '"policy": { "smallerBy": 200 }', /Write up to 100\./],
       [
-        'half an address',
+        'an incomplete address',
         '"policy": { "notices": [{ "webhook": "example.com/x" }] }',
         /Write a full address: "https:\/\/…"\./,
       ],
@@ -102,25 +102,25 @@ describe('mistakes in a configuration', () => {
       });
     }
 
-    it('two fields that are none, each at its own', () => {
+    it('two unknown fields', () => {
       const found = problems(consul('"adress": "x",\n"tokn": { "env": "X" }'));
       assert.match(found[0] ?? '', /^3 .*"address"/);
       assert.match(found[1] ?? '', /^4 .*"token"/);
     });
 
-    it('a system of nearly that name', () => {
+    it('a misspelled cluster type', () => {
       assert.match(
         problems('{ "clusters": { "a": { "system": "Consul" } } }')[0] ?? '',
         /Did you mean "consul"\?/,
       );
     });
 
-    it('a choice that there is not', () => {
+    it('a value that is not one of the choices', () => {
       const text = '{ "clusters": { "a": { "system": "ucp", "encryptedBy": "them" } } }';
       assert.match(problems(text)[0] ?? '', /"encryptedBy": Write "us" or "product"\./);
     });
 
-    it('clusters that stand elsewhere, or say nothing of their system', () => {
+    it('a cluster outside "clusters", or without "system"', () => {
       assert.match(
         problems('{ "prod": { "system": "consul" } }')[0] ?? '',
         /"prod": Move clusters into "clusters": \{…\}\./,
@@ -131,7 +131,7 @@ describe('mistakes in a configuration', () => {
       );
     });
 
-    it('a cluster that is no object', () => {
+    it('a cluster that is not an object', () => {
       for (const entry of ['"http://127.0.0.1:8500"', '[]', 'null']) {
         assert.match(
           problems(`{ "clusters": { "a": ${entry} } }`)[0] ?? '',
@@ -140,7 +140,7 @@ describe('mistakes in a configuration', () => {
       }
     });
 
-    it('what word processors, chats and other languages make of it', () => {
+    it('characters from word processors, chats and other languages', () => {
       for (const [text, expected] of [
         ['{\n“vault”: "a" }', /^2 .*: typographic quotes; write "straight" ones\.$/],
         ["{\n'vault': 'a' }", /^2 .*: text needs "double" quotes\.$/],
@@ -154,14 +154,14 @@ describe('mistakes in a configuration', () => {
       }
     });
 
-    it('what is no JSON', () => {
+    it('invalid JSON', () => {
       assert.match(problems('{ "vault": "C:\\data" }')[0] ?? '', /single backslash/);
       assert.match(problems('{\n"vault": /data }')[0] ?? '', /^2 .*text needs "quotes"/);
       assert.match(problems('{\n"vault": "a"\n"clusters": {} }')[0] ?? '', /^3 .*comma is missing/);
     });
   });
 
-  describe('about the folder of a vault', () => {
+  describe('in the path of the backup folder', () => {
     for (const [text, expected] of [
       ['s3://bucket/x', /folder .* not an address/],
       ['s3:https://host/bucket', /not an address/],
@@ -178,7 +178,7 @@ describe('mistakes in a configuration', () => {
       ['C:\backups', /write "C:\/backups"/],
       ['C:\new\backups', /write "C:\/new\/backups"/],
     ] as const) {
-      it(`refuses ${JSON.stringify(text)} with the right spelling`, () => {
+      it(`are refused with the correct spelling: ${JSON.stringify(text)}`, () => {
         assert.match(folderProblem(text, '/') ?? '', expected);
         const file = `{\n"vault": ${JSON.stringify(text)},\n"clusters": { "a": { "system": "consul" } } }`;
         assert.match(problems(file)[0] ?? '', /^2 "vault": /);
@@ -190,13 +190,13 @@ describe('mistakes in a configuration', () => {
       });
     }
 
-    it('refuses a path of Windows elsewhere', () => {
+    it('include a Windows path on another platform', () => {
       for (const text of ['D:\\backups', '\\\\server\\share']) {
         assert.match(folderProblem(text, '/') ?? '', /Windows path/);
       }
     });
 
-    it('warns of clusters that are one folder, where letter case does not count', () => {
+    it('cause a warning if two clusters share a folder on a case-insensitive file system', () => {
       const text =
         '{ "clusters": { "prod": { "system": "consul" },\n"Prod": { "system": "consul" } } }';
       const found = warnings(text);
@@ -204,7 +204,7 @@ describe('mistakes in a configuration', () => {
       if (isCaseInsensitive) assert.match(found[0] ?? '', /^2 "Prod" and "prod" .*same folder/);
     });
 
-    it('takes folders as they were taken', () => {
+    it('do not include ordinary relative, home and Windows paths', () => {
       const good = [
         '/srv/b',
         'b',
@@ -224,13 +224,13 @@ describe('mistakes in a configuration', () => {
     });
   });
 
-  describe('about the locations of copies', () => {
+  describe('in the locations of copies', () => {
     const copies = (to: string) =>
       parse(
         consul(`"copies": [${JSON.stringify(to)}, { "to": ${JSON.stringify(to)}, "keep": {} }]`),
       );
 
-    it('are told with the right spelling, which is then taken', () => {
+    it('are reported with the correct spelling, which is then accepted', () => {
       for (const [text, spelling, path] of [
         ['nas:consul', './nas:consul', resolve('/etc/backup/nas:consul')],
         ['/mnt/$DATA', '/./mnt/$DATA', '/./mnt/$DATA'],
@@ -249,7 +249,7 @@ describe('mistakes in a configuration', () => {
   });
 
   describe('that contradict each other', () => {
-    it('are warned of with both lines, and the last one counts as before', () => {
+    it('cause a warning with both line numbers, and the last value applies', () => {
       const text = `{ "clusters": {
         "a": { "system": "consul", "address": "one:8500" },
         "b": { "system": "consul" },
@@ -266,7 +266,7 @@ describe('mistakes in a configuration', () => {
       );
     });
 
-    it('are told of further in, too', () => {
+    it('are also reported in nested fields', () => {
       const text = consul('"address": "one:8500",\n"address": "two:8500"');
       assert.match(warnings(text)[0] ?? '', /^4 "clusters\.a\.address" appears 2 times/);
       assert.equal(parse(text).clusters[0]?.connection.address, 'two:8500');
@@ -286,7 +286,7 @@ describe('mistakes in a configuration', () => {
       assert.deepEqual(parse(on).clusters[0]?.encryption, { passphrase: { env: 'PW' } });
     });
 
-    it('question a minute beside days and weeks, which stays a minute', () => {
+    it('cause a warning for 1m beside days and weeks, which still means one minute', () => {
       const policy = (...intervals: string[]) =>
         consul(
           `"policy": { "schedules": [\n${intervals.map((interval) => `{ "interval": "${interval}", "count": 3 }`).join(',\n')}] }`,
@@ -300,7 +300,7 @@ describe('mistakes in a configuration', () => {
     });
   });
 
-  it('are refused quickly where the text is no configuration', () => {
+  it('are refused quickly if the text is not a configuration at all', () => {
     const deep = `{ "clusters": ${'['.repeat(100_000)}`;
     assert.match(problems(deep)[0] ?? '', /more than 50 levels deep/);
     assert.ok(problems(`{ ${'x '.repeat(100_000)} }`).length < 5);

@@ -38,14 +38,14 @@ describe('cluster-backup.jsonc', () => {
     assert.deepEqual(prod.encryption, { passphrase: { env: 'BACKUP_PASSPHRASE' } });
   });
 
-  it('falls back to the default vault, and knows the home folder', () => {
+  it('falls back to the default backup folder, and expands ~', () => {
     const one = (vault: string) =>
       parse(`{${vault}"clusters":{"a":{"system":"consul"}}}`).clusters[0]?.vault;
     assert.equal(one(''), '/data/vault');
     assert.equal(one('"vault":"~/b",'), join(homedir(), 'b'));
   });
 
-  it('lets one wrong cluster not hide the others, and says where it is wrong', () => {
+  it('keeps the valid clusters if others are invalid, and reports the line of each problem', () => {
     const { clusters, problems } = parse(`{
       "clusters": {
         "good": { "system": "consul" },
@@ -70,7 +70,7 @@ describe('cluster-backup.jsonc', () => {
     assert.match(problems[1]?.message ?? '', /"consul"/);
   });
 
-  it('never replaces a default that is wrong by a weaker one', () => {
+  it('refuses all clusters if the default encryption is invalid', () => {
     const { clusters, problems } = parse(
       '{"encryption":{"passphrase":"in clear"},"clusters":{"a":{"system":"consul"}}}',
     );
@@ -78,7 +78,7 @@ describe('cluster-backup.jsonc', () => {
     assert.equal(problems.length, 1);
   });
 
-  it('never takes a secret by value', () => {
+  it('refuses a secret that is written as a plain value', () => {
     const { clusters, problems } = parse(
       '{"clusters":{"a":{"system":"consul","token":"s3cr3t-t0ken"}}}',
     );
@@ -87,7 +87,7 @@ describe('cluster-backup.jsonc', () => {
     assert.doesNotMatch(JSON.stringify(problems), /s3cr3t/);
   });
 
-  it('reports text that is no JSON, and a file that is no object', () => {
+  it('reports invalid JSON, and a file that is not an object', () => {
     assert.match(parse('{"clusters": {').problems[0]?.message ?? '', /not valid JSON/);
     assert.match(parse('[]').problems[0]?.message ?? '', /object/);
     assert.match(parse('{"clusters": 3}').problems[0]?.message ?? '', /clusters/);
@@ -114,7 +114,7 @@ describe('cluster-backup.jsonc', () => {
     assert.match(text, /\r\n\t\t"a": \{\r\n\t\t\t"system"/);
   });
 
-  it('starts a new file with a comment, and takes no name twice', () => {
+  it('starts a new file with a comment, and refuses a duplicate cluster name', () => {
     const text = addCluster('', 'a', { system: 'consul' });
     assert.match(text, /\/\/ .*Secrets are references/);
     assert.throws(
@@ -123,7 +123,7 @@ describe('cluster-backup.jsonc', () => {
     );
   });
 
-  it('has a JSON schema that takes what the parser takes and refuses what it refuses', () => {
+  it('has a JSON schema that accepts and refuses the same as the parser', () => {
     const schema = JSON.parse(configJsonSchema(systems)) as Record<string, unknown>;
     delete schema.allowComments;
     delete schema.allowTrailingCommas;
@@ -158,7 +158,7 @@ describe('cluster-backup.jsonc', () => {
     assert.equal(moved[1]?.binding, mine[1]?.binding);
   });
 
-  describe('and its policies', () => {
+  describe('with policies', () => {
     const upsun = `"project": "p", "token": { "secret": "t" }`;
     const told = (text: string) => {
       const { clusters, problems } = parse(text);
@@ -179,7 +179,7 @@ describe('cluster-backup.jsonc', () => {
       assert.deepEqual(policies, [{ schedules: [{ interval: '5m', count: 3 }], manualCount: 4 }]);
     });
 
-    it('tells of what contradicts itself where it stands, and does nothing by it', () => {
+    it('reports a contradictory policy at its line, and does not apply it', () => {
       const { policies, problems } = told(`{
         "policy": {
           "manualCount": 9
@@ -204,7 +204,7 @@ describe('cluster-backup.jsonc', () => {
       assert.match(problems[1] ?? '', /^3 b .*"policy\.manualCount": .*\(9\).*\(5\)/);
     });
 
-    it('rehearses where the file says, in the rhythm of the cluster', () => {
+    it('takes the rehearsal host from the file and the interval from the cluster', () => {
       const { clusters, problems } = parse(`{
         "drill": { "every": "1M", "host": "ssh://test-box" },
         "clusters": {
@@ -223,7 +223,7 @@ describe('cluster-backup.jsonc', () => {
       );
     });
 
-    it('knows the modes of the system', () => {
+    it('refuses a mode that the cluster type does not have', () => {
       const { policies, problems } = told(
         `{ "clusters": { "a": { "system": "consul", "policy": { "mode": "warm" } } } }`,
       );
@@ -231,7 +231,7 @@ describe('cluster-backup.jsonc', () => {
       assert.match(problems[0] ?? '', /no mode "warm"\. .* "consistent"/);
     });
 
-    it('leaves the schedules of a platform that has its own to that one', () => {
+    it('refuses schedules for a platform that has its own', () => {
       const schedules = `"schedules": [{ "interval": "1d", "count": 3 }]`;
       const both = (own: string) =>
         told(

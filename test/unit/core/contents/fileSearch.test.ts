@@ -34,7 +34,7 @@ describe('Searching a streamed file', () => {
     assert.equal(outcomeOf('-----BEGIN PRIVATE KEY-----\nMC4C', 'MC4C'), 'masked');
   });
 
-  it('skips a binary file, also if the text comes before its first zero', () => {
+  it('skips a binary file, even if the text comes before its first zero byte', () => {
     assert.equal(outcomeOf(`text${' '.repeat(7995)}\0`, 'text'), 'binary');
     assert.equal(outcomeOf(`${' '.repeat(8000)}\0text`, 'text'), 'match');
   });

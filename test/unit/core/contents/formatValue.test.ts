@@ -1,21 +1,21 @@
 import assert from 'node:assert/strict';
 import { formatValue } from '../../../../src/core/contents/formatValue';
 
-describe('a value laid out for reading', () => {
-  it('is indented where it is JSON, with every digit it has', () => {
+describe('a value formatted for display', () => {
+  it('is indented if it is JSON, without losing digits', () => {
     assert.deepEqual(formatValue(Buffer.from('{"a":12345678901234567890,"a":[1.0]}')), {
       form: 'json',
       text: '{\n  "a": 12345678901234567890,\n  "a": [\n    1.0\n  ]\n}',
     });
   });
 
-  it('stays as it is where it is text', () => {
+  it('is unchanged if it is text', () => {
     for (const text of ['', '3', '"a"', '{half', 'Größe\t1\r\n']) {
       assert.deepEqual(formatValue(Buffer.from(text)), { form: 'text', text });
     }
   });
 
-  it('is rows of bytes where it is neither', () => {
+  it('is a hex dump if it is binary', () => {
     const bytes = Buffer.concat([Buffer.from('sixteen bytes… '), Buffer.of(0xff, 0)]);
     assert.deepEqual(formatValue(bytes), {
       form: 'binary',

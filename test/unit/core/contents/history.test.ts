@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { ObjectHistory } from '../../../../src/core/contents/history';
 
-describe('The history of a thing', () => {
-  it('tells each state once, and between which backups it came', () => {
+describe('The history of an object', () => {
+  it('lists each change once, with the backups between which it happened', () => {
     const history = new ObjectHistory();
     // The object's value on each day. `-` means absent, `?` means not covered by a partial backup.
     '?aab-?bb-'.split('').forEach((state, day) =>
@@ -25,7 +25,7 @@ describe('The history of a thing', () => {
     );
   });
 
-  it('is empty where it never was', () => {
+  it('is empty if the object never existed', () => {
     const history = new ObjectHistory();
     history.add({ id: 'a', created: '', isComplete: true, object: undefined });
     assert.deepEqual(history.versions, []);

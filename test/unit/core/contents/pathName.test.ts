@@ -17,7 +17,7 @@ const names = fc
   .map((parts) => Buffer.concat(parts));
 
 describe('the paths of a tree', () => {
-  it('lead back to the very bytes of a name, and steer no terminal', () => {
+  it('map back to the exact bytes of a name, and contain no control characters', () => {
     fc.assert(
       fc.property(names, (name) => {
         const path = pathName(name);
@@ -27,7 +27,7 @@ describe('the paths of a tree', () => {
     );
   });
 
-  it('leave alone what can be printed', () => {
+  it('keep printable characters unchanged', () => {
     assert.equal(pathName(Buffer.from('notes/Übersicht ☂ 100%')), 'notes/Übersicht ☂ 100%');
     assert.equal(pathPart('a/b'), 'a%2Fb');
     assert.equal(pathPart('a%2Fb'), 'a%252Fb');
@@ -38,7 +38,7 @@ describe('the paths of a tree', () => {
     assert.equal(pathName(name), 'für/ä/caf%E9');
   });
 
-  it('are found in their order, in whatever order they came', () => {
+  it('are found in sorted order, in whatever order they were added', () => {
     const paths = fc.array(names.map(pathName), { maxLength: 200 });
     fc.assert(
       fc.property(paths, names.map(pathName), (all, wanted) => {

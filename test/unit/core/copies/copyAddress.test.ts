@@ -9,8 +9,8 @@ import {
   splitAddress,
 } from '../../../../src/core/copies/copyAddress';
 
-describe('the address of copies', () => {
-  it('is a bucket, what rclone reaches, or a folder', () => {
+describe('a copy address', () => {
+  it('is a bucket, an rclone remote or a folder', () => {
     assert.deepEqual(parseCopyAddress('s3://box/a/b/'), {
       kind: 's3',
       bucket: 'box',
@@ -29,7 +29,7 @@ describe('the address of copies', () => {
     assert.deepEqual(parseCopyAddress('C:\\backups'), { kind: 'folder', path: 'C:\\backups' });
   });
 
-  it('says why it is none, and takes no secret', () => {
+  it('is refused with the reason if it is invalid or contains a secret', () => {
     for (const [text, told] of [
       ['s3://', /s3:\/\/BUCKET\/PREFIX/],
       ['s3://id:key@box', /Do not write keys/],
@@ -54,7 +54,7 @@ describe('the address of copies', () => {
     }
   });
 
-  it('is never guessed: what has a colon and is no path is refused with its spelling', () => {
+  it('is refused with the correct spelling if it has a colon and is not a path', () => {
     for (const [text, told] of [
       ['nas:consul', '"rclone:nas:consul" for a remote'],
       ['nas:consul', '"./nas:consul" for a folder'],
@@ -94,7 +94,7 @@ describe('the address of copies', () => {
     }
   });
 
-  it('takes names as they stand, and encoded ones as it always has', () => {
+  it('accepts both literal and percent-encoded names', () => {
     for (const [text, bucket, prefix] of [
       ['s3://backups/100% sure/consul', 'backups', '100% sure/consul'],
       ['s3://b/my%20folder/100%25', 'b', 'my folder/100%'],
@@ -115,7 +115,7 @@ describe('the address of copies', () => {
     });
   });
 
-  it('leads to a file and back, whatever the names are', () => {
+  it('is joined with a file name and split again, for any names', () => {
     const signs = ['a', ' ', '%', '#', '?', '&', '=', ':', '@', '+', 'é', '.', '\\'];
     const name = fc
       .array(fc.constantFrom(...signs, '%20', '?region=x', '?a=b'), { minLength: 1 })
@@ -143,7 +143,7 @@ describe('the address of copies', () => {
     );
   });
 
-  it('leads to a file and back', () => {
+  it('is joined with a file name and split again', () => {
     for (const [address, joined] of [
       ['s3://box', 's3://box/prod/x.snap'],
       ['s3://box/a/?region=eu', 's3://box/a/prod/x.snap?region=eu'],

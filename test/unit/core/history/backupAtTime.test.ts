@@ -100,7 +100,7 @@ describe('The backup for a time', () => {
     assert.match(JSON.stringify(choose([], '09:00:00')), /no backup of .*Make a backup/);
   });
 
-  it('is an imported file only at the time of its content', () => {
+  it('is an imported file only by the time of its content, not of its import', () => {
     const origin = { kind: 'adopted' } as const;
     const backups = [
       made('A', '10:00:00'),
@@ -113,7 +113,7 @@ describe('The backup for a time', () => {
     assert.equal(late.warning, 'Skipped 1 backup: encrypted (undated).');
   });
 
-  it('is not replaced by a new backup if all were skipped', () => {
+  it('must be selected by its ID if all candidates were skipped', () => {
     const choice = choose(
       [vaultCandidate(made('P', '10:00:00', { incomplete: ['a'] }))],
       '11:00:00',

@@ -46,7 +46,7 @@ describe('The file names of objects', () => {
     );
   });
 
-  it('never give an editor its settings, or show a link as a plain file', () => {
+  it('never create a .vscode folder, or show a link as a plain file', () => {
     assert.deepEqual(names('', [folder('.vscode/'), { path: 'latest', kind: 'symlink' }]), {
       '%2Evscode': '.vscode/',
       'latest.symlink': 'latest',

@@ -104,7 +104,7 @@ describe('the table of the index', () => {
     assert.notEqual(fingerprint(), fingerprint());
   });
 
-  it('lists a folder of one backup, with what is secret', () => {
+  it('lists a folder of one backup, and marks secrets', () => {
     const table = new IndexTable()
       .with(
         backupOn(1),
@@ -121,7 +121,7 @@ describe('the table of the index', () => {
     ]);
   });
 
-  it('does not call an object deleted that a partial backup does not cover', async () => {
+  it('does not report an object as deleted if a partial backup does not cover it', async () => {
     const table = new IndexTable()
       .with(
         backupOn(1),
@@ -138,7 +138,7 @@ describe('the table of the index', () => {
     });
   });
 
-  it('ends on rows of any bytes', () => {
+  it('always finishes reading, whatever bytes its rows contain', () => {
     const property = fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       try {
         assert.ok([...new IndexTable([], [], Buffer.from(bytes)).objects()].length <= bytes.length);

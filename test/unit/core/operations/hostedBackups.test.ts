@@ -140,7 +140,7 @@ class MockPlatform implements Adapter {
   }
 }
 
-describe('backups that a platform keeps', () => {
+describe('backups on a platform', () => {
   let folder: string;
   let platform: MockPlatform;
   let parts: ClusterParts;
@@ -190,8 +190,8 @@ describe('backups that a platform keeps', () => {
     await held.release();
   };
 
-  describe('made', () => {
-    it('in the first mode that stays there, with what was asked for', async () => {
+  describe('are created', () => {
+    it('in the first platform mode by default, with the requested options', async () => {
       const made = await backUp(parts, { label: 'abc', on: 'main', answers: { a: 'b' } }, context);
       assert.equal(made.hosted?.id, 'made');
       assert.deepEqual(await parts.vault.list('prod'), []);
@@ -208,7 +208,7 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('not in an unknown mode, nor with a label that is none', async () => {
+    it('only with a known mode and a valid label', async () => {
       await assertFails(
         backUp(parts, { mode: 'other' }, context),
         'core.unsupported',
@@ -218,16 +218,16 @@ describe('backups that a platform keeps', () => {
       assert.deepEqual(platform.calls, []);
     });
 
-    it('by nobody while somebody works on the cluster', () =>
+    it('only while the cluster is not locked', () =>
       refusedWhileLocked(() => backUp(parts, {}, context)));
 
-    it('after what an interrupted run left is finished', async () => {
+    it('after an interrupted run is cleaned up', async () => {
       platform.left = ['something'];
       await backUp(parts, {}, context);
       assert.deepEqual(platform.calls, ['resume', 'create']);
     });
 
-    it('as its plan said, with the same answers', async () => {
+    it('after a plan that gets the same options and answers', async () => {
       const { items } = await planBackup(parts, { on: 'main', answers: { a: 'b' } }, context);
       assert.deepEqual(items, [told]);
       const { mode, on, answers } = platform.asked[0] as Record<string, unknown>;
@@ -238,13 +238,13 @@ describe('backups that a platform keeps', () => {
     });
   });
 
-  it('are listed with what may be missing', async () => {
+  it('and then listed, with warnings about what may be missing', async () => {
     const { backups, warnings } = await listHosted(parts, context);
     assert.deepEqual(backups, [kept]);
     assert.deepEqual(warnings, ['One was not reached.']);
   });
 
-  describe('restored', () => {
+  describe('are restored', () => {
     const usual = {
       scope: undefined,
       on: undefined,
@@ -252,7 +252,7 @@ describe('backups that a platform keeps', () => {
       encryption: { kind: 'none' },
     };
 
-    it('after a backup of the present state, and by what was asked for', async () => {
+    it('after a safety backup, with the requested choices', async () => {
       platform.lines.safety = { mode: 'live', on: 'main', label: 'before-restore' };
       const made = await plan();
       assert.equal(made.possible, true);
@@ -274,19 +274,19 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('with a safety backup in the first mode that stays there, where no other is named', async () => {
+    it('with a safety backup in the first platform mode if the plan names no other', async () => {
       await run(await plan());
       assert.deepEqual(platform.asked[2], { ...usual, mode: 'consistent' });
     });
 
-    it('without one where none is wanted', async () => {
+    it('without a safety backup if none is wanted', async () => {
       const made = await plan(false);
       assert.equal(made.safetyBackup, false);
       assert.equal((await run(made)).safetyBackup, undefined);
       assert.deepEqual(platform.calls, ['planRestore', 'planRestore', 'restore']);
     });
 
-    it('without one where there can be none, and the plan says why', async () => {
+    it('without a safety backup if none is possible, and the plan says why', async () => {
       platform.lines.noSafetyBackup = 'The environment is off.';
       const made = await plan();
       assert.equal(made.safetyBackup, false);
@@ -295,14 +295,14 @@ describe('backups that a platform keeps', () => {
       assert.ok(!platform.calls.includes('create'));
     });
 
-    it('not where the plan promised a safety backup and none can be made any more', async () => {
+    it('only if the planned safety backup is still possible', async () => {
       const made = await plan();
       platform.lines.noSafetyBackup = 'It would take the place of the one to be restored.';
       await assertFails(run(made), 'core.planChanged', /would take the place/);
       assert.ok(!platform.calls.includes('restore'));
     });
 
-    it('not once the safety backup failed', async () => {
+    it('only if the safety backup succeeded', async () => {
       const made = await plan();
       platform.hosted.create = () =>
         Promise.reject(coreErrors.unsupported({ message: 'No room.' }));
@@ -311,12 +311,12 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('by nobody while somebody works on the cluster', async () => {
+    it('only while the cluster is not locked', async () => {
       const made = await plan();
       await refusedWhileLocked(() => run(made));
     });
 
-    it('while nobody else can work on the cluster', async () => {
+    it('under the lock of the cluster', async () => {
       let locked = false;
       platform.during = async () => {
         await assertFails(parts.vault.lock('prod', 'another'), 'vault.locked');
@@ -334,7 +334,7 @@ describe('backups that a platform keeps', () => {
       ['something blocks', (p) => (p.lines.items = [told, blocker])],
     ];
     for (const [what, change] of changes) {
-      it(`not where ${what} since the plan was made`, async () => {
+      it(`unless ${what} since the plan was made`, async () => {
         const made = await plan();
         change(platform);
         await assertFails(run(made), 'core.planChanged', /[Nn]othing was changed/);
@@ -343,7 +343,7 @@ describe('backups that a platform keeps', () => {
       });
     }
 
-    it('also where only its state is told otherwise, or a warning is gone', async () => {
+    it('even if only their details changed or a warning is gone', async () => {
       platform.lines.items = [warned];
       const made = await plan();
       platform.held = { ...kept, facts: [['Deployment', 'x']] };
@@ -352,7 +352,7 @@ describe('backups that a platform keeps', () => {
       assert.ok(platform.calls.includes('restore'));
     });
 
-    it('not where the plan is blocked, or another cluster’s', async () => {
+    it('only if the plan is not blocked and is for this cluster', async () => {
       platform.lines.items = [blocker];
       const made = await plan();
       assert.equal(made.possible, false);
@@ -362,7 +362,7 @@ describe('backups that a platform keeps', () => {
       assert.deepEqual(platform.calls, ['planRestore']);
     });
 
-    it('names the backup of the state before where it fails', async () => {
+    it('with an error that names the safety backup if the restore fails', async () => {
       const made = await plan();
       platform.during = () => {
         throw coreErrors.unexpected({ message: 'It broke.', next: 'Look there.' });
@@ -374,7 +374,7 @@ describe('backups that a platform keeps', () => {
       assert.equal(bare.next, 'Look there.');
     });
 
-    it('ends when the person cancels, and says so', async () => {
+    it('with an error that names the safety backup if the user cancels', async () => {
       const made = await plan();
       const stop = new AbortController();
       platform.during = () => {
@@ -387,7 +387,7 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('not at all once cancelled during the safety backup', async () => {
+    it('only if the user did not cancel during the safety backup', async () => {
       const made = await plan();
       const stop = new AbortController();
       platform.hosted.create = () => {
@@ -399,7 +399,7 @@ describe('backups that a platform keeps', () => {
       assert.ok(!platform.calls.includes('restore'));
     });
 
-    it('and told of in the journal, whatever becomes of it', async () => {
+    it('with an entry in the activity log, whatever the result', async () => {
       const journal = openActivityFolder({ folder: join(folder, 'journal'), clock: context.clock });
       const activity = {
         kind: 'restore',
@@ -424,8 +424,8 @@ describe('backups that a platform keeps', () => {
     });
   });
 
-  describe('deleted', () => {
-    it('by its id and group, after another look', async () => {
+  describe('are deleted', () => {
+    it('by ID and group, after the plan is checked again', async () => {
       const made = await planDeletion();
       await deleteAs(made);
       assert.deepEqual(platform.calls, ['planRemove', 'planRemove', 'remove']);
@@ -433,7 +433,7 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('not where there is a warning that nobody has read', async () => {
+    it('only if no new warning appeared after the plan', async () => {
       platform.removal = [told];
       const made = await planDeletion();
       platform.removal = [warned];
@@ -442,7 +442,7 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('not where something blocks', async () => {
+    it('only if there is no blocker', async () => {
       platform.removal = [blocker];
       const made = await planDeletion();
       const error = await assertFails(
@@ -454,14 +454,14 @@ describe('backups that a platform keeps', () => {
       assert.deepEqual(platform.calls, ['planRemove']);
     });
 
-    it('by nobody while somebody works on the cluster', async () => {
+    it('only while the cluster is not locked', async () => {
       const made = await planDeletion();
       await refusedWhileLocked(() => deleteAs(made));
     });
   });
 
-  describe('kept as long as the platform says', () => {
-    it('is read and planned while others work, and written while nobody does', async () => {
+  describe('have a retention policy that', () => {
+    it('is read and planned without the lock, and written only under the lock', async () => {
       const held = await parts.vault.lock('prod', 'backup');
       assert.deepEqual(await (await hostedRetentionOf(parts)).read(context), settings);
       const change = { kind: 'staging', policy: { schedules: [] } };
@@ -480,7 +480,7 @@ describe('backups that a platform keeps', () => {
       ['a backup would go that nobody knew of', { items: [warned] }],
     ];
     for (const [what, now] of changes) {
-      it(`is not written where ${what} since the plan was made`, async () => {
+      it(`is not written if ${what} since the plan was made`, async () => {
         platform.policy = { items: [told] };
         const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
         platform.policy = { items: [told], ...now };
@@ -490,7 +490,7 @@ describe('backups that a platform keeps', () => {
       });
     }
 
-    it('is not written where the plan is blocked', async () => {
+    it('is not written if the plan is blocked', async () => {
       platform.policy = { items: [blocker] };
       const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
       await assertFails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
@@ -499,7 +499,7 @@ describe('backups that a platform keeps', () => {
     });
   });
 
-  describe('of a platform that can’t do it', () => {
+  describe('without support for an operation', () => {
     it('are refused as unsupported, before anything is changed', async () => {
       const made = await plan();
       const removal = await planDeletion();
@@ -518,7 +518,7 @@ describe('backups that a platform keeps', () => {
       await isFree();
     });
 
-    it('are refused where the system keeps none, and has no retention', async () => {
+    it('are refused if the cluster type has no such backups and no retention settings', async () => {
       parts.definition = lettersSystem({ modes: parts.definition.capabilities.modes });
       await assertFails(
         Promise.resolve().then(() => listHosted(parts, context)),
@@ -534,7 +534,7 @@ describe('backups that a platform keeps', () => {
     });
   });
 
-  it('leave nothing in the vault that could be restored: exports are for looking', async () => {
+  it('cannot be restored from an export in the backup folder', async () => {
     const source = {
       name: 'x.letters',
       size: 3,

@@ -3,7 +3,7 @@ import { lockIfPossible, writeIfPossible } from '../../../../src/core/operations
 import type { Log, VaultLock } from '../../../../src/core/ports';
 import { vaultErrors } from '../../../../src/vault/errors';
 
-describe('work that goes on without the vault', () => {
+describe('an operation that can work without the backup folder', () => {
   let warned: string[];
   const quiet = () => undefined;
   const log: Log = { debug: quiet, info: quiet, error: quiet, warn: (text) => warned.push(text) };
@@ -14,7 +14,7 @@ describe('work that goes on without the vault', () => {
     lock: () => Promise.resolve<VaultLock>({ signal, release }),
   });
 
-  it('waits for a share that hangs only for a while, at its begin and at its end', async () => {
+  it('waits only briefly for a hanging share, when it locks and when it unlocks', async () => {
     const hanging = await lockIfPossible({ lock: () => never }, 'prod', 'restore', log, 5);
     await hanging.release();
     assert.match(warned.join('\n'), /not respond.*"prod" .*not be locked/);
@@ -23,7 +23,7 @@ describe('work that goes on without the vault', () => {
     assert.equal(warned.length, 2);
   });
 
-  it('lets go of a lock that comes too late', async () => {
+  it('releases a lock that is granted too late', async () => {
     let give: (lock: VaultLock) => void = quiet;
     const late = new Promise<VaultLock>((resolve) => (give = resolve));
     await lockIfPossible({ lock: () => late }, 'prod', 'restore', log, 5);
@@ -36,7 +36,7 @@ describe('work that goes on without the vault', () => {
     });
   });
 
-  it('goes on where the lock can’t be kept up, and stops where another has taken it', async () => {
+  it('continues if the lock cannot be renewed, and stops if another process has taken it', async () => {
     for (const [reason, stops] of [
       [vaultErrors.notWritable({ message: 'The file system is read-only.' }), false],
       [vaultErrors.ioFailed({ message: 'The share has gone.' }), false],
@@ -50,7 +50,7 @@ describe('work that goes on without the vault', () => {
     }
   });
 
-  it('is refused where somebody else is at work, whatever the disk', async () => {
+  it('is refused if another process has the lock', async () => {
     const locked = vaultErrors.locked({ message: 'In use.' });
     const lock = () => Promise.reject(locked);
     await assert.rejects(lockIfPossible({ lock }, 'prod', 'restore', log), locked);

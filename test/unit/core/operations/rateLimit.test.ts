@@ -34,10 +34,10 @@ function sourceOf(chunks: readonly Uint8Array[]): StoredSource & { taken: () => 
   };
 }
 
-describe('a paced source', () => {
+describe('a rate-limited source', () => {
   const none = new AbortController().signal;
 
-  it('gives the same bytes, and never more by a time than the rate allows', async () => {
+  it('returns the same bytes, and never exceeds the rate', async () => {
     const bytes = Buffer.from(Array.from({ length: 1_000_000 }, (_, i) => (i * 7) % 251));
     const source = sourceOf([bytes.subarray(0, 700_000), bytes.subarray(700_000)]);
     const pacer = new MockPacer();
@@ -61,7 +61,7 @@ describe('a paced source', () => {
     );
   });
 
-  it('lets a reader that was slow for a while not catch up', async () => {
+  it('does not let a reader catch up after it was slow for a while', async () => {
     const source = sourceOf(Array.from({ length: 40 }, () => Buffer.alloc(25_000)));
     const pacer = new MockPacer();
     const stream = await throttleSource(source, 100_000, none, pacer).open();
@@ -79,7 +79,7 @@ describe('a paced source', () => {
     assert.ok(pacer.slept.length - slept >= 40 - 10 - 4, `${pacer.slept.length - slept} waits`);
   });
 
-  it('reads no further than it is asked', async () => {
+  it('does not read far ahead of its reader', async () => {
     const source = sourceOf(Array.from({ length: 100 }, () => Buffer.alloc(10_000)));
     const stream = await throttleSource(source, 40_000, none, new MockPacer()).open();
     const pieces = (stream as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]();
@@ -88,7 +88,7 @@ describe('a paced source', () => {
     stream.destroy();
   });
 
-  it('ends a wait, and the reading, when it is cancelled', async () => {
+  it('stops waiting and reading when it is cancelled', async () => {
     const source = sourceOf([Buffer.alloc(1_000_000)]);
     const stop = new AbortController();
     // A real wait: at this rate it would take three months.

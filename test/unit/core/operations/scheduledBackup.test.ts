@@ -65,7 +65,7 @@ describe('a scheduled backup', () => {
     await vault.update(manifest.id, (before) => ({ ...before, origin }));
   }
 
-  it('does what has to be done first, and says by what schedule it was made', async () => {
+  it('runs the before hook and the cleanup first, and records its schedule', async () => {
     const before = () => Promise.resolve(void story.push('hook'));
     const { id } = (await run(parts(), { before })) ?? {};
     assert.deepEqual(story, ['recorded', 'hook', 'resumed', 'asked']);
@@ -75,7 +75,7 @@ describe('a scheduled backup', () => {
     await (await vault.lock('prod', 'test')).release();
   });
 
-  it('clears away what another was killed over, once it has the lock', async () => {
+  it('deletes the partial file of a killed backup once it has the lock', async () => {
     const lock = await vault.lock('prod', 'backup');
     const left = join(vault.location, 'prod', 'killed.snap.partial');
     await writeFile(left, 'half');
@@ -84,20 +84,20 @@ describe('a scheduled backup', () => {
     await assert.rejects(stat(left), /ENOENT/);
   });
 
-  it('is none where a hook before it fails', async () => {
+  it('is not made if a before hook fails', async () => {
     const before = () => Promise.reject(new Error('No.'));
     await assert.rejects(run(parts(), { before }), /No\./);
     assert.deepEqual([story, await made()], [['recorded'], []]);
     await (await vault.lock('prod', 'test')).release();
   });
 
-  it('is none where one was begun since the planned moment, at its very beginning, too', async () => {
+  it('is not made if one was started at or after the scheduled time', async () => {
     await addBackup(SINCE);
     assert.equal(await run(), undefined);
     assert.deepEqual(story, []);
   });
 
-  it('is made where those there are do not count: before, by hand, or dated after now', async () => {
+  it('is made if the existing backups are older, manual or dated in the future', async () => {
     await addBackup('2026-11-22T10:59:59.999Z');
     await addBackup('2026-11-22T11:30:00.000Z', 'manual');
     await addBackup('2026-11-22T12:00:00.001Z');
@@ -105,7 +105,7 @@ describe('a scheduled backup', () => {
     assert.equal((await made()).length, 4);
   });
 
-  it('is none where the moment has had its own, wherever that is now, also for one who was started since', async () => {
+  it('is not repeated for its scheduled time, even if it was deleted', async () => {
     await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
     await vault.remove(id ?? '');
@@ -119,7 +119,7 @@ describe('a scheduled backup', () => {
     assert.ok((await run(parts(), { since: next }, new Date(next))) !== undefined);
   });
 
-  it('is made where the one of its moment is gone and no good one is left', async () => {
+  it('is repeated if it was deleted and no good backup is left', async () => {
     await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
     await vault.remove(id ?? '');
@@ -129,19 +129,19 @@ describe('a scheduled backup', () => {
     assert.ok((await run()) !== undefined);
   });
 
-  it('is none after a clock was set back by an hour, but made where it was ahead before', async () => {
+  it('is not repeated if the clock is set back by up to an hour, but is if it is set back more', async () => {
     assert.ok((await run(parts(), {}, new Date('2026-11-22T12:30:00Z'))) !== undefined);
     assert.equal(await run(parts(), {}, new Date('2026-11-22T11:30:00Z')), undefined);
     assert.ok((await run(parts(), {}, new Date('2026-11-22T11:29:59Z'))) !== undefined);
   });
 
-  it('is made also where that can be noted nowhere', async () => {
+  it('is made even if its scheduled time cannot be recorded', async () => {
     const full = () => Promise.reject(new Error('There is no room.'));
     assert.ok((await run(parts({ writeLastScheduled: full }))) !== undefined);
     assert.equal((await made()).length, 1);
   });
 
-  it('is noted only once it is made', async () => {
+  it('has its scheduled time recorded only after it is made', async () => {
     const before = () => Promise.reject(new Error('No.'));
     await assert.rejects(run(parts(), { before }));
     assert.equal(await vault.readLastScheduled('prod'), undefined);
@@ -150,7 +150,7 @@ describe('a scheduled backup', () => {
     assert.deepEqual(await vault.readLastScheduled('prod'), served);
   });
 
-  it('is found by whoever asked while it was made: the look comes after the lock', async () => {
+  it('is not made twice, because the check for an existing backup comes after the lock', async () => {
     let release: () => void = () => undefined;
     const first = new Promise<void>((done) => (release = done));
     // The second run requests the lock before the first has started, and gets it when the first has finished.
@@ -165,14 +165,14 @@ describe('a scheduled backup', () => {
     assert.equal((await made()).length, 1);
   });
 
-  it('waits for nobody who works on the cluster', async () => {
+  it('fails at once if the cluster is locked', async () => {
     const held = await vault.lock('prod', 'restore');
     await assertFails(run(), 'vault.locked');
     await held.release();
     assert.deepEqual([story, await made()], [[], []]);
   });
 
-  it('asks nobody: what stops it, or takes something away, ends it', async () => {
+  it('fails instead of asking if the plan has a blocker or a destructive step', async () => {
     const announcing = lettersSystem({ backupPlan: { plan: () => Promise.resolve({ items }) } });
     items = [{ severity: 'blocker', code: 'x.stop', title: 'It is broken', detail: 'Mend it' }];
     const blocked = await assertFails(
@@ -192,7 +192,7 @@ describe('a scheduled backup', () => {
     assert.ok((await run(parts({}, announcing))) !== undefined);
   });
 
-  it('is none of ours where the platform has schedules of its own', async () => {
+  it('is refused if the platform has its own schedules', async () => {
     const own = lettersSystem({ retention: { open: notCalled } });
     await assertFails(run(parts({}, own)), 'core.unsupported', /its own schedules/);
     assert.deepEqual(story, []);

@@ -11,7 +11,7 @@ import { sha256, temporaryVault, writeBackup } from '../../vault/fixtures';
 import type { FolderVault } from '../../../../src/vault/folderVault';
 import { coreContext, assertFails, lettersFormat } from '../mocks';
 
-describe('a scheduled check', () => {
+describe('a scheduled verification', () => {
   let vault: FolderVault;
   let remove: () => Promise<void>;
   let backup: Backup;
@@ -37,7 +37,7 @@ describe('a scheduled check', () => {
     );
   const stored = async () => (await vault.get(backup.manifest.id))?.manifest.verification;
 
-  it('keeps what it found, and frees its lock', async () => {
+  it('records its result, and releases its lock', async () => {
     const result = await scheduledVerification(run(), (found) => check(found), context);
     assert.equal(result?.verification.result, 'ok');
     assert.equal((await stored())?.result, 'ok');
@@ -47,7 +47,7 @@ describe('a scheduled check', () => {
     await (await vault.lock('prod', 'verify', 'check')).release();
   });
 
-  it('holds up no backup, and is held up by none', async () => {
+  it('neither blocks a backup nor is blocked by one', async () => {
     const working = await vault.lock('prod', 'backup');
     let begun = 0;
     await scheduledVerification(
@@ -64,7 +64,7 @@ describe('a scheduled check', () => {
     assert.equal(begun, 1);
   });
 
-  it('leaves to another what that one is at', async () => {
+  it('skips a backup that another process is verifying', async () => {
     let second: unknown = 'not asked';
     await scheduledVerification(
       run(),
@@ -81,7 +81,7 @@ describe('a scheduled check', () => {
     assert.equal(second, undefined);
   });
 
-  it('leaves one that another has just read', async () => {
+  it('skips a backup that another process has just verified', async () => {
     const rhythm = { every: '30d' };
     assert.ok(
       await scheduledVerification({ ...run(), schedule: rhythm }, (found) => check(found), context),
@@ -93,7 +93,7 @@ describe('a scheduled check', () => {
     );
   });
 
-  it('takes it as no error that the backup is deleted meanwhile', async () => {
+  it('does not fail if the backup is deleted meanwhile', async () => {
     const result = await scheduledVerification(
       run(),
       async (found) => {
@@ -106,7 +106,7 @@ describe('a scheduled check', () => {
     assert.equal(await scheduledVerification(run(), (found) => check(found), context), undefined);
   });
 
-  it('lets what kept it from looking be told', async () => {
+  it('fails with the error that kept it from reading the backup', async () => {
     const broken = () => Promise.reject(coreErrors.unexpected({ message: 'No disk.' }));
     await assertFails(scheduledVerification(run(), broken, context), 'core.unexpected');
     await rm(backup.path);
@@ -115,7 +115,7 @@ describe('a scheduled check', () => {
     await (await vault.lock('prod', 'verify', 'check')).release();
   });
 
-  it('tells damage as a result, with the code in the manifest', async () => {
+  it('reports damage as a result, and records the code in the manifest', async () => {
     await writeFile(backup.path, 'all of it, to the END');
     const result = await scheduledVerification(run(), (found) => check(found), context);
     assert.equal(result?.verification.result, 'damaged');
@@ -123,7 +123,7 @@ describe('a scheduled check', () => {
     assert.equal((await stored())?.code, 'snapshot.truncated');
   });
 
-  describe('where it can not be opened', () => {
+  describe('of a backup that cannot be decrypted', () => {
     const locked: Encryptor = {
       ...createEncryptor(),
       detect: () => Promise.resolve({ kind: 'passphrase', keyIds: [] }),
@@ -131,13 +131,13 @@ describe('a scheduled check', () => {
         Promise.reject(coreErrors.needsPassphrase({ message: 'It is locked, and nobody knows.' })),
     };
 
-    it('compares the stored bytes, and says that it was only those', async () => {
+    it('compares the stored bytes, and records that it verified only those', async () => {
       const result = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(result?.verification.result, 'ok');
       assert.equal((await stored())?.of, 'stored');
     });
 
-    it('finds bytes that have changed, or are fewer', async () => {
+    it('detects changed or missing bytes', async () => {
       await writeFile(backup.path, 'all of it, to the END');
       const changed = await scheduledVerification(run(), (found) => check(found, locked), context);
       assert.equal(changed?.error?.code, 'verify.storedHash');
@@ -150,7 +150,7 @@ describe('a scheduled check', () => {
       assert.equal((await stored())?.result, 'ok', 'brought back, it is whole');
     });
 
-    it('does not take back damage that was found inside', async () => {
+    it('does not clear damage that an earlier full verification found', async () => {
       await vault.update(backup.manifest.id, (manifest) => ({
         ...manifest,
         verification: {
@@ -168,7 +168,7 @@ describe('a scheduled check', () => {
       assert.notEqual(now.at, '2026-01-01T00:00:00.000Z', 'it was looked at');
     });
 
-    it('makes nothing of a file that was never opened a verified one', async () => {
+    it('does not count a backup as verified if it was never decrypted', async () => {
       await scheduledVerification(run(), (found) => check(found, locked), context);
       const now = await vault.get(backup.manifest.id);
       assert.ok(now !== undefined);

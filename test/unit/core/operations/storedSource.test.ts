@@ -5,11 +5,11 @@ import { openPlain } from '../../../../src/core/operations/storedSource';
 import { testContext } from '../../systems/shared/context';
 import { encryptBytes, encryptor, withTimeout, passphrase } from '../../openpgp/fixtures';
 
-describe('The plain bytes of a stored backup', () => {
+describe('The decrypted stream of a stored backup', () => {
   const plain = Buffer.alloc(300_000, 'not random ');
 
   for (const isEncrypted of [false, true]) {
-    it(`close their file when nobody reads them (${isEncrypted ? 'encrypted' : 'plain'})`, async () => {
+    it(`closes its file when it is destroyed unread (${isEncrypted ? 'encrypted' : 'plain'})`, async () => {
       const bytes = isEncrypted ? await encryptBytes(plain) : plain;
       const stored = Readable.from(pieces(bytes));
       const source = { name: 'a', size: bytes.length, open: () => Promise.resolve(stored) };

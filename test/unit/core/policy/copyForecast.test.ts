@@ -12,7 +12,7 @@ describe('the forecast of copies', () => {
   const policy = { schedules: [{ interval: '1d', count: 3 }] };
   const backups = backupsEvery(24, 3).map((one) => ({ ...one, bytes: 1_000_000 }));
 
-  it('goes by the place’s own rule, else by the policy', () => {
+  it('uses the location’s own retention, or else the policy', () => {
     const keep = { schedules: [{ interval: '1M', count: 12 }] };
     const [same, own] = forecastCopies(
       [{ to: PLACE }, { to: '/usb', keep }],
@@ -26,7 +26,7 @@ describe('the forecast of copies', () => {
     assert.equal(own?.most, 12e6);
   });
 
-  it('counts a copy whose backup is damaged or gone from its place, and no damaged backup without one', () => {
+  it('counts existing copies of damaged or missing backups, but expects no new ones', () => {
     const [first, second, third] = backups;
     assert.ok(first && second && third);
     const harmed = [
@@ -37,7 +37,7 @@ describe('the forecast of copies', () => {
     assert.equal(forecastCopies([{ to: PLACE }], policy, harmed, time)[0]?.count, 2);
   });
 
-  it('is told in a sentence or two', () => {
+  it('is described in one or two sentences', () => {
     const figures = { place: PLACE, own: false, count: 1, bytes: 3.4e9, most: 5.1e9 };
     assert.equal(
       copiesText(figures, 'year'),

@@ -14,8 +14,8 @@ function standing(backups: PolicyBackup[], policy: PolicyConfig | undefined = HO
   return [state, ...lines.map(({ severity, code }) => `${severity} ${code}`)];
 }
 
-describe('how backups stand', () => {
-  it('nothing is said where nothing is asked for', () => {
+describe('the policy status of a cluster', () => {
+  it('is none without a policy that has anything to check', () => {
     assert.deepEqual(policyStatusOf(undefined, 'key', [madeAt(NINE, { check: 'damaged' })], NOW), {
       state: 'none',
       lines: [],
@@ -23,14 +23,14 @@ describe('how backups stand', () => {
     assert.deepEqual(standing([], { manualCount: 3 }), ['none']);
   });
 
-  it('good: the newest is verified, and its moment is the last', () => {
+  it('is good if the newest backup is verified and on schedule', () => {
     assert.deepEqual(standing([madeAt(EIGHT), madeAt(NINE)]), ['good']);
     const { newest, next } = policyStatusOf(HOURLY, 'key', [madeAt(EIGHT), madeAt(NINE)], NOW);
     assert.equal(newest, Date.parse(NINE));
     assert.equal(next, Date.parse('2026-11-22T10:00:00Z'));
   });
 
-  it('no backup is a warning until a run has failed, none that is good is bad', () => {
+  it('is a warning without backups, and bad after a failed run or without a good backup', () => {
     assert.deepEqual(standing([]), ['warning', 'warning noBackup']);
     const failure = { code: 'test.broken', message: 'It is broken.', next: 'Mend it.' };
     const failed = policyStatusOf(HOURLY, 'key', [], NOW, { failure });
@@ -46,13 +46,13 @@ describe('how backups stand', () => {
     ]);
   });
 
-  it('a missed one is bad, not while one is made', () => {
+  it('is bad after a missed backup, unless one is running', () => {
     assert.deepEqual(standing([madeAt('2026-11-22T06:00:00Z')]), ['bad', 'bad missed']);
     const old = [madeAt('2026-11-22T06:00:00Z')];
     assert.equal(policyStatusOf(HOURLY, 'key', old, NOW, { running: true }).state, 'good');
   });
 
-  it('a copy that did not come in time is a warning, a young one may still be on its way', () => {
+  it('is a warning if a copy is late, but not for a recent backup', () => {
     const copied = { manualCount: 9, copies: [{ to: 's3://box?region=eu' }, { to: '/nas' }] };
     const at = (time: string, ...copies: string[]) => ({ ...madeAt(time), copies });
     assert.deepEqual(standing([at(NINE)], copied), ['none']);
@@ -71,7 +71,7 @@ describe('how backups stand', () => {
     assert.deepEqual(standing(hosted, copied), ['none']);
   });
 
-  it('a rehearsal that failed is bad, an overdue one a warning', () => {
+  it('is bad after a failed rehearsal, and a warning if one is overdue', () => {
     const drilled = { drill: { every: '1w' } };
     const rehearsed = (at: string, isGood = true) => ({
       ...madeAt('2026-11-01'),
@@ -86,7 +86,7 @@ describe('how backups stand', () => {
     assert.deepEqual(standing([rehearsed('2026-11-20', false), madeAt(NINE)], drilled), failed);
   });
 
-  it('the newest damaged or missing is bad, an older one a warning', () => {
+  it('is bad if the newest backup is damaged or missing, and a warning for an older one', () => {
     const [eight, nine] = [madeAt(EIGHT), madeAt(NINE)];
     assert.deepEqual(standing([eight, { ...nine, check: 'damaged' }]), ['bad', 'bad damaged']);
     assert.deepEqual(standing([{ ...eight, missing: true }, nine]), ['warning', 'warning missing']);
@@ -99,7 +99,7 @@ describe('how backups stand', () => {
     );
   });
 
-  it('a backup that failed on the platform is a problem until a later one succeeds', () => {
+  it('is bad after a backup failed on the platform, until a later one succeeds', () => {
     const failed = { check: 'damaged', failed: true, hosted: true } as const;
     assert.deepEqual(standing([madeAt(EIGHT, failed), madeAt(NINE)]), ['good']);
     const { lines } = policyStatusOf({}, 'key', [madeAt(EIGHT), madeAt(NINE, failed)], NOW);
@@ -110,7 +110,7 @@ describe('how backups stand', () => {
     assert.match(lines[0]?.text ?? '', /newest .*2026-11-22T09:00:00\.000Z failed .*platform/);
   });
 
-  it('an incomplete one is a warning, and never the last good one', () => {
+  it('is a warning for an incomplete backup, which never counts as the last good one', () => {
     const lacking = madeAt(NINE, { incomplete: ['volume/node1/data'] });
     assert.deepEqual(standing([madeAt(EIGHT), lacking]), ['warning', 'warning incomplete']);
     const { newest, lines } = policyStatusOf(HOURLY, 'key', [madeAt(EIGHT), lacking], NOW);
@@ -122,12 +122,12 @@ describe('how backups stand', () => {
     ]);
   });
 
-  it('what is dated after now is left aside', () => {
+  it('ignores backups that are dated in the future', () => {
     const ahead = madeAt('2029-01-01', { check: 'damaged' });
     assert.deepEqual(standing([madeAt(NINE), ahead]), ['good']);
   });
 
-  it('overdue checks, a newest that was never checked and a prune that is stopped are warnings', () => {
+  it('is a warning for overdue verifications, an unverified newest backup or a stopped prune', () => {
     const checked: PolicyConfig = { ...HOURLY, verify: { every: '1d' } };
     const old = madeAt('2026-11-20T09:00:00Z');
     assert.deepEqual(standing([old, madeAt(NINE)], checked), ['warning', 'warning checkOverdue']);

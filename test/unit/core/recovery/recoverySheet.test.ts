@@ -20,7 +20,7 @@ describe('The recovery sheet', () => {
       },
     }) as Backup;
 
-  it('takes the newest backup that exists when the commands run, or a file by its name where names do not tell', () => {
+  it('has commands that find the newest backup, or name the file if names do not sort by time', () => {
     const place = { name: 'prod', vault: "/it's", encryption: 'none' as const };
     const copies = ['rclone:box:theirs', '/mnt/usb'];
     const commands = (newest: Backup, ...others: Backup[]) => {
@@ -52,7 +52,7 @@ cp "$from/$name" backup.plain`,
     );
   });
 
-  it('defines remotes with those that they lead to, and asks for their secrets', () => {
+  it('defines rclone remotes with those they refer to, and asks for their secrets', () => {
     const remotes = new Map([
       ['safe', { type: 'crypt', remote: 'nas:safe', password: '' }],
       ['nas', { type: 'sftp', host: 'nas.example.com' }],
@@ -72,7 +72,7 @@ cp "$from/$name" backup.plain`,
     ]);
   });
 
-  it('shows passphrases, names and addresses as they are, also where Markdown is rendered', () => {
+  it('shows passphrases, names and addresses unchanged, also in rendered Markdown', () => {
     const odd = 'blue*fish*swim_ <at>  noon &amp; \\#7 ``` ';
     const of = { name: 'prod', system: 'Consul', address: odd, vault: `/${odd}`, steps: [] };
     const encryption = { passphrase: { env: 'PP' } };

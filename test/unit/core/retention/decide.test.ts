@@ -25,8 +25,8 @@ function rows(policy: VaultRetention | undefined, backups: readonly PolicyBackup
   );
 }
 
-describe('Retention: which backups of a vault stay, and why', () => {
-  it('the newest of each interval, of the newest intervals that have one, with the reasons', () => {
+describe('Retention: the decision', () => {
+  it('keeps the newest backup of each of the newest intervals that have one, with reasons', () => {
     const policy = {
       schedules: [
         { interval: '1d', count: 2 },
@@ -64,7 +64,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     ...(timeZone === undefined ? {} : { timeZone }),
   });
 
-  it('made by hand, pinned, set aside, too many: each says so', () => {
+  it('gives a reason for manual, pinned, set-aside and surplus backups', () => {
     const byHand = { scheduled: false };
     const given = [
       backup('2026-11-22T13:00:00Z', byHand),
@@ -91,7 +91,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.match(newest ?? '', /\[newestVerified\] the newest complete and verified backup/);
   });
 
-  it('backups compete with those of the same scope and origin, and nothing else', () => {
+  it('counts a backup only against those of the same scope and origin', () => {
     const kinds = [{}, { part: true }, { safety: true }, { part: true, safety: true }] as const;
     const given = ['20', '19', '18'].flatMap((day) =>
       kinds.map((kind, hour) =>
@@ -110,7 +110,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     ]);
   });
 
-  it('the newest whole one and the one last restored from stay, and count for the limit', () => {
+  it('keeps the newest complete backup and the last restored one, and counts them in the limit', () => {
     const part = { scheduled: false, part: true } as const;
     const given = [
       backup('2026-11-22T10:00:00Z', part),
@@ -132,7 +132,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.match(fourth ?? '', /^\+ .*\[restored\] .*last restored .*always kept/);
   });
 
-  it('an incomplete one stands for its interval only where no complete one is there', () => {
+  it('keeps an incomplete backup for its interval only if there is no complete one', () => {
     const incomplete = ['volume/data'];
     const given = [
       backup('2026-11-22T10:00:00Z', { incomplete }),
@@ -158,7 +158,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.match(last ?? '', /^\+ .*\[newestVerified\]/);
   });
 
-  it('without schedules all that schedules made stay; without anything nothing goes', () => {
+  it('keeps all scheduled backups without schedules, and everything without a policy', () => {
     const given = [backup('2020-01-01T00:00:00Z'), backup('2026-11-22T00:00:00Z')];
     assert.equal(ids({ schedules: [], manualCount: 0 }, given).length, 2);
     assert.equal(ids({ maxBackups: 1 }, given).length, 1);
@@ -169,7 +169,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     }
   });
 
-  it('a guard says why nothing goes and what to do, and what would go otherwise', () => {
+  it('explains a guard with its reason, the next step and what would be deleted', () => {
     // Uses three backups, because the older of two may be the newest verified one, which is always kept.
     const third = backup('2026-11-19T00:00:00Z');
     const old = backup('2026-11-20T00:00:00Z');
@@ -200,7 +200,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     }
   });
 
-  it('months of 28 to 31 days have one each, 29 February its own day', () => {
+  it('keeps one backup for each month of 28 to 31 days, including 29 February', () => {
     const days = Array.from({ length: 3 * 366 }, (_, day) =>
       backup(new Date(Date.UTC(2026, 0, 1 + day, 3)).toISOString()),
     );
@@ -216,7 +216,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     ['Europe/Berlin', '2026-03-29', '2026-10-25'],
     ['America/New_York', '2026-03-08', '2026-11-01'],
   ] as const) {
-    it(`days of 23 and 25 hours have one each in ${zone}`, () => {
+    it(`keeps one backup for each day of 23 or 25 hours in ${zone}`, () => {
       for (const [day, hours] of [
         [short, 23],
         [long, 25],
@@ -233,7 +233,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     });
   }
 
-  it('a clock set back by a day lets none go, and those made after it count once time has caught up', () => {
+  it('deletes nothing after the clock is set back a day, and counts later backups in time', () => {
     const before = ['20', '21', '22'].map((day) => backup(`2026-11-${day}T10:00:00Z`));
     const back = new Date('2026-11-21T12:00:00Z');
     assert.deepEqual(ids(daily(3), before, back).length, 3);
@@ -247,7 +247,7 @@ describe('Retention: which backups of a vault stay, and why', () => {
     assert.match(rows(daily(3), again)[2] ?? '', /\[1d\] newest of 22 November/);
   });
 
-  it('grandfather, father and son over ten years', () => {
+  it('keeps hourly, daily, weekly, monthly and yearly backups over ten years', () => {
     const policy: VaultRetention = {
       timeZone: 'Europe/Berlin',
       schedules: [

@@ -17,8 +17,8 @@ function assertWithin(some: Set<string>, all: Set<string>): void {
   for (const id of some) assert.ok(all.has(id), `${id} goes`);
 }
 
-describe('Retention: laws of the decision', () => {
-  it('is what the plain slow model says, and each row says why', () => {
+describe('Retention: the decision for random backups and policies', () => {
+  it('matches a simple reference model, and gives a reason for each backup', () => {
     const seen = new Map<string, number>();
     const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
       const { decisions, stopped } = decideRetention(given, all, new Date(now));
@@ -46,7 +46,7 @@ describe('Retention: laws of the decision', () => {
     }
   });
 
-  it('deciding again over what was kept keeps all of it', () => {
+  it('keeps everything when it is applied again to the kept backups', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
       const first = kept(given, all, now);
       const left = all.filter(({ id }) => first.has(id));
@@ -55,7 +55,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, backups, moments, run), RUNS);
   });
 
-  it('the order in which backups come does not matter', () => {
+  it('does not depend on the order of the backups', () => {
     const shuffled = backups.chain((all) =>
       fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
     );
@@ -65,7 +65,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, shuffled, moments, run), RUNS);
   });
 
-  it('pinning one never makes another go', () => {
+  it('never deletes a backup because another one is pinned', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number, which: number) => {
       const pinned = all.map((one, at) => (at === which ? { ...one, pinned: true } : one));
       assertWithin(kept(given, all, now), kept(given, pinned, now));
@@ -73,7 +73,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
   });
 
-  it('a greater count, or none for what is made by hand, never makes one go', () => {
+  it('never deletes more with a higher count, or without a limit for manual backups', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number, more: number) => {
       const { schedules, manualCount, maxBackups } = given;
       const greater = [
@@ -99,7 +99,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, backups, moments, fc.integer({ min: 1, max: 4 }), run), RUNS);
   });
 
-  it('never leaves a vault empty: the newest whole one to restore from stays, and the one last restored from', () => {
+  it('always keeps the newest restorable backup and the last restored one', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
       const left = kept(given, all, now);
       assert.equal(left.size === 0, all.length === 0);
@@ -116,7 +116,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, backups, moments, run), RUNS);
   });
 
-  it('whatever is made of a part, before a restore or by a schedule makes none go that was made by hand of the whole', () => {
+  it('never deletes a complete manual backup because of partial, safety or scheduled ones', () => {
     const others = intactBackups.map((all) =>
       all.map((one, at) => {
         const kinds = [{ part: true as const }, { safety: true as const }, { scheduled: true }];
@@ -141,7 +141,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, intactBackups, others, moments, run), RUNS);
   });
 
-  it('damaged ones, missing ones and those dated after now stay and change nothing for others', () => {
+  it('keeps damaged, missing and future backups, which do not affect the others', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number, which: number) => {
       const others = all.filter((_, at) => at !== which);
       const one = all[which];
@@ -161,7 +161,7 @@ describe('Retention: laws of the decision', () => {
     fc.assert(fc.property(policies, backups, moments, fc.nat({ max: 23 }), run), RUNS);
   });
 
-  it('a clock set back or forward makes none go that stayed before, where nothing else has changed', () => {
+  it('deletes no kept backup only because the clock is set back or forward', () => {
     const run = (given: VaultRetention, all: PolicyBackup[], now: number, hours: number) => {
       const past = all.filter(({ created }) => created <= now);
       const left = past.filter(({ id }) => kept(given, past, now).has(id));

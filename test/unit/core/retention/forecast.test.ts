@@ -27,8 +27,8 @@ const automated = (id: string, created: string, expires?: string): ExistingBacku
 });
 const byHand = (id: string, created: string): ExistingBackup => ({ id, created, automated: false });
 
-describe('which backups there will be', () => {
-  it('one a day, the newest seven', () => {
+describe('the forecast of backups', () => {
+  it('keeps the newest seven of a daily schedule', () => {
     const all = forecastBackups(policyOf('1d=7'), [], FROM, YEAR);
     assert.equal(all.length, 366);
     assert.deepEqual(madeOn(backupsPresentAt(all, at('2027-03-03'))), [
@@ -46,7 +46,7 @@ describe('which backups there will be', () => {
     assert.equal(all.at(-1)?.why, undefined);
   });
 
-  it('several schedules make one of fathers and grandfathers: the last of each week and month stays', () => {
+  it('keeps the last backup of each week and month with several schedules', () => {
     const all = forecastBackups(policyOf('1d=3', '1w=2', '1M=3'), [], FROM, YEAR);
     const there = backupsPresentAt(all, at('2027-03-03'));
     assert.deepEqual(madeOn(there), [
@@ -67,7 +67,7 @@ describe('which backups there will be', () => {
     assert.deepEqual(newest?.keptBy, ['1d']);
   });
 
-  it('what is there already counts, and goes at once where nothing holds it', () => {
+  it('counts existing backups, and deletes at once those that no rule keeps', () => {
     const existing = ['18', '19', '20', '21'].map((day) =>
       automated(day, `2026-11-${day}T03:00:00Z`),
     );
@@ -90,7 +90,7 @@ describe('which backups there will be', () => {
     );
   });
 
-  it('the newest made by hand stay; all where no number is set; none where it is 0', () => {
+  it('keeps the newest manual backups, all without a limit, and none with a limit of 0', () => {
     const existing = ['10', '11', '12'].map((day) => byHand(day, `2026-11-${day}T03:00:00Z`));
     const there = (manualCount?: number) => {
       const policy = { ...policyOf('1d=1'), ...(manualCount === undefined ? {} : { manualCount }) };
@@ -103,7 +103,7 @@ describe('which backups there will be', () => {
     assert.deepEqual(there(0), []);
   });
 
-  it('of more than the limit in all the oldest goes first, also one made by hand', () => {
+  it('deletes the oldest backup first above the total limit, even a manual one', () => {
     const policy = { ...policyOf('1d=3'), maxBackups: 4 };
     const all = forecastBackups(
       policy,
@@ -121,14 +121,14 @@ describe('which backups there will be', () => {
     assert.equal(all.find(({ id }) => id === 'new')?.until, undefined);
   });
 
-  it('an end that was set when it was made is not put off', () => {
+  it('does not extend an expiry date that was set when the backup was made', () => {
     const existing = [automated('a', '2026-11-21T03:00:00Z', '2026-11-22T09:00:00Z')];
     const [a] = forecastBackups(policyOf('1d=30'), existing, FROM, YEAR);
     assert.equal(a?.until?.toISOString(), '2026-11-22T09:00:00.000Z');
     assert.match(a.why ?? '', /expiry date/);
   });
 
-  it('without a schedule none is made, and the automated ones have nothing that holds them', () => {
+  it('makes no backups without a schedule, and keeps no automated ones', () => {
     const [a, ...others] = forecastBackups(
       { schedules: [] },
       [automated('a', '2026-11-21T03:00:00Z')],
@@ -140,13 +140,13 @@ describe('which backups there will be', () => {
     assert.equal(a.why, 'no schedule keeps it');
   });
 
-  it('a schedule that can not be kept to makes nothing; the others do', () => {
+  it('ignores an invalid schedule, and uses the others', () => {
     const all = forecastBackups(policyOf('1m=3', '1d=0', '1d=1.5', '1w=2'), [], FROM, YEAR);
     assert.equal(all.length, 53);
     assert.deepEqual(all[0]?.keptBy, ['1w']);
   });
 
-  it('months keep the 31st, leap years their day', () => {
+  it('keeps a monthly schedule on the last day of the month, also in leap years', () => {
     const from = new Date('2027-12-31T05:00:00Z');
     const all = forecastBackups(policyOf('1M=99'), [], from, new Date('2028-05-01T00:00:00Z'));
     assert.deepEqual(madeOn(all), [
@@ -158,7 +158,7 @@ describe('which backups there will be', () => {
     ]);
   });
 
-  it('is what the plain slow model says', () => {
+  it('matches a simple reference model', () => {
     const time = fc.integer({ min: Date.parse('2026-01-01'), max: Date.parse('2026-12-31') });
     const schedule = fc.record({
       interval: fc
@@ -210,7 +210,7 @@ describe('which backups there will be', () => {
     // The reference model is slow, especially on a busy machine.
   }).timeout(60_000);
 
-  it('whatever the policy, the newest is there, no more than the limit, and a larger count keeps no fewer', () => {
+  it('keeps the newest backup, respects the limit, and keeps no fewer with a higher count', () => {
     const count = fc.integer({ min: 1, max: 30 });
     fc.assert(
       fc.property(
@@ -241,7 +241,7 @@ describe('which backups there will be', () => {
     );
   });
 
-  it('a year of hours is told whole', () => {
+  it('covers a whole year of hourly backups', () => {
     const policy = { ...policyOf('1h=720', '1d=365', '1M=12'), maxBackups: 500 };
     const all = forecastBackups(policy, [], FROM, YEAR);
     assert.equal(all.length, 8761);

@@ -60,8 +60,8 @@ const idsAt = (all: readonly VaultForecastBackup[], time: number) =>
     .map(({ id }) => id)
     .sort();
 
-describe('Retention: what a vault will hold', () => {
-  it('is what is left where a backup is made whenever one is due, and pruned after each', () => {
+describe('Retention: the forecast for a backup folder', () => {
+  it('matches making each due backup and pruning after each', () => {
     // All backups have the same size, because a forecast assumes that nothing blocks pruning.
     const given = backups.map((all) =>
       all.map((one) => ({
@@ -129,7 +129,7 @@ describe('Retention: what a vault will hold', () => {
     // Each case simulates its period, which takes long on a busy machine.
   }).timeout(60_000);
 
-  it('one dated ahead is there and held until its time has come, then as any other', () => {
+  it('keeps a backup dated in the future until its time, and then treats it like any other', () => {
     const ahead = backup('2026-11-24T03:00:00Z');
     const policy = { schedules: [{ interval: '1d', count: 1 }], at: '02:00' };
     const { backups: all } = forecastVault(policy, [ahead], NOW, new Date('2026-12-01T00:00:00Z'));
@@ -141,7 +141,7 @@ describe('Retention: what a vault will hold', () => {
     assert.deepEqual(idsAt(all, NOW.getTime()), ['1d@1795348800000', ahead.id].sort());
   });
 
-  it('pinned, damaged and missing ones stay, and the rest of the limits is told with its reason', () => {
+  it('keeps pinned, damaged and missing backups, and gives the reason for each deletion', () => {
     const given = [
       backup('2026-11-01T00:00:00Z', { pinned: true }),
       backup('2026-11-02T00:00:00Z', { check: 'damaged' }),
@@ -163,7 +163,7 @@ describe('Retention: what a vault will hold', () => {
     ]);
   });
 
-  it('coming ones are as big as the newest ten of a schedule in the mean, else as all, and it says so', () => {
+  it('estimates sizes from the newest ten scheduled backups, or else from all', () => {
     const sized = (bytes: number[], scheduled: boolean) =>
       bytes.map((size, at) =>
         backup(new Date(NOW.getTime() - at * DAY).toISOString(), { bytes: size, scheduled }),
@@ -188,7 +188,7 @@ describe('Retention: what a vault will hold', () => {
     assert.equal(storageAt(all, new Date('2026-12-24T12:00:00Z')), 210);
   });
 
-  it('a year of hours is told whole', () => {
+  it('covers a whole year of hourly backups', () => {
     const policy = {
       schedules: [
         { interval: '1h', count: 720 },

@@ -9,8 +9,8 @@ function backup(id: string, more: Partial<PolicyBackup> = {}): PolicyBackup {
   return { id, created: NOW.getTime() - 1, check: 'ok', ...rest, ...more };
 }
 
-describe('What is said before a backup is deleted by hand', () => {
-  it('that it is the last one that can be restored: parts, incomplete and damaged ones are none', () => {
+describe('The warning before a manual deletion', () => {
+  it('appears for the last restorable backup, not counting partial, incomplete or damaged ones', () => {
     const others = [
       backup('part', { part: true }),
       backup('incomplete', { incomplete: ['volume/data'] }),
@@ -27,7 +27,7 @@ describe('What is said before a backup is deleted by hand', () => {
     assert.deepEqual(deletionWarnings('whole', [...all, backup('another')], NOW), []);
   });
 
-  it('that the cluster was last restored from it', () => {
+  it('appears for the backup that the cluster was last restored from', () => {
     const all = [backup('a', { restored: 1 }), backup('b', { restored: 2 }), backup('c')];
     assert.deepEqual(deletionWarnings('a', all, NOW), []);
     assert.equal(deletionWarnings('b', all, NOW)[0]?.code, 'vault.lastRestored');

@@ -46,7 +46,7 @@ describe('an interval of a schedule', () => {
     }
   });
 
-  it('is right where it is parsed, and only there', () => {
+  it('has no reported problem exactly if it can be parsed', () => {
     const near = fc.oneof(
       fc.string(),
       fc.stringMatching(/^\d{0,5}[hdwMymsDHWY ]?$/),
@@ -61,14 +61,14 @@ describe('an interval of a schedule', () => {
     );
   });
 
-  it('what is wrong is said with what would be right', () => {
+  it('gets an error message that suggests the correct form', () => {
     assert.match(intervalProblem('1m') ?? '', /capital M/);
     assert.match(intervalProblem('1D') ?? '', /small d/);
     assert.match(intervalProblem('7') ?? '', /Add a unit/);
     assert.match(intervalProblem('0w') ?? '', /at least 1/);
   });
 
-  it('is told in words', () => {
+  it('is formatted in words', () => {
     assert.equal(formatInterval(interval('1d')), 'every day');
     assert.equal(formatInterval(interval('6h')), 'every 6 hours');
     assert.equal(formatInterval(interval('3M')), 'every 3 months');
@@ -76,7 +76,7 @@ describe('an interval of a schedule', () => {
     assert.equal(formatIntervalText('hourly'), 'hourly');
   });
 
-  it('months have their own length and give the day back that a short one took', () => {
+  it('of months returns to the original day after a shorter month', () => {
     assert.equal(later('2026-01-31T10:30:00Z', '1M'), '2026-02-28T10:30:00Z');
     assert.equal(later('2026-01-31T10:30:00Z', '1M', 2), '2026-03-31T10:30:00Z');
     assert.equal(later('2026-01-31T10:30:00Z', '1M', 3), '2026-04-30T10:30:00Z');
@@ -84,7 +84,7 @@ describe('an interval of a schedule', () => {
     assert.equal(later('2026-03-31T00:00:00Z', '1M', -1), '2026-02-28T00:00:00Z');
   });
 
-  it('leap years have their day, centuries mostly not', () => {
+  it('of months or years respects leap years, including the century rule', () => {
     assert.equal(later('2028-01-31T00:00:00Z', '1M'), '2028-02-29T00:00:00Z');
     assert.equal(later('2028-02-29T00:00:00Z', '1y'), '2029-02-28T00:00:00Z');
     assert.equal(later('2028-02-29T00:00:00Z', '1y', 4), '2032-02-29T00:00:00Z');
@@ -92,13 +92,13 @@ describe('an interval of a schedule', () => {
     assert.equal(later('2028-02-28T12:00:00Z', '1d'), '2028-02-29T12:00:00Z');
   });
 
-  it('hours, days and weeks have one length: a day of UTC has 24 hours', () => {
+  it('of hours, days or weeks has a fixed length in UTC', () => {
     assert.equal(later('2026-03-29T00:30:00Z', '1d'), '2026-03-30T00:30:00Z');
     assert.equal(later('2026-10-25T00:30:00Z', '24h'), '2026-10-26T00:30:00Z');
     assert.equal(later('2026-12-28T00:00:00Z', '1w'), '2027-01-04T00:00:00Z');
   });
 
-  it('a step further always lies in the next interval of the calendar', () => {
+  it('always moves a time into the next calendar interval when it is added', () => {
     const unit = fc.constantFrom<IntervalUnit>('h', 'd', 'w', 'M', 'y');
     const number = fc.integer({ min: 1, max: 40 });
     const date = fc.date({
@@ -115,7 +115,7 @@ describe('an interval of a schedule', () => {
     );
   });
 
-  it('the calendar is cut on the hour, at midnight, on Mondays, on the first', () => {
+  it('starts on the hour, at midnight, on Monday or on the first of the month', () => {
     const same = (text: string, a: string, b: string) =>
       bucketOf(Date.parse(a), interval(text)) === bucketOf(Date.parse(b), interval(text));
     assert.ok(same('1d', '2026-11-22T00:00:00Z', '2026-11-22T23:59:59Z'));

@@ -11,8 +11,8 @@ const made = (id: string, hoursAgo: number, automated: boolean) => ({
   automated,
 });
 
-describe('Retention: what goes for one more backup made by hand', () => {
-  it('by its limit the oldest made by hand, by that of all the oldest of all, each said', () => {
+describe('Retention: a new manual backup', () => {
+  it('displaces the oldest manual backup or the oldest of all, and names the limit', () => {
     const backups = [made('new', 1, false), made('auto', 9, true), made('old', 5, false)];
     const told = (manualCount?: number, maxBackups?: number) =>
       displacedByNewBackup(backups, {
@@ -31,13 +31,13 @@ describe('Retention: what goes for one more backup made by hand', () => {
     ]);
   });
 
-  it('one without a time that can be read counts as the oldest', () => {
+  it('displaces a backup with an unreadable time first', () => {
     const backups = [made('a', 5, false), { id: 'b', created: 'some day', automated: false }];
     const [first] = displacedByNewBackup(backups, { manualCount: 2 });
     assert.equal(first?.backup.id, 'b');
   });
 
-  it('is what the forecast says once it is there', () => {
+  it('displaces the same backups as the forecast deletes', () => {
     const backup = fc.record({ hours: fc.integer({ min: 1, max: 500 }), automated: fc.boolean() });
     fc.assert(
       fc.property(

@@ -8,8 +8,8 @@ const daily = (count: number, more: Partial<RetentionPolicy> = {}): RetentionPol
   ...more,
 });
 
-describe('what is wrong with a policy', () => {
-  it('is told with its field, and what stops it apart from what is hardly meant', () => {
+describe('the problems of a policy', () => {
+  it('name their field, and distinguish blockers from warnings', () => {
     const told = (policy: RetentionPolicy) =>
       policyProblems(policy).map(({ severity, field }) => `${severity} ${field}`);
     assert.deepEqual(told(daily(7, { manualCount: 3, maxBackups: 10 })), []);
@@ -29,7 +29,7 @@ describe('what is wrong with a policy', () => {
   });
 });
 
-describe('which backups go sooner under another policy', () => {
+describe('the backups that another policy deletes earlier', () => {
   const from = new Date('2026-11-22T12:00:00Z');
   const until = new Date('2027-11-22T12:00:00Z');
   const backups = ['main', 'qa'].flatMap((group) =>
@@ -41,7 +41,7 @@ describe('which backups go sooner under another policy', () => {
     })),
   );
 
-  it('each group is counted by itself', () => {
+  it('are calculated for each group separately', () => {
     const going = earlierDeletions({ before: daily(4), after: daily(3) }, backups, { from, until });
     const at = (id: string) => going.find(({ backup }) => backup.id === id);
     assert.equal(going.length, 8, 'each goes a day earlier');
@@ -50,7 +50,7 @@ describe('which backups go sooner under another policy', () => {
     assert.equal(at('main-22')?.after.toISOString(), '2026-11-25T03:00:00.000Z');
   });
 
-  it('a longer policy, or the same, lets none go', () => {
+  it('are none if the policy is the same or keeps more', () => {
     for (const after of [daily(4), daily(9)]) {
       assert.deepEqual(earlierDeletions({ before: daily(4), after }, backups, { from, until }), []);
     }

@@ -23,7 +23,7 @@ const next = (time: string, text: string, zone: string, after?: number) =>
 const AT_HALF_PAST_TWO = 2.5 * 3_600_000;
 
 describe('the calendar of a time zone', () => {
-  it('a day has 23, 24 or 25 hours, from midnight on the wall to the next', () => {
+  it('has days of 23, 24 or 25 hours, from local midnight to local midnight', () => {
     assert.equal(start('2026-03-29T12:00:00Z', '1d', 'Europe/Berlin'), '2026-03-28T23:00:00Z');
     assert.equal(next('2026-03-29T12:00:00Z', '1d', 'Europe/Berlin'), '2026-03-29T22:00:00Z');
     assert.equal(start('2026-10-25T12:00:00Z', '1d', 'Europe/Berlin'), '2026-10-24T22:00:00Z');
@@ -31,14 +31,14 @@ describe('the calendar of a time zone', () => {
     assert.equal(start('2026-11-22T12:00:00Z', '1d', 'Asia/Kolkata'), '2026-11-21T18:30:00Z');
   });
 
-  it('a time of day that the clock leaves out is when it leaps, one shown twice the first', () => {
+  it('maps a skipped time to the clock change, and a repeated time to its first occurrence', () => {
     const berlin = (day: string) =>
       start(`${day}T12:00:00Z`, '1d', 'Europe/Berlin', AT_HALF_PAST_TWO);
     assert.equal(berlin('2026-03-29'), '2026-03-29T01:00:00Z');
     assert.equal(berlin('2026-10-25'), '2026-10-25T00:30:00Z');
   });
 
-  it('a day may begin at one o’clock, be left out, or be begun twice', () => {
+  it('handles days that begin at 01:00, are skipped, or begin twice', () => {
     // Asunción put its clocks forward at midnight.
     const asuncion = 'America/Asuncion';
     assert.equal(start('2023-10-01T12:00:00Z', '1d', asuncion), '2023-10-01T04:00:00Z');
@@ -62,7 +62,7 @@ describe('the calendar of a time zone', () => {
     assert.equal(iso(shown), '1969-09-30T23:59:59.999Z');
   });
 
-  it('weeks begin on Monday, months and years on the first, several are counted from one beginning', () => {
+  it('starts weeks on Monday and months and years on the first, counted from a fixed origin', () => {
     const zone = 'Europe/Berlin';
     assert.equal(start('2026-11-22T12:00:00Z', '1w', zone), '2026-11-15T23:00:00Z');
     assert.equal(next('2026-11-22T12:00:00Z', '2w', zone), '2026-11-29T23:00:00Z');
@@ -72,12 +72,12 @@ describe('the calendar of a time zone', () => {
     assert.equal(next('2028-02-10T12:00:00Z', '1y', zone), '2028-12-31T23:00:00Z');
   });
 
-  it('hours, minutes and seconds go by UTC', () => {
+  it('uses UTC for hours, minutes and seconds', () => {
     assert.equal(start('2026-11-22T12:40:00Z', '1h', 'Asia/Kolkata'), '2026-11-22T12:00:00Z');
     assert.equal(next('2026-11-22T12:40:30Z', '30s', 'Asia/Kolkata'), '2026-11-22T12:41:00Z');
   });
 
-  it('intervals follow each other without a gap, and the wall clock is the one that Intl writes', () => {
+  it('has no gaps between intervals, and agrees with Intl about local time', () => {
     const rhythms = fc
       .tuple(fc.integer({ min: 1, max: 5 }), fc.constantFrom('s', 'm', 'h', 'd', 'w', 'M', 'y'))
       .map(([number, unit]) => interval(`${number}${unit}`));
@@ -101,7 +101,7 @@ describe('the calendar of a time zone', () => {
     fc.assert(fc.property(moments, rhythms, fc.constantFrom(...ZONES), run), { numRuns: 500 });
   });
 
-  it('a zone that there is not is refused', () => {
+  it('refuses an unknown time zone', () => {
     assert.throws(() => bucketOf(0, interval('1d'), 'Europe/Nowhere'), RangeError);
   });
 });

@@ -34,13 +34,13 @@ function moments(of: ScheduleSettings, from: string, count: number, key = 'key')
   return found;
 }
 
-describe('when a backup is due', () => {
-  it('never, where no schedule makes any', () => {
+describe('a scheduled backup', () => {
+  it('is never due without a schedule', () => {
     assert.equal(backupDueOf({}, 'key', [], new Date()), undefined);
     assert.equal(backupDueOf({ schedules: [] }, 'key', [], new Date()), undefined);
   });
 
-  it('at the beginning of each interval of the finest schedule, also after seconds and minutes', () => {
+  it('is due at the start of each interval of the shortest schedule', () => {
     const of: ScheduleSettings = {
       schedules: [
         { interval: '1d', count: 7 },
@@ -64,7 +64,7 @@ describe('when a backup is due', () => {
     );
   });
 
-  it('weeks begin on Monday, months and years on their first, at the time that was asked for', () => {
+  it('is due on Monday or on the first of the month or year, at the configured time', () => {
     assert.deepEqual(moments(rhythm('1w', { at: '02:30' }), '2026-11-22T00:00:00Z', 2), [
       '2026-11-23T02:30',
       '2026-11-30T02:30',
@@ -80,7 +80,7 @@ describe('when a backup is due', () => {
     ]);
   });
 
-  it('once in what was missed, and not where one was begun since', () => {
+  it('is due once after missed times, and not if one was started since', () => {
     const of = rhythm('1d', { at: '02:00' });
     const before = made('2026-11-18T02:00:00.000Z');
     assert.equal(due(of, '2026-11-19T01:59:59.999Z', before).due, false);
@@ -91,7 +91,7 @@ describe('when a backup is due', () => {
     assert.equal(due(of, '2026-11-22T02:00:00Z', made('2026-11-22T02:00:00.000Z')).due, false);
   });
 
-  it('also where one was made by hand, and where one is dated after now', () => {
+  it('is due despite a manual backup or one dated in the future', () => {
     const of = rhythm('1h');
     const now = '2026-11-22T09:30:00Z';
     assert.equal(due(of, now, made('2026-11-22T09:10:00Z', { scheduled: false })).due, true);
@@ -99,7 +99,7 @@ describe('when a backup is due', () => {
     assert.equal(due(of, now, made('2029-01-01T00:00:00Z')).missedSince, undefined);
   });
 
-  it('it is missed a quarter of the interval later, an hour at most, counted from the first one', () => {
+  it('counts as missed after a quarter of the interval, or an hour at most', () => {
     const daily = rhythm('1d', { at: '02:00' });
     const last = made('2026-11-18T15:00:00Z');
     assert.equal(due(daily, '2026-11-19T02:59:59Z', last).missedSince, undefined);
@@ -113,11 +113,11 @@ describe('when a backup is due', () => {
   });
 });
 
-describe('when a backup is due: time zones', () => {
+describe('a scheduled backup in a time zone', () => {
   const berlin = (at: string, interval = '1d') =>
     rhythm(interval, { at, timeZone: 'Europe/Berlin' });
 
-  it('at the same time of the wall’s clock, winter and summer', () => {
+  it('is due at the same local time in winter and summer', () => {
     assert.deepEqual(moments(berlin('04:00'), '2026-03-27T12:00:00Z', 3), [
       '2026-03-28T03:00',
       '2026-03-29T02:00',
@@ -130,7 +130,7 @@ describe('when a backup is due: time zones', () => {
     ]);
   });
 
-  it('a time that the clock leaps over comes as much later; one that it shows twice, the first time', () => {
+  it('is shifted if the clock skips its time, and is due the first time if it repeats', () => {
     assert.deepEqual(moments(berlin('02:30'), '2026-03-28T12:00:00Z', 2), [
       '2026-03-29T01:30',
       '2026-03-30T00:30',
@@ -147,12 +147,12 @@ describe('when a backup is due: time zones', () => {
     ]);
   });
 
-  it('hours and less go by UTC, whatever the zone', () => {
+  it('follows UTC for intervals of hours or less', () => {
     const of = rhythm('1h', { timeZone: 'Asia/Kolkata', at: '02:30' });
     assert.deepEqual(moments(of, '2026-03-28T12:10:00Z', 1), ['2026-03-28T13:00']);
   });
 
-  it('the last moment is before now and the next after it, in any zone and at any time', () => {
+  it('has its last due time before now and its next after now, in any zone', () => {
     const zones = [
       'UTC',
       'Europe/Berlin',
@@ -186,10 +186,10 @@ describe('when a backup is due: time zones', () => {
   });
 });
 
-describe('when a backup is due: jitter', () => {
+describe('the jitter of a schedule', () => {
   const of = rhythm('1d', { at: '02:00', jitter: '30m' });
 
-  it('is the same each time for a cluster and a moment, another for other ones, and spread evenly', () => {
+  it('is stable for a cluster and a time, differs for others, and is spread evenly', () => {
     const days = moments(of, '2026-01-01T12:00:00Z', 365);
     assert.deepEqual(moments(of, '2026-01-01T12:00:00Z', 365), days);
     const minutes = days.map((text) => Number(text.slice(14)));

@@ -17,8 +17,8 @@ const backup = (id: string, checked?: string, more: Partial<PolicyBackup> = {}):
 });
 const RHYTHM = { every: '4d' };
 
-describe('when a backup is to be checked', () => {
-  it('the one whose check is the oldest, once three quarters of the time have passed', () => {
+describe('the verification of a backup', () => {
+  it('is due after three quarters of the interval, oldest verification first', () => {
     const young = backup('young', '2026-11-19T00:00:00.001Z');
     const old = backup('old', '2026-11-18T12:00:00Z');
     const due = backup('due', '2026-11-19T00:00:00Z');
@@ -28,7 +28,7 @@ describe('when a backup is to be checked', () => {
     assert.equal(nextToVerify(RHYTHM, [], NOW), undefined);
   });
 
-  it('first those that never were, the oldest before the others; never those that are missing', () => {
+  it('is due first for the oldest unverified backup, and never for a missing one', () => {
     const never = backup('never');
     const older = backup('older', undefined, { created: 1 });
     const gone = backup('gone', undefined, { missing: true, created: 0 });
@@ -40,11 +40,11 @@ describe('when a backup is to be checked', () => {
     assert.equal(nextToVerify(RHYTHM, [gone], NOW), undefined);
   });
 
-  it('one whose check is dated after now is due', () => {
+  it('is due if the last verification is dated in the future', () => {
     assert.equal(nextToVerify(RHYTHM, [backup('future', '2029-01-01')], NOW)?.id, 'future');
   });
 
-  it('it is overdue after the whole time, one that never was checked counted from its making', () => {
+  it('is overdue after the whole interval, counted from creation if it was never verified', () => {
     assert.equal(isVerificationOverdue(RHYTHM, backup('a', '2026-11-18T00:00:00Z'), NOW), false);
     assert.equal(isVerificationOverdue(RHYTHM, backup('a', '2026-11-17T23:59:59.999Z'), NOW), true);
     const fresh = backup('a', undefined, { created: Date.parse('2026-11-21') });

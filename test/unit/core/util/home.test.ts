@@ -13,7 +13,7 @@ describe('the home folder', () => {
   });
 
   if (process.platform !== 'win32') {
-    it('is never the folder that a command runs in', () => {
+    it('is never the current working folder', () => {
       for (const home of ['', '.', 'here']) {
         process.env.HOME = home;
         assert.equal(homeFolder(), userInfo().homedir, JSON.stringify(home));

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { getEventListeners } from 'node:events';
 import { withLinkedSignal } from '../../../../src/core/util/linkedSignal';
 
-describe('a signal of one’s own', () => {
+describe('a linked abort signal', () => {
   const listeners = (signal: AbortSignal) => getEventListeners(signal, 'abort').length;
 
-  it('follows the outer one, with its reason, also where that was aborted before', async () => {
+  it('follows the outer signal with its reason, even if that was already aborted', async () => {
     const outer = new AbortController();
     const reason = new Error('enough');
     const reasons = await withLinkedSignal(outer.signal, (signal) => {
@@ -30,7 +30,7 @@ describe('a signal of one’s own', () => {
     assert.equal(outer.signal.aborted, false);
   });
 
-  it('leaves nothing in the outer one, whether the work is done or fails, and is not aborted later', async () => {
+  it('leaves no listener on the outer signal, and is not aborted after the work has ended', async () => {
     const outer = new AbortController();
     let kept: AbortSignal | undefined;
     await withLinkedSignal(outer.signal, (signal) => {

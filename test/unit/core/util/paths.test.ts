@@ -7,7 +7,7 @@ import {
   samePath,
 } from '../../../../src/core/util/paths';
 
-describe('one notion of the same path', () => {
+describe('the comparison of paths', () => {
   const same: [NodeJS.Platform, string, string][] = [
     ['win32', 'c:\\Backups\\prod', 'C:\\backups\\PROD'],
     ['win32', 'C:/backups/prod/', 'C:\\backups\\prod'],
@@ -29,7 +29,7 @@ describe('one notion of the same path', () => {
     ['linux', '/srv/backups.', '/srv/backups'],
   ];
 
-  it('follows the system', () => {
+  it('follows the rules of the operating system', () => {
     for (const [system, one, other] of same) {
       assert.ok(samePath(one, other, system), `${one} is ${other} on ${system}`);
     }
@@ -43,7 +43,7 @@ describe('one notion of the same path', () => {
     assert.equal(pathKey('\\\\nas\\share\\', 'win32'), '\\\\nas\\share\\');
   });
 
-  it('knows what lies in a folder', () => {
+  it('tells whether a path is inside a folder', () => {
     assert.ok(isInside('C:\\Backups', 'c:\\backups\\prod\\one.snap', 'win32'));
     assert.ok(isInside('C:\\', 'c:\\one.snap', 'win32'));
     assert.ok(isInside('/', '/one.snap', 'linux'));
@@ -51,14 +51,14 @@ describe('one notion of the same path', () => {
     assert.ok(!isInside('/srv/backups', '/srv/backups', 'linux'));
   });
 
-  it('knows the cluster of a folder that was made under another letter case', () => {
+  it('finds the cluster of a folder whose name differs only in case', () => {
     const clusters = [{ name: 'test' }, { name: 'PROD' }];
     assert.equal(clusterOfFolder(clusters, 'Prod', 'darwin')?.name, 'PROD');
     assert.equal(clusterOfFolder(clusters, 'Prod', 'linux'), undefined);
     assert.equal(clusterOfFolder([...clusters, { name: 'Prod' }], 'Prod', 'win32')?.name, 'Prod');
   });
 
-  it('names a folder as it was named first', () => {
+  it('keeps the first spelling of a folder', () => {
     assert.equal(canonicalPath('Q:\\Vault', 'win32'), 'Q:\\Vault');
     assert.equal(canonicalPath('q:\\vault\\', 'win32'), 'Q:\\Vault');
   });

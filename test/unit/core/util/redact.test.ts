@@ -4,7 +4,7 @@ import { maskSharePasswords } from '../../../../src/core/util/redact';
 const mask = (text: string) => maskSharePasswords(text);
 
 describe('the password of a network share', () => {
-  it('is masked in what an engine says of a mount that failed', () => {
+  it('is masked in an engine’s message about a failed mount', () => {
     // The exact message of Docker 20.10.
     const said =
       "error while mounting volume '/var/lib/docker/volumes/nas/_data': failed to mount local volume: " +

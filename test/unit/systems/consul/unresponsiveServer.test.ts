@@ -5,8 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { createConsulAdapter } from '../../../../src/systems/consul/adapter';
 import { consulCluster, testContext } from '../shared/context';
 
-describe('A Consul that takes questions and does not answer', () => {
-  it('is asked one, and called silent instead of leaderless', async () => {
+describe('A Consul that accepts requests but never responds', () => {
+  it('gets one request, and is reported as timed out instead of leaderless', async () => {
     let asked = 0;
     const server = createServer(() => (asked += 1));
     server.listen(0, '127.0.0.1');

@@ -7,7 +7,7 @@ import { assertFails } from '../../core/mocks';
 /** The result of one poll. */
 type PollResult = string | Error;
 
-describe('following what a platform does by itself', () => {
+describe('polling a task on a platform', () => {
   let now: number;
   let pauses: number[];
   let told: { seen: string | undefined; trouble: unknown; elapsed: number }[];
@@ -45,7 +45,7 @@ describe('following what a platform does by itself', () => {
     });
   }
 
-  it('ends with what was seen last', async () => {
+  it('returns the last status, and reports each status on the way', async () => {
     assert.equal(await run(['begun', 'half', 'done']), 'done');
     assert.deepEqual(
       told.map(({ seen }) => seen),
@@ -57,29 +57,29 @@ describe('following what a platform does by itself', () => {
     );
   });
 
-  it('does not pause at all where it is over at once', async () => {
+  it('does not pause if the task is already finished', async () => {
     await run(['done']);
     assert.deepEqual(pauses, []);
   });
 
-  it('looks less and less often while nothing changes, and starts over when it does', async () => {
+  it('polls less and less often while nothing changes, and starts over after a change', async () => {
     await run(['a', 'a', 'a', 'a', 'a', 'a', 'b', 'done']);
     assert.deepEqual(pauses, [100, 150, 225, 337.5, 400, 400, 100]);
   });
 
-  it('ends where nothing changes for too long, and not later', async () => {
+  it('fails as soon as nothing has changed for too long', async () => {
     await assert.rejects(run(['stuck']), /^Error: silent after stuck, undefined$/);
     const waited = pauses.reduce((sum, pause) => sum + pause, 0);
     assert.ok(waited > 2000 && waited <= 2010, String(waited));
   });
 
-  it('goes on for as long as something changes', async () => {
+  it('continues for as long as something changes', async () => {
     const looks = Array.from({ length: 100 }, (_, n) => [`${n}`, `${n}`, `${n}`]).flat();
     assert.equal(await run([...looks, 'done']), 'done');
     assert.ok(now - 5000 > 10 * 2000);
   });
 
-  it('waits lost connections out, and tells them beside what was seen last', async () => {
+  it('tolerates lost connections, and reports them with the last status', async () => {
     const lost = new Error('passing');
     assert.equal(await run(['half', lost, lost, 'done']), 'done');
     assert.deepEqual(
@@ -93,7 +93,7 @@ describe('following what a platform does by itself', () => {
     );
   });
 
-  it('waits them out at the very beginning, too, but not for ever', async () => {
+  it('tolerates lost connections from the start, but not indefinitely', async () => {
     const lost = new Error('passing');
     assert.equal(await run([lost, 'done']), 'done');
     await assert.rejects(run([lost]), /silent after nothing, Error: passing/);
@@ -110,12 +110,12 @@ describe('following what a platform does by itself', () => {
     );
   });
 
-  it('ends at once at a failure that does not pass', async () => {
+  it('fails at once on a permanent error', async () => {
     await assert.rejects(run(['half', new Error('denied'), 'done']), /denied/);
     assert.equal(told.length, 1);
   });
 
-  it('says in its own words that it was cancelled: while it pauses, and while it looks', async () => {
+  it('fails with the caller’s message if it is cancelled during a pause or a poll', async () => {
     const cancelled = (cause: unknown) =>
       coreErrors.cancelled({ message: 'Left alone.', next: 'It goes on by itself.', cause });
     const stop = new AbortController();

@@ -12,9 +12,9 @@ function all(questions: readonly SetupQuestion[]): SetupQuestion[] {
   );
 }
 
-describe('What Add Cluster asks', () => {
+describe('The questions of Add Cluster', () => {
   for (const { id, setup = [], schema, secretFields } of systems) {
-    it(`is about fields that an entry of ${id} has, secrets as secrets`, () => {
+    it(`ask only for fields that ${id} has, and ask for secrets as secrets`, () => {
       const known = Object.keys(schema.shape);
       let asked = 0;
       for (const question of all(setup)) {
@@ -31,7 +31,7 @@ describe('What Add Cluster asks', () => {
     });
   }
 
-  it('makes an entry of UCP with its HTTP API that the file takes', () => {
+  it('produce a valid configuration for UCP with its HTTP API', () => {
     const answers: Record<string, unknown> = { host: 'tcp://manager1:2376' };
     const given: Record<string, string> = {
       apiAddress: 'https://ucp.example.com',

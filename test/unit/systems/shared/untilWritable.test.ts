@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
 import { untilWritable } from '../../../../src/systems/shared/untilWritable';
 
-describe('waiting for room in a stream', () => {
-  it('leaves no listener, however often it was full', async () => {
+describe('waiting for a stream to become writable', () => {
+  it('leaves no listener, however often the stream was full', async () => {
     const stream = new PassThrough({ highWaterMark: 1 });
     const before = stream.listenerCount('close');
     for (let i = 0; i < 20; i++) {

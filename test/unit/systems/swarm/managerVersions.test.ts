@@ -20,15 +20,15 @@ const node = (name: string, version: string, Role = 'manager') => ({
   },
 });
 
-describe('Docker Swarm: managers of different versions', () => {
-  it('asks the newest manager there is, the first of those alike', () => {
+describe('Docker Swarm: a backup with managers of different versions', () => {
+  it('uses the newest manager, or the first of those with the same version', () => {
     const all = [engine('old', '20.10.24'), engine('new', '28.5.2'), engine('same', '28.5.3')];
     assert.equal(newestManager(all)?.node, 'new');
     assert.equal(newestManager([engine('w', '29.0.0', false), engine('m', '9.1.0')])?.node, 'm');
     assert.equal(newestManager([engine('w', '29.0.0', false)]), undefined);
   });
 
-  it('names a manager that knows settings which the asked one would drop', () => {
+  it('names a newer manager whose settings the queried manager would drop', () => {
     const nodes = [node('one', '20.10.24'), node('two', '28.5.2')];
     assert.match(newerManagerText('20.10.24', nodes) ?? '', /two runs Docker 28\.5\.2.*20\.10\.24/);
     assert.equal(newerManagerText('28.5.1', nodes), undefined);

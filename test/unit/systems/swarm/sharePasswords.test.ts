@@ -16,12 +16,12 @@ describe('a volume on a share with a password', () => {
     bytes = await swarmArchive({ definitions, stacks: { shop: yaml } });
   });
 
-  it('can be restored from the backup', async () => {
+  it('has its options stored unchanged in the backup', async () => {
     const { definitions: read } = await readSwarmHead(Readable.from([bytes]));
     assert.deepEqual(read[0]?.value, value);
   });
 
-  it('is shown without it, until somebody asks for secrets', async () => {
+  it('is shown with the password masked, unless secrets are requested', async () => {
     const thing = (await contentsOf(bytes, swarmFormat)).find('volume/node1/nas');
     const masked = await thing?.content(false);
     const whole = await thing?.content(true);
@@ -33,7 +33,7 @@ describe('a volume on a share with a password', () => {
     assert.equal(whole?.bytes.toString().split('s3cret').length, 3);
   });
 
-  it('is opened without it as a document, in every form', async () => {
+  it('has the password masked in every document format', async () => {
     const checker = swarmFormat.checker({ kind: { id: 'swarm', title: '' } });
     await checker.push(bytes);
     const texts = swarmFormat.texts?.(checker);

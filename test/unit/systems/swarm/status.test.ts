@@ -45,7 +45,7 @@ const swarmOf = (nodes: unknown[]) =>
   );
 
 describe("a swarm's health", () => {
-  it('is healthy with all managers, degraded without one, and has a quorum told', async () => {
+  it('is healthy with all managers and degraded without one, and includes the quorum', async () => {
     const all = [node('a', 'reachable', true), node('b', 'reachable'), node('c', 'reachable')];
     const healthy = await readStatus(swarmOf(all), context);
     assert.equal(healthy.health, 'healthy');
@@ -58,7 +58,7 @@ describe("a swarm's health", () => {
     assert.match(degraded.reason ?? '', /manager c is unreachable/);
   });
 
-  it('has lost its leader with its quorum, though the old one still answers', async () => {
+  it('is noLeader without a quorum, even if the old leader still responds', async () => {
     const nodes = [
       node('a', 'reachable', true),
       node('b', 'unreachable'),
@@ -69,7 +69,7 @@ describe("a swarm's health", () => {
     assert.match(status.reason ?? '', /Only 1 of 3 managers.*2 are needed/);
   });
 
-  it('has no leader when a manager that answers can say nothing of its swarm', async () => {
+  it('is noLeader if a manager times out on questions about its swarm', async () => {
     const words = connections(() => {
       throw dockerErrors.timeout({ message: 'It took the request but did not answer.' });
     });

@@ -60,8 +60,8 @@ function plan(
   return { byId, mounts: store === undefined ? [] : serviceMounts(store), named };
 }
 
-describe('unnamed volumes of a swarm', () => {
-  it('come back with a name that the service mounts', () => {
+describe('anonymous volumes of a swarm', () => {
+  it('are restored with a name that the service mounts', () => {
     const { byId, mounts, named } = plan(backupOf({ [A]: db(1) }), targetWith({}));
     const change = byId[`volume/node1/${A}`];
     assert.deepEqual([change?.action, change?.target], ['create', 'store-data-db-1']);
@@ -75,13 +75,13 @@ describe('unnamed volumes of a swarm', () => {
     assert.deepEqual(labels, {});
   });
 
-  it('get a number for each task, from 1 on', () => {
+  it('get a number for each task, starting at 1', () => {
     const { byId } = plan(backupOf({ [A]: db(5), [B]: db(2) }, 2), targetWith({}));
     assert.equal(byId[`volume/node1/${A}`]?.target, 'store-data-db-2');
     assert.equal(byId[`volume/node1/${B}`]?.target, 'store-data-db-1');
   });
 
-  it('have one name on all nodes where the service is global', () => {
+  it('have the same name on all nodes if the service is global', () => {
     const { byId, mounts } = plan(backupOf({ [A]: db() }), targetWith({}));
     assert.equal(byId[`volume/node1/${A}`]?.target, 'store-data-db');
     assert.equal((mounts[0] as { Source: string }).Source, 'store-data-db');
@@ -119,7 +119,7 @@ describe('unnamed volumes of a swarm', () => {
     assert.equal(alone[`volume/node1/${A}`]?.code, 'dependencyMissing');
   });
 
-  it('are left alone by a restore that comes after the one that named them', () => {
+  it('are left alone by a later restore once they have been named', () => {
     const source = backupOf({ [A]: db(1) });
     const { named } = plan(source, targetWith({}));
     const target = { ...targetWith({}) };
@@ -165,13 +165,13 @@ describe('unnamed volumes of a swarm', () => {
     assert.match(change?.reason ?? '', /node1.* node2.* another node .*empty volume/);
   });
 
-  it('say that nobody mounts them where the backup does not know the service', () => {
+  it('have a note that no service will mount them if the backup does not know the service', () => {
     const source = sourceWith({ volumes: [volume(A)], services: [service('store')] });
     const change = plan(source, targetWith({})).byId[`volume/node1/${A}`];
     assert.match(change?.reason ?? '', /no service will mount it/);
   });
 
-  it('are told apart by the names of tasks', () => {
+  it('are distinguished by the slot in the task name', () => {
     assert.equal(taskSlotOf('store.12.k3xabcdefghijklmnopqrstuv'), 12);
     assert.equal(taskSlotOf('store.k3xabcdefghijklmnopqrstuv.abc'), undefined);
   });

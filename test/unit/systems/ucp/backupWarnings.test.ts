@@ -9,10 +9,10 @@ import {
 } from '../../../support/snapshots/ucp';
 import { tarWith } from '../../../support/snapshots/swarm';
 
-describe('A sound backup of UCP, beside what its version backs up as a rule', () => {
+describe('A usable UCP backup', () => {
   const older = resolveUcpVersion('3.1.16');
 
-  it('is told to lack volumes up to 3.1, and is kept', async () => {
+  it('gets a warning about missing volumes up to version 3.1', async () => {
     const whole = await checkUcpArchive(await ucpArchive('older'));
     assert.deepEqual(archiveWarnings(older, whole.report), []);
     const cut = ucpMembers('older').filter(({ name }) => !/metrics-data/.test(name));
@@ -21,7 +21,7 @@ describe('A sound backup of UCP, beside what its version backs up as a rule', ()
     assert.match(warnings.join(), /lacks ucp-metrics-data,.* 3\.1\.16/);
   });
 
-  it('is told to have few files', async () => {
+  it('gets a warning if it has unusually few files', async () => {
     const { report } = await checkUcpArchive(await tarWith(listedMembers().slice(3)));
     assert.match(
       archiveWarnings(resolveUcpVersion('3.4.5'), report).join(),
@@ -29,7 +29,7 @@ describe('A sound backup of UCP, beside what its version backs up as a rule', ()
     );
   });
 
-  it('may have these volumes or not from 3.2 on', async () => {
+  it('gets no warning about optional volumes from version 3.2 on', async () => {
     for (const family of ['older', 'current'] as const) {
       const { report } = await checkUcpArchive(await ucpArchive(family));
       assert.deepEqual(archiveWarnings(resolveUcpVersion('3.2.0'), report), []);

@@ -37,10 +37,10 @@ const code = (attempt: () => unknown): unknown => {
   }
 };
 
-describe('The manager that takes the backup', () => {
+describe('The manager that makes the backup', () => {
   const leader = manager('one', { leader: true });
 
-  it('is not the leader where there is a choice', () => {
+  it('is not the leader if there is a choice', () => {
     assert.equal(
       chooseBackupManager(cluster(leader, manager('two'), manager('three')), undefined).name,
       'two',
@@ -48,7 +48,7 @@ describe('The manager that takes the backup', () => {
     assert.equal(chooseBackupManager(cluster(leader), undefined).name, 'one');
   });
 
-  it('is a healthy one, and the leader before one that is not', () => {
+  it('is a healthy one, and the leader is preferred to an unhealthy one', () => {
     const found = cluster(
       leader,
       manager('two', { controller: ill }),
@@ -62,13 +62,13 @@ describe('The manager that takes the backup', () => {
     );
   });
 
-  it('is the one that was asked for, though it be the leader or ill', () => {
+  it('is the requested one, even if it is the leader or unhealthy', () => {
     const found = cluster(leader, manager('two'), manager('three', { controller: ill }));
     assert.equal(chooseBackupManager(found, 'one').name, 'one');
     assert.equal(chooseBackupManager(found, 'three').name, 'three');
   });
 
-  it('has to be known, reached, and have UCP on it', () => {
+  it('must be known, reachable and have UCP installed', () => {
     const found = cluster(
       leader,
       manager('far', { engine: undefined, controller: undefined }),
@@ -92,7 +92,7 @@ describe('The manager that takes the backup', () => {
     );
   });
 
-  it('says what is wrong with one', () => {
+  it('has its problem described if it is unhealthy, stopped or unreachable', () => {
     assert.equal(findManagerProblem(manager('two')), undefined);
     assert.match(
       findManagerProblem(manager('two', { controller: ill })) ?? '',

@@ -77,7 +77,7 @@ const step = (walk: Recovery, id: string) => {
   return found;
 };
 
-describe('The walk back from lost quorum with UCP on the swarm', () => {
+describe('The recovery from lost quorum with UCP', () => {
   it('has the documented steps in their order', () => {
     const ids = addUcpSteps(lost, undefined).steps.map(({ id }) => id);
     const documented = [
@@ -100,13 +100,13 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     }
   });
 
-  it('waits with all of the product until there is a quorum', () => {
+  it('makes all UCP steps wait until there is a quorum', () => {
     const walk = addUcpSteps(lost, undefined);
     assert.equal(walk.state, 'lost');
     assert.deepEqual(new Set(Object.values(own(walk))), new Set(['waiting']));
   });
 
-  it('asks for an uninstallation where the product says that it is not well', () => {
+  it('asks for an uninstall if the product reports that it is unhealthy', () => {
     const walk = addUcpSteps(rebuilt, ill);
     assert.deepEqual(own(walk), {
       ucpBackup: 'optional',
@@ -124,7 +124,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     assert.match(uninstall.commands.join('\n'), /docker service rm ucp-uninstall-agent/);
   });
 
-  it('does not push to uninstall what only can’t be asked from here', () => {
+  it('does not urge an uninstall if the product is only unreachable from this machine', () => {
     const walk = addUcpSteps(rebuilt, mute);
     assert.equal(own(walk)['ucpUninstall'], 'optional');
     assert.equal(own(walk)['ucpHealthy'], 'next');
@@ -134,7 +134,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     );
   });
 
-  it('asks for the restore where nothing is installed', () => {
+  it('asks for the restore if nothing is installed', () => {
     const walk = addUcpSteps(rebuilt, bare);
     assert.deepEqual(own(walk), {
       ucpBackup: 'done',
@@ -147,7 +147,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     assert.notEqual(walk.state, 'healthy');
   });
 
-  it('has nothing left to do where the product is healthy', () => {
+  it('has nothing left to do if the product is healthy', () => {
     const walk = addUcpSteps(rebuilt, seen());
     assert.deepEqual(own(walk), {
       ucpBackup: 'optional',
@@ -160,7 +160,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     assert.match(walk.summary, /UCP 3\.2\.6 is healthy/);
   });
 
-  it('asks which version left parts without a controller', () => {
+  it('asks for the version of leftover parts without a controller', () => {
     const parts = seen({
       installed: { containers: ['ucp-kv'], volumes: [] },
       health: { expected: [], skipped: [] },
@@ -170,7 +170,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     assert.equal(own(addUcpSteps(rebuilt, parts))['ucpUninstall'], 'next');
   });
 
-  it('gives each family its own command of a backup', () => {
+  it('shows the backup command that fits the version', () => {
     const command = (version: string) =>
       step(
         addUcpSteps(
@@ -183,7 +183,7 @@ describe('The walk back from lost quorum with UCP on the swarm', () => {
     assert.match(command('3.2.6'), /backup --no-passphrase >/);
   });
 
-  it('hands nothing over that another entry’s backups are for', () => {
+  it('points to a swarm cluster for the steps that need swarm backups', () => {
     const walk = addUcpSteps(rebuilt, seen());
     for (const id of ['copyRaft', 'restore']) {
       assert.equal(step(walk, id).handover, undefined);

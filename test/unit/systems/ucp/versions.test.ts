@@ -78,7 +78,7 @@ describe('Versions of UCP and MKE', () => {
     });
   }
 
-  it('has its image where the vendor published it then', () => {
+  it('have their image in the repository where the vendor published it', () => {
     const images = ['3.1.14', '3.1.15', '3.2.7', '3.2.8', '3.3.1', '3.3.2', '3.4.0', '3.0.17'];
     assert.deepEqual(
       images.map((text) => resolveUcpVersion(text).repository === 'mirantis/ucp'),
@@ -86,24 +86,24 @@ describe('Versions of UCP and MKE', () => {
     );
   });
 
-  it('takes the repository of the entry', () => {
+  it('use the repository from the configuration', () => {
     assert.equal(
       resolveUcpVersion('3.8.1', 'registry.local/ucp').image,
       'registry.local/ucp:3.8.1',
     );
   });
 
-  it('names the product as its vendor does', () => {
+  it('name the product as its vendor does', () => {
     assert.equal(resolveUcpVersion('3.2.4').title, 'Docker UCP 3.2.4');
     assert.equal(resolveUcpVersion('v3.7.2-tp1').title, 'Mirantis MKE 3.7.2-tp1');
   });
 
-  it('says of a newer one that nobody described it', () => {
+  it('are marked as undocumented if they are newer than those known', () => {
     assert.equal(resolveUcpVersion('3.10.0').isDocumented, false);
     assert.equal(resolveUcpVersion('3.10.0').choosesPassphrase, true);
   });
 
-  it('refuses what is another product, too old, or no version', () => {
+  it('are refused if they are another product, too old or invalid', () => {
     const code = (text: string): unknown => {
       try {
         resolveUcpVersion(text);
@@ -120,7 +120,7 @@ describe('Versions of UCP and MKE', () => {
     }
   });
 
-  it('asks for the instance where the product does', () => {
+  it('require the instance ID if the product does', () => {
     assert.throws(() =>
       backupArguments(resolveUcpVersion('3.1.0'), { instance: undefined, passphrase: undefined }),
     );

@@ -98,7 +98,7 @@ describe('AWS settings', () => {
     });
   }
 
-  it('never send a backup to Amazon if another service can not be found out', async () => {
+  it('never fall back to Amazon if the settings of another service cannot be read', async () => {
     await expectError(readAwsSettings({ profile: 'mino' }), 'copies.badAddress');
     await expectError(readAwsSettings({ profile: 'broken' }), 'copies.badAddress');
     const { message } = await expectError(

@@ -36,7 +36,7 @@ describe('a folder with copies', () => {
     }
   });
 
-  it('is not mounted, and not empty, when its mark is missing', async () => {
+  it('counts as not mounted, not as empty, if its marker is missing', async () => {
     const store = await open('usb');
     await store.put('prod/x.snap', await source(), context);
     await rename(join(folder, 'usb'), join(folder, 'elsewhere'));

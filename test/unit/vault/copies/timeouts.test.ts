@@ -8,7 +8,7 @@ import { withCode } from '../fixtures';
 
 const hangs = (): Promise<never> => new Promise(() => undefined);
 
-describe('the limits of a location', () => {
+describe('the timeouts of a location', () => {
   const { signal } = new AbortController();
   const file = { path: '/x', bytes: 9, sha256: '' };
   const limited = (changes: Partial<CopyStore>): CopyStore => {
@@ -17,7 +17,7 @@ describe('the limits of a location', () => {
   };
   const update = (done: number): ProgressUpdate => ({ phase: 'Copying', done });
 
-  it('end each request that gets no response, also one that can’t be cancelled', async () => {
+  it('end each request that gets no response, even one that cannot be cancelled', async () => {
     const store = limited({
       list: hangs,
       write: hangs,
@@ -43,7 +43,7 @@ describe('the limits of a location', () => {
     await assert.rejects(read.toArray(), withCode('copies.unreachable'));
   });
 
-  it('end no upload that makes progress, and one that only starts again', async () => {
+  it('do not end an upload that makes progress, but end one that keeps restarting', async () => {
     const upload = (done: (time: number) => number) =>
       limited({
         async put(_, __, { signal: own, progress }) {
@@ -61,7 +61,7 @@ describe('the limits of a location', () => {
     );
   });
 
-  it('end an upload of a few bytes at a time', async () => {
+  it('end an upload that sends only a few bytes at a time', async () => {
     const store = limited({
       async put(_, __, { signal: own, progress }) {
         for (let done = 1; done <= 20 && !own.aborted; done += 1) {
@@ -77,7 +77,7 @@ describe('the limits of a location', () => {
     );
   });
 
-  it('count only the time of a download in which its reader waits', async () => {
+  it('count only the time in which the reader of a download waits', async () => {
     const block = Buffer.alloc(1 << 20);
     async function* blocks() {
       yield* Array.from({ length: 8 }, () => block);
@@ -99,7 +99,7 @@ describe('the limits of a location', () => {
     assert.equal(bytes, 8 << 20);
   });
 
-  it('allow 200,000 files, and count a file once that is listed again', async () => {
+  it('allow 200,000 files, and count a repeatedly listed file once', async () => {
     const files = Array.from({ length: 200_000 }, () => ({ name: 'a.manifest.json', bytes: 1e9 }));
     const store = limited({ list: () => Promise.resolve(files) });
     const { unreadable } = await listCopies(store, { address: 's3://box', signal });

@@ -18,13 +18,13 @@ describe('files that another program has open', () => {
     assert.equal(asked(), 5);
   });
 
-  it('are given up in the end, with what the system said', async () => {
+  it('fail in the end with the error of the system', async () => {
     const { work, asked } = failing('EBUSY', Infinity);
     await assert.rejects(retryWhileInUse(work, 30), { code: 'EBUSY' });
     assert.ok(asked() > 1);
   });
 
-  it('are not taken for files that are missing or full disks', async () => {
+  it('are not confused with missing files or full disks, which are not retried', async () => {
     for (const code of ['ENOENT', 'ENOSPC', 'EEXIST']) {
       const { work, asked } = failing(code, Infinity);
       await assert.rejects(retryWhileInUse(work), { code });

@@ -34,7 +34,7 @@ describe('a small file', () => {
     }
   });
 
-  it('that does not respond is given up, and keeps one thread only', async () => {
+  it('that does not respond times out, and occupies only one thread', async () => {
     let [begun, respond] = [0, (): void => undefined];
     const work = () => {
       begun++;

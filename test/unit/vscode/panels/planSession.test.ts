@@ -48,8 +48,8 @@ function world(options: { dryRun?: boolean; plan?: RestorePlan } = {}) {
 const planned = (choices: RestoreChoices) => itemisedPlan([change('service/a')], { choices });
 const LEAVE_OUT: RestoreChoices = { except: ['service/a'] };
 
-describe('A plan while its choices change', () => {
-  it('plans once they have come to rest, with what is known', async () => {
+describe('A plan session', () => {
+  it('plans once the choices stop changing, and reuses what is known', async () => {
     const { session, calls, call, posted } = world();
     session.choose({ conflict: 'rename' }, 1);
     session.choose(LEAVE_OUT, 2);
@@ -64,7 +64,7 @@ describe('A plan while its choices change', () => {
     assert.deepEqual([last?.state, last?.edit, last?.plan.choices], ['planned', 2, LEAVE_OUT]);
   });
 
-  it('drops an answer that another choice has overtaken', async () => {
+  it('drops a result that a later choice has made obsolete', async () => {
     const { session, call } = world();
     session.choose({ conflict: 'replace' }, 1);
     const first = await call(0);
@@ -82,7 +82,7 @@ describe('A plan while its choices change', () => {
     assert.equal(session.shown.state, 'planned');
   });
 
-  it('hands out for a restore only what the page showed', async () => {
+  it('confirms only the plan that the page showed', async () => {
     const { session, call } = world();
     assert.equal(session.confirm(0)?.plan, session.shown.plan);
     session.choose(LEAVE_OUT, 1);
@@ -98,7 +98,7 @@ describe('A plan while its choices change', () => {
     assert.equal(session.confirm(1), undefined);
   });
 
-  it('never hands out what is not possible, or what could not be planned', async () => {
+  it('never confirms an impossible plan, or choices that could not be planned', async () => {
     const impossible = itemisedPlan([change('service/a', { action: 'leave' })]);
     assert.equal(world({ plan: impossible }).session.confirm(0), undefined);
     const { session, call } = world();
@@ -123,7 +123,7 @@ describe('A plan while its choices change', () => {
     assert.equal((await waiting)?.plan, session.shown.plan);
   });
 
-  it('keeps payloads to itself, and restores with those that were planned', async () => {
+  it('never sends secret values to the page, and restores with those that were planned', async () => {
     const { session, call, posted } = world();
     session.setSecretValue('secret/key', 'c2VjcmV0');
     const { wish, resolve } = await call(0);
@@ -139,7 +139,7 @@ describe('A plan while its choices change', () => {
     assert.deepEqual(session.confirm(session.shown.edit)?.payloads, {});
   });
 
-  it('counts on from whichever of page and editor is ahead', () => {
+  it('continues the edit counter from the page or the editor, whichever is ahead', () => {
     const { session } = world();
     session.choose({}, 7);
     assert.equal(session.shown.edit, 7);
@@ -150,7 +150,7 @@ describe('A plan while its choices change', () => {
     assert.equal(session.shown.edit, 9);
   });
 
-  it('plans again after a restore that is not complete, and after none that is done', async () => {
+  it('plans again after an incomplete restore, but not after a complete one', async () => {
     const { session, call, calls } = world();
     session.setOutcome({ kind: 'failed', changes: [{ id: 'service/a', result: 'failed' }] });
     session.choose(LEAVE_OUT, 1);
@@ -167,14 +167,14 @@ describe('A plan while its choices change', () => {
     assert.equal(session.shown.outcome?.kind, 'done');
   });
 
-  it('lets the person choose on who did not confirm', () => {
+  it('can be confirmed again after the user declined', () => {
     const { session } = world();
     session.setOutcome({ kind: 'asked' });
     session.setOutcome(undefined);
     assert.ok(session.confirm(0));
   });
 
-  it('ends: plans no more, forgets what was given', async () => {
+  it('plans and confirms nothing once it has ended', async () => {
     const { session, calls } = world();
     session.setSecretValue('secret/key', 'c2VjcmV0');
     const given = session.confirm(1);

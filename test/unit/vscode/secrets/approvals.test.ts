@@ -43,13 +43,13 @@ function editor(answer: boolean) {
 }
 
 describe('Secrets and commands in a backup from the editor', () => {
-  it('need nobody where there are none', async () => {
+  it('need no approval if there are none', async () => {
     const { services, asked } = editor(false);
     assert.equal(await askApproval(services, cluster(), undefined), true);
     assert.deepEqual(asked, []);
   });
 
-  it('are allowed once, and again after each change of the commands or of who can open the backup', async () => {
+  it('are approved once, and again after the commands or the encryption change', async () => {
     const { services, asked, stored } = editor(true);
     const dumps = [{ service: 'db', command: 'pg_dumpall' }];
     const other = { encryption: { kind: 'passphrase', passphrase: 'two' } } as const;
@@ -67,7 +67,7 @@ describe('Secrets and commands in a backup from the editor', () => {
     assert.ok(![...stored.values()].some((value) => value.includes('two')));
   });
 
-  it('are asked for again if a key file gets other content, which the question tells apart', async () => {
+  it('need approval again if a key file changes, and the question shows its checksum', async () => {
     const { services, asked } = editor(true);
     const withKey = (text: string) => {
       const publicKeys = [{ path: '/keys/ops.asc', bytes: Buffer.from(text) }];
@@ -85,14 +85,14 @@ describe('Secrets and commands in a backup from the editor', () => {
     assert.match(asked[1] ?? '', /\/keys\/ops\.asc \(SHA-256 3fc4ccfe745870e2…\)/);
   });
 
-  it('wait in schedules until a person has allowed them', async () => {
+  it('block scheduled backups until the user has approved them', async () => {
     const { services } = editor(true);
     await expectError(assertApproved(services, cluster(), SECRETS), 'editor.notAllowed');
     await askApproval(services, cluster(), SECRETS);
     await assertApproved(services, cluster(), SECRETS);
   });
 
-  it('are not backed up where the person does not allow it', async () => {
+  it('are not approved if the user declines', async () => {
     const { services, stored } = editor(false);
     assert.equal(await askApproval(services, cluster(), SECRETS), false);
     assert.equal(stored.size, 0);

@@ -39,14 +39,14 @@ const groupFacts = (known: ContentsGroup | undefined, contents: Contents) =>
 const itemFacts = (item: ContentsItem) => words(itemNode(entry, '', item));
 
 describe('A group of a cluster’s objects', () => {
-  it('says that it is being asked for, then what there is', () => {
+  it('shows a loading row, and then its objects', () => {
     assert.deepEqual(shown({ asking: true }), ['loading']);
     assert.deepEqual(shown({ asking: false, groups: [stacks] }), ['web', 'db']);
     assert.deepEqual(shown({ asking: false, groups: [{ ...stacks, items: [] }] }), ['empty']);
     assert.deepEqual(shown({ asking: false, groups: [] }), ['empty']);
   });
 
-  it('says why it may not be all before what there is', () => {
+  it('shows a warning that it may be incomplete above its objects', () => {
     const warning = 'No engine of node2 is listed.';
     assert.deepEqual(shown({ asking: false, groups: [{ ...stacks, warning }] }), [
       'warning',
@@ -57,7 +57,7 @@ describe('A group of a cluster’s objects', () => {
     assert.deepEqual(shown({ asking: false, groups: [empty] }), ['warning']);
   });
 
-  it('keeps what was known when the cluster can’t be asked again, and says so', () => {
+  it('keeps its previous objects if a reload fails, and shows the error', () => {
     assert.deepEqual(shown({ asking: false, error }), ['error']);
     assert.deepEqual(shown({ asking: false, error, groups: [stacks] }), ['error', 'web', 'db']);
     assert.deepEqual(groupFacts(stacks, { asking: false, error }), [
@@ -67,18 +67,18 @@ describe('A group of a cluster’s objects', () => {
     ]);
   });
 
-  it('counts what fails at any depth', () => {
+  it('counts failing objects at any depth', () => {
     assert.deepEqual(groupFacts(stacks, { asking: false }), ['2', '1 failing']);
     assert.deepEqual(groupFacts(undefined, { asking: true }), []);
   });
 
-  it('never leaves a state to its colour', () => {
+  it('shows each state as text, not only as a colour', () => {
     assert.deepEqual(itemFacts(web), ['1 of 2 running', 'needs attention']);
     assert.deepEqual(itemFacts(task('a', 'good')), []);
     assert.deepEqual(itemFacts(task('a', 'unknown')), ['unknown']);
   });
 
-  it('tells objects apart that stand in two places', () => {
+  it('gives each row an ID that includes its parents', () => {
     const [first] = below(group({ asking: false, groups: [stacks] }));
     assert.ok(first?.kind === 'item');
     const children = below(first);

@@ -38,13 +38,13 @@ const backupWords = (backup: HostedBackup) =>
   rowFacts({ facts: hostedFacts(backup, {}, now) }, now);
 
 describe('Backups on a platform', () => {
-  it('are asked for, listed, or said to be none', () => {
+  it('are shown as loading, as a list, or as empty', () => {
     assert.deepEqual(shown({ asking: true }), ['loading']);
     assert.deepEqual(shown({ asking: false, backups: [ready, failed] }), ['7', '8']);
     assert.deepEqual(shown({ asking: false, backups: [] }), ['empty']);
   });
 
-  it('stay when they can’t be asked for again, below the error', () => {
+  it('stay below the error if a reload fails', () => {
     assert.deepEqual(shown({ asking: false, error }), ['error']);
     assert.deepEqual(shown({ asking: false, error, backups: [ready] }), ['error', '7']);
     assert.deepEqual(groupWords({ asking: false, error, backups: [ready] }), [
@@ -53,7 +53,7 @@ describe('Backups on a platform', () => {
     ]);
   });
 
-  it('that an entry does not say how to ask for, or a version has not, are nothing that failed', () => {
+  it('are shown as not available, not as an error, if the API is not configured or too old', () => {
     const usage: ErrorInfo = { ...error, category: 'usage', code: 'ucp.apiConnection' };
     const tooOld: ErrorInfo = { ...error, category: 'refused', code: 'ucp.apiTooOld' };
     for (const why of [usage, tooOld]) {
@@ -64,7 +64,7 @@ describe('Backups on a platform', () => {
     }
   });
 
-  it('that a person may not see, or need a secret for, can be tried again', () => {
+  it('show an error row if access is denied or a secret is missing', () => {
     for (const code of [
       'ucp.apiDenied',
       'ucp.apiLogin',
@@ -78,7 +78,7 @@ describe('Backups on a platform', () => {
     }
   });
 
-  it('are counted by what needs a look', () => {
+  it('are counted with those that are in progress or failed', () => {
     const running: HostedBackup = { ...ready, state: 'inProgress' };
     assert.deepEqual(groupWords({ asking: false, backups: [running, failed, ready] }), [
       '3',
@@ -88,7 +88,7 @@ describe('Backups on a platform', () => {
     assert.deepEqual(groupWords({ asking: true }), []);
   });
 
-  it('tell their state in words, and where they lie', () => {
+  it('show their state and location as text', () => {
     assert.deepEqual(backupWords(ready), [
       'ready',
       '2 hours ago',
@@ -102,7 +102,7 @@ describe('Backups on a platform', () => {
     assert.deepEqual(backupWords({ ...open, state: 'inProgress' })[1], '2 hours ago');
   });
 
-  it('tell how they were made, until when they are kept, and that they are of no use', () => {
+  it('show their origin, mode and expiry, and whether they are restorable', () => {
     const kept: HostedBackup = {
       id: 'a',
       name: 'a',
@@ -124,7 +124,7 @@ describe('Backups on a platform', () => {
     assert.equal(backupWords({ ...kept, restore: 'It says so.' })[0], 'not restorable');
   });
 
-  it('in a state of which nothing is known have the platform’s own word for it', () => {
+  it('show the platform’s own word for an unknown state', () => {
     const odd = { state: 'unknown', stateText: 'PAUSED' } as const;
     assert.equal(hostedStateDisplay(odd).word, 'PAUSED');
     assert.equal(hostedStateDisplay({ ...odd, stateText: '' }).word, 'state unknown');

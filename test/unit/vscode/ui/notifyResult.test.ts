@@ -15,7 +15,7 @@ async function shown(sheet: Sheet): Promise<string> {
 describe('The notification after a backup', () => {
   const made = (changes = {}) => shown(newBackupSheet('Backed up prod', backup(changes), '2 s'));
 
-  it('has the facts of the terminal, without ID and path', async () => {
+  it('has the same facts as the terminal, without ID and path', async () => {
     assert.equal(
       await made(),
       'info: Backed up prod: 36.4 kB, index 3272, verified, encrypted: no, in 2 s.',

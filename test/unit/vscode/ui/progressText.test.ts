@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { progressText } from '../../../../src/vscode/ui/progressText';
 import { amountText } from '../../../../src/text/figures';
 
-describe('Progress in words', () => {
-  it('tells bytes with their rate, and counts without a unit', () => {
+describe('The progress text', () => {
+  it('shows bytes with their rate, and counts without a unit', () => {
     const bytes = { phase: 'Sending', done: 1000, total: 4000, unit: 'bytes' } as const;
     assert.equal(progressText(bytes, 2000), 'Sending: 1.00 kB of 4.00 kB, 2.00 kB/s');
     assert.equal(progressText({ phase: 'Reading', done: 3, total: 7 }), 'Reading: 3 of 7');
     assert.equal(progressText({ phase: 'Checking' }), 'Checking');
   });
 
-  it('tells a percentage as such', () => {
+  it('shows a percentage with a percent sign', () => {
     const update = { phase: 'Restoring', done: 42.6, total: 100, unit: 'percent' } as const;
     assert.equal(progressText(update), 'Restoring: 42%');
     assert.equal(amountText(update), '42%');

@@ -35,8 +35,8 @@ function statusFor(clusters: Parameters<typeof statusBarContent>[0], problems = 
   return { ...words, tooltip: words.tooltip.map(({ source }) => source).join('\n\n') };
 }
 
-describe('What the status bar says', () => {
-  it('is nothing where there is no cluster and no problem', () => {
+describe('The status bar item', () => {
+  it('is hidden if there is no cluster and no problem', () => {
     assert.equal(statusBarContent([], 0, NOW), undefined);
   });
 
@@ -53,7 +53,7 @@ describe('What the status bar says', () => {
     ]);
   });
 
-  it('is of the worst of several clusters, which come worst first', () => {
+  it('shows the worst state of several clusters, and lists the worst first', () => {
     const one = statusFor([none, good, bad]);
     assert.deepEqual([one.severity, one.text], ['bad', 'prod: backup missed']);
     const { severity, text, tooltip } = statusFor([none, good, warned, bad]);
@@ -64,7 +64,7 @@ describe('What the status bar says', () => {
     assert.equal(statusFor([none, good]).text, 'Backups: good, 1 without a policy');
   });
 
-  it('says that schedules don’t run where that is all, with a link that has them run', () => {
+  it('says that schedules are not running if that is the only problem, with a link to start them', () => {
     const idle = state('warning', ['schedules off']);
     const clusters = ['prod', 'test'].map((name) => ({
       name,
@@ -77,7 +77,7 @@ describe('What the status bar says', () => {
     assert.ok(!statusFor([bad]).tooltip.includes('command:'));
   });
 
-  it('warns of configuration that can’t be used, and hides nothing worse', () => {
+  it('warns about an invalid configuration, without hiding a worse problem', () => {
     const alone = statusFor([], 1);
     assert.deepEqual([alone.severity, alone.text], ['warning', 'Backups: configuration problem']);
     assert.equal(alone.spoken, 'Backups: configuration problem. 1 problem in the configuration');
@@ -89,7 +89,7 @@ describe('What the status bar says', () => {
     assert.match(both.tooltip, /2 problems/);
   });
 
-  it('tells of each cluster its state and its times, and screen readers the same', () => {
+  it('shows the state and times of each cluster, also to screen readers', () => {
     const times = { newest: NOW.getTime() - 3 * HOUR, next: NOW.getTime() + HOUR };
     const { tooltip, spoken } = statusFor([
       { name: 'prod', state: state('good', [], times) },
@@ -105,7 +105,7 @@ describe('What the status bar says', () => {
     );
   });
 
-  it('shows what a name has of Markdown as itself, and speaks it plainly', () => {
+  it('shows Markdown characters in a name literally, also to screen readers', () => {
     const name = 'a|b *c* [d](e) $(bug)';
     const { tooltip, text, spoken } = statusFor([{ name, state: bad.state }]);
     const escaped = escapeMarkdown(name);
@@ -127,8 +127,8 @@ describe('What the status bar says', () => {
   });
 });
 
-describe('The words of a cluster’s row', () => {
-  it('say each thing once', () => {
+describe('The texts of a cluster’s row', () => {
+  it('name each problem only once', () => {
     const lines = ['backup damaged', 'backup damaged', 'verification overdue'];
     assert.equal(stateSummary(state('bad', lines)), 'backup damaged, verification overdue');
     assert.equal(stateSummary(state('good')), 'all good');

@@ -18,7 +18,7 @@ describe('The contents on the page of a backup', () => {
           : `(${line.kind} ${line.node.path})`,
       );
 
-  it('are asked for when a folder is opened, a page at a time', () => {
+  it('are loaded when a folder is opened, a page at a time', () => {
     const tree = new ContentsTree({ folder: '', text: '', sort });
     assert.deepEqual(shown(tree), ['(reading )']);
     assert.deepEqual(tree.query(tree.root), { folder: '', text: '', sort });
@@ -38,7 +38,7 @@ describe('The contents on the page of a backup', () => {
     assert.equal(shown(tree)[3], '(error kv/)');
   });
 
-  it('stay open when they are sorted otherwise', () => {
+  it('keep their folders open when the sort order changes', () => {
     const tree = new ContentsTree({ folder: '', text: '', sort });
     tree.add(tree.root, { entries: [folder('kv/'), folder('node/')] });
     const [kv] = tree.root.rows ?? [];
@@ -52,7 +52,7 @@ describe('The contents on the page of a backup', () => {
     assert.deepEqual(shown(next), ['1:kv/', '(reading kv/)', '1:node/']);
   });
 
-  it('are told by their whole path where they were found', () => {
+  it('are shown with their full path in search results', () => {
     const tree = new ContentsTree({ folder: 'kv/', text: 'x', sort });
     assert.deepEqual(tree.query(tree.root), { folder: 'kv/', text: 'x', sort });
     tree.add(tree.root, { entries: [{ ...thing('kv/a/x'), by: 'path' }] });
@@ -82,7 +82,7 @@ describe('Tables on the page of a backup', () => {
     { cells: ['c', 1, { text: 'gone', value: '2025-01' }] },
   ];
 
-  it('order by a column, equal rows by their first cell', () => {
+  it('sort by a column, and equal rows by their first cell', () => {
     const names = (by: number, descending: boolean) =>
       sortRows(rows, by, descending).reduce((all, { cells }) => `${all}${text(cells[0])}`, '');
     assert.equal(names(1, true), 'abc');

@@ -4,12 +4,12 @@ import { pageText } from '../../../../src/text/escape';
 import { counted } from '../../../../src/text/figures';
 
 describe('Figures on a page', () => {
-  it('says exact bytes', () => {
+  it('show exact byte counts', () => {
     assert.equal(counted(24_900, 'byte'), '24,900 bytes');
     assert.equal(counted(1, 'byte'), '1 byte');
   });
 
-  it('never tells a share that is there as none, nor one that is not as something', () => {
+  it('never round a share above zero down to 0%', () => {
     assert.equal(percentText(0, 100, 'en'), '0%');
     assert.equal(percentText(1, 0, 'en'), '0%');
     assert.equal(percentText(1, 1_000_000, 'en'), '< 0.1%');
@@ -19,18 +19,18 @@ describe('Figures on a page', () => {
 });
 
 describe('Times on a page', () => {
-  it('gives the time in UTC beside the local one', () => {
+  it('are shown in UTC beside the local time', () => {
     assert.equal(timeTexts('2026-11-18T11:04:47+01:00', 'en').utc, '2026-11-18 10:04:47 UTC');
     assert.deepEqual(timeTexts('x'), { local: 'x', utc: 'x' });
   });
 });
 
 describe('Names of keys on a page', () => {
-  it('leaves what can be read as it is', () => {
+  it('are unchanged if they are readable', () => {
     assert.equal(pageText('app/käse 日本 🙂'), 'app/käse 日本 🙂');
   });
 
-  it('writes out what can’t be seen or would turn the text around', () => {
+  it('have invisible and direction-changing characters escaped', () => {
     assert.equal(pageText('a\0b\nc\x7f'), 'a\\x00b\\x0ac\\x7f');
     assert.equal(pageText('a\u202eb\u200b'), 'a\\u{202e}b\\u{200b}');
   });

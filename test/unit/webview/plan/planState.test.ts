@@ -25,7 +25,7 @@ function page(first = shown()) {
 const [A = change('service/a')] = CHANGES;
 
 describe('The page of a plan', () => {
-  it('offers to restore only what it shows now', () => {
+  it('offers to restore only the plan that it currently shows', () => {
     const { state, sent } = page();
     assert.deepEqual([state.disabledReason], [undefined]);
     state.choose([A], false);
@@ -46,7 +46,7 @@ describe('The page of a plan', () => {
     assert.deepEqual(sent.at(-1), { type: 'restore', edit: 1 });
   });
 
-  it('shows a box as it was clicked until the plan says otherwise', () => {
+  it('shows a checkbox as clicked until the new plan arrives', () => {
     const { state } = page();
     state.choose([A], false);
     assert.equal(state.isChosen(A), false);
@@ -55,7 +55,7 @@ describe('The page of a plan', () => {
     assert.equal(state.isChosen(A), true);
   });
 
-  it('offers nothing while a name is not valid', () => {
+  it('does not offer the restore while a name is invalid', () => {
     const { state, sent } = page();
     state.problems.set(A.id, 'no');
     state.handleAction({ id: 'restore' });
@@ -63,14 +63,14 @@ describe('The page of a plan', () => {
     assert.match(state.disabledReason ?? '', /not valid/);
   });
 
-  it('counts on where the editor has counted, e.g. a secret that was given', () => {
+  it('continues from the editor’s edit counter, for example after a secret was entered', () => {
     const { state, sent } = page();
     state.receive(shown({ edit: 4 }));
     state.choose([A], false);
     assert.equal((sent[0] as { edit: number }).edit, 5);
   });
 
-  it('offers nothing once it was decided, and is not the page of another plan', () => {
+  it('offers nothing after the confirmation, and ignores updates of another plan', () => {
     const { state } = page(shown({ outcome: { kind: 'asked' } }));
     assert.deepEqual([state.isEditable, !state.disabledReason], [false, false]);
     assert.equal(state.receive(shown({ series: 2 })), false);

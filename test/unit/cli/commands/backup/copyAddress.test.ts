@@ -4,11 +4,11 @@ import { join, resolve } from 'node:path';
 import { parseLocationOption } from '../../../../../src/cli/commands/backup/copy';
 import { isClusterBackupError } from '../../../../../src/core/errors';
 
-describe('the address that --to and --at take', () => {
+describe('the address for --to and --at', () => {
   const cwd = resolve('/work');
   const read = (text: string) => parseLocationOption({ terminal: { cwd } }, text);
 
-  it('is a folder of this machine in full, and anything else as it was typed', () => {
+  it('becomes an absolute path if it is a folder, and is otherwise unchanged', () => {
     assert.equal(read('usb/100%'), join(cwd, 'usb', '100%'));
     assert.equal(read('./$HOME'), join(cwd, '$HOME'));
     // No shell expands the tilde in "--to=~/copies".
@@ -16,7 +16,7 @@ describe('the address that --to and --at take', () => {
     for (const text of ['s3://box/a%20b?region=eu', 'rclone:nas:a']) assert.equal(read(text), text);
   });
 
-  it('is refused with its spelling, and without a password', () => {
+  it('is refused with the correct spelling if it is unclear, and never shows a password', () => {
     const refused = (text: string) => {
       try {
         return read(text);

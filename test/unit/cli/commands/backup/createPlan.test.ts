@@ -29,8 +29,8 @@ const world = (planned: BackupPlan): CliScenario => ({
   },
 });
 
-describe('create on the command line, announced', () => {
-  it('says what happens before it happens, and asks for the one that was named', async () => {
+describe('create with a backup plan', () => {
+  it('prints the plan first, and backs up on the node that --on names', async () => {
     const outcome = await run(['create', 'prod', '--on', 'two'], world(plan));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
@@ -42,7 +42,7 @@ describe('create on the command line, announced', () => {
     assert.equal((paramsOfCall(outcome, 'planBackup') as { on?: string }).on, 'two');
   });
 
-  it('keeps quiet with --quiet, and on stdout with --json', async () => {
+  it('prints no plan with --quiet, and only JSON on stdout with --json', async () => {
     const quiet = await run(['create', 'prod', '--quiet'], world(plan));
     assert.equal(quiet.err, '');
     const json = await run(['create', 'prod', '--json'], world(plan));
@@ -60,7 +60,7 @@ describe('create on the command line, announced', () => {
     assert.deepEqual(JSON.parse(json.out), { plan });
   });
 
-  it('starts nothing where something blocks', async () => {
+  it('starts no backup if there is a blocker', async () => {
     for (const flags of [[], ['--dry-run']]) {
       const outcome = await run(['create', 'prod', ...flags], world(blocked));
       assert.equal(outcome.code, 3, outcome.err);
@@ -69,7 +69,7 @@ describe('create on the command line, announced', () => {
     }
   });
 
-  it('takes --on for wrong usage where nobody can choose', async () => {
+  it('treats --on as a usage error if the cluster type offers no choice', async () => {
     const outcome = await run(['create', 'prod', '--on', 'x'], {
       operations: { backup: () => Promise.resolve({ backup: backup() }) },
     });

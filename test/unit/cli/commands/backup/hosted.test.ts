@@ -37,8 +37,8 @@ function world(
   return { config: { clusters: [cluster({ system: 'keeping' })] }, operations, ...more };
 }
 
-describe('hosted on the command line', () => {
-  it('lists what the platform keeps, with what went wrong', async () => {
+describe('the hosted command', () => {
+  it('lists the backups on the platform, with their failures', async () => {
     const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^ID +NAME +STATE +CREATED +AGE +SIZE +ENCRYPTED +LOCATION$/m);
@@ -50,7 +50,7 @@ describe('hosted on the command line', () => {
     assert.match(err, /prod-2\.tar failed: no room/);
   });
 
-  it('gives all of it as JSON, and the ids alone', async () => {
+  it('prints everything with --json, and only the IDs with -q', async () => {
     const json = await run(['hosted', 'list', 'prod', '--json'], world());
     assert.deepEqual(JSON.parse(json.out), {
       cluster: 'prod',
@@ -61,14 +61,14 @@ describe('hosted on the command line', () => {
     assert.equal(quiet.out, '11111111-aaaa\n11111111-bbbb\n');
   });
 
-  it('says so where there is none, and where the system keeps none', async () => {
+  it('reports an empty list, and a cluster type without backups on the platform', async () => {
     assert.match((await run(['hosted', 'list', 'prod'], world({}, []))).err, /No backups/);
     const consul = await run(['hosted', 'list', 'prod'], {});
     assert.equal(consul.code, 2);
     assert.match(consul.err, /core\.unsupported/);
   });
 
-  it('copies one by its id, its beginning or its name, opened with the passphrase of a variable', async () => {
+  it('downloads a backup by ID, ID prefix or name, with a passphrase from a variable', async () => {
     for (const text of ['11111111-aaaa', '11111111-a', 'prod-1.tar']) {
       const argv = ['hosted', 'fetch', 'prod', text, '--label', 'kept-1', '--passphrase-env', 'P'];
       const outcome = await run(argv, world({ env: { P: 'theirs alone' } }));
@@ -86,7 +86,7 @@ describe('hosted on the command line', () => {
     }
   });
 
-  it('asks for a passphrase that nobody configured, and refuses where nobody can be asked', async () => {
+  it('asks for a passphrase that is not configured, and fails without a terminal', async () => {
     const typed = await run(['hosted', 'fetch', 'prod', ready.id], world({ typed: 'typed in' }));
     assert.equal(typed.code, 0, typed.err);
     const { decryption } = paramsOfCall(typed, 'fetchHosted') as { decryption: unknown };
@@ -97,7 +97,7 @@ describe('hosted on the command line', () => {
     assert.equal(paramsOfCall(mute, 'fetchHosted'), undefined);
   });
 
-  it('refuses an id that names none or several, and a label that is none, before anything is copied', async () => {
+  it('refuses an unknown or ambiguous ID and an invalid label before it downloads', async () => {
     for (const text of ['11111111', 'nothing', '1']) {
       const outcome = await run(['hosted', 'fetch', 'prod', text], world());
       assert.equal(outcome.code, 2);
@@ -108,7 +108,7 @@ describe('hosted on the command line', () => {
     assert.deepEqual(label.calls, []);
   });
 
-  it('makes one by "create" in a mode that stays there, and says how to copy it', async () => {
+  it('is suggested for the download after "create" makes a backup on the platform', async () => {
     const argv = ['create', 'prod', '--mode', 'kept', '--label', 'abc'];
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 0, outcome.err);

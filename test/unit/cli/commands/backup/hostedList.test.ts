@@ -98,8 +98,8 @@ function world(
 const outline = ({ calls }: { calls: { name: string }[] }) =>
   calls.map(({ name }) => name).filter((name) => name !== 'readConfig');
 
-describe('hosted list and show on the command line', () => {
-  it('lists groups, components, restores and what may be restored, and why not', async () => {
+describe('hosted list and hosted show', () => {
+  it('list groups, components, restores, and whether each backup is restorable', async () => {
     const { out, err, code } = await run(['hosted', 'list', 'prod'], world());
     assert.equal(code, 0, err);
     const [head, first, second] = out.split('\n');
@@ -118,7 +118,7 @@ describe('hosted list and show on the command line', () => {
     assert.match(err, /marathon of nightly failed: no room/);
   });
 
-  it('keeps those of a group, a label, a state; all columns with --wide', async () => {
+  it('filter by group, label and state, and show all columns with --wide', async () => {
     const ids = async (...flags: string[]) =>
       (await run(['hosted', 'list', 'prod', '-q', ...flags], world())).out;
     assert.equal(await ids('--group', 'main'), 'aaaaaa1111\n');
@@ -135,7 +135,7 @@ describe('hosted list and show on the command line', () => {
     assert.equal(state.code, 2);
   });
 
-  it('warns of what could not be asked', async () => {
+  it('warn about environments that could not be listed', async () => {
     const listing = { backups: [ready], warnings: ['stage was not reached.'] };
     const { out, err, code } = await run(['hosted', 'list', 'prod'], world({ listing }));
     assert.equal(code, 0);
@@ -143,7 +143,7 @@ describe('hosted list and show on the command line', () => {
     assert.match(out, /aaaaaa1111/);
   });
 
-  it('refuses a group where there are none', async () => {
+  it('refuse --group if the cluster type has no groups', async () => {
     const outcome = await run(['hosted', 'list', 'prod', '--group', 'x'], {
       ...world(),
       config: { clusters: [cluster({ system: 'keeping' })] },
@@ -152,7 +152,7 @@ describe('hosted list and show on the command line', () => {
     assert.deepEqual(outline(outcome), []);
   });
 
-  it('shows all of one', async () => {
+  it('show all details of one backup', async () => {
     const { out, code } = await run(['hosted', 'show', 'prod', 'aaaaaa1'], world());
     assert.equal(code, 0);
     for (const line of [
@@ -173,7 +173,7 @@ describe('hosted list and show on the command line', () => {
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', hosted: ready });
   });
 
-  it('finds one by its group, and refuses what names several', async () => {
+  it('find a backup by its group, and refuse an ambiguous name', async () => {
     const found = async (...argv: string[]) => {
       const outcome = await run(['hosted', 'show', 'prod', '--json', ...argv], world());
       return outcome.code === 0
@@ -189,7 +189,7 @@ describe('hosted list and show on the command line', () => {
     assert.match(await found('main/aaaaaa2222'), /core\.unknownBackup/);
   });
 
-  it('takes nothing but a whole id while some could not be listed', async () => {
+  it('accept only a full ID while some backups could not be listed', async () => {
     const listing = { backups: [ready], warnings: ['stage was not reached.'] };
     const short = await run(['hosted', 'show', 'prod', 'aaaaaa'], world({ listing }));
     assert.equal(short.code, 2);
@@ -201,7 +201,7 @@ describe('hosted list and show on the command line', () => {
   });
 });
 
-describe('hosted restore on the command line', () => {
+describe('hosted restore', () => {
   const argv = ['hosted', 'restore', 'prod', 'main/nightly'];
 
   it('prints the plan, and with --dry-run stops there', async () => {
@@ -242,14 +242,14 @@ Possible, with 1 warning
     assert.equal(paramsOfCall(wrong, 'restore'), undefined);
   });
 
-  it('names what is lost in the last question', async () => {
+  it('names what will be lost in the confirmation', async () => {
     const lost: PlanLine = { ...warning, title: 'Newer tasks are killed', destructive: true };
     const plan = restorePlan({ items: [lost, warning] });
     const outcome = await run(argv, world({ plan }, { typed: 'prod' }));
     assert.match(outcome.err, /Newer tasks are killed\. Restore nightly .*platform .*"prod"/);
   });
 
-  it('asks nobody who is not there, before anything is read', async () => {
+  it('fails before reading anything if it cannot ask for confirmation', async () => {
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /cli\.confirmationNeeded/);
@@ -265,7 +265,7 @@ Possible, with 1 warning
     });
   });
 
-  it('hands answers, accepted codes and the wish for no safety backup to the plan', async () => {
+  it('passes answers and --no-safety-backup to the plan', async () => {
     const flags = ['--answer', 'target=stage', '--no-safety-backup', '--yes'];
     const plan = restorePlan({ safetyBackup: false });
     const outcome = await run([...argv, ...flags], world({ plan }));
@@ -277,7 +277,7 @@ Possible, with 1 warning
     assert.match(outcome.out, /WARNING: No safety backup/);
   });
 
-  it('refuses answers that nobody asked for', async () => {
+  it('refuses answers that the plan does not ask for', async () => {
     for (const flags of [
       ['--answer', 'traget=stage'],
       ['--accept', 'p.old'],
@@ -289,7 +289,7 @@ Possible, with 1 warning
     }
   });
 
-  it('asks a person for what stands in the way, and plans anew with the answer', async () => {
+  it('asks for the answer to a blocker, and plans again with it', async () => {
     const target = {
       answer: 'target',
       title: 'Where to',
@@ -320,7 +320,7 @@ Possible, with 1 warning
     assert.equal(left.code, 3, left.err);
   });
 
-  it('refuses a blocked plan with 3, whatever was said', async () => {
+  it('refuses a blocked plan with exit code 3, even with --yes', async () => {
     const blocker: PlanLine = { severity: 'blocker', code: 'p.no', title: 'No', detail: 'Wait.' };
     const plan = restorePlan({ items: [blocker], possible: false, noSafetyBackup: 'It is off.' });
     for (const flag of ['--dry-run', '--yes']) {
@@ -335,7 +335,7 @@ Possible, with 1 warning
     assert.match(outcome.out, /No safety backup: It is off\./);
   });
 
-  it('says what else can be done where the platform restores nothing', async () => {
+  it('suggests a download if the platform cannot restore', async () => {
     const outcome = await run(['hosted', 'restore', 'prod', ready.id, '--yes'], {
       ...world(),
       config: { clusters: [cluster({ system: 'keeping' })] },
@@ -345,10 +345,10 @@ Possible, with 1 warning
   });
 });
 
-describe('hosted delete on the command line', () => {
+describe('hosted delete', () => {
   const argv = ['hosted', 'delete', 'prod', ready.id];
 
-  it('says what is deleted, and with --dry-run stops there', async () => {
+  it('shows what would be deleted, and stops there with --dry-run', async () => {
     const outcome = await run([...argv, '--dry-run'], world());
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^Plan: delete a backup .*"prod"/);
@@ -356,7 +356,7 @@ describe('hosted delete on the command line', () => {
     assert.equal(paramsOfCall(outcome, 'remove'), undefined);
   });
 
-  it('deletes it once the end of its id was typed', async () => {
+  it('deletes the backup once the end of its ID is typed', async () => {
     const outcome = await run(argv, world({}, { typed: 'aa1111' }));
     assert.equal(outcome.code, 0, outcome.err);
     const { plans } = paramsOfCall(outcome, 'remove') as { plans: RemovePlan[] };
@@ -370,7 +370,7 @@ describe('hosted delete on the command line', () => {
     assert.deepEqual(outline(mute), []);
   });
 
-  it('refuses with 3 what the plan forbids', async () => {
+  it('refuses a blocked plan with exit code 3', async () => {
     const blocker: PlanLine = { severity: 'blocker', code: 'p.busy', title: 'It is being made' };
     const removal = { backup: ready, items: [blocker] };
     const outcome = await run([...argv, '--yes', '--json'], world({ removal }));
@@ -381,8 +381,8 @@ describe('hosted delete on the command line', () => {
   });
 });
 
-describe('create on a platform that keeps its backups', () => {
-  it('makes one there by default, with where and what was answered', async () => {
+describe('create on a platform that stores its own backups', () => {
+  it('makes the backup on the platform by default, with --on and --answer', async () => {
     const backupPlan = { items: [question] };
     const argv = ['create', 'prod', '--on', 'stage', '--answer', 'target=stage'];
     const outcome = await run(argv, world({ backupPlan }));
@@ -396,7 +396,7 @@ describe('create on a platform that keeps its backups', () => {
     assert.match(outcome.out, /^Backed up "prod": aaaaaa1111, ready, main, 1\.50 MB\n/);
   });
 
-  it('refuses answers that nobody asked for', async () => {
+  it('refuses answers that the plan does not ask for', async () => {
     for (const system of ['platform', 'keeping']) {
       const outcome = await run(['create', 'prod', '--answer', 'a=b'], {
         ...world(),
@@ -408,7 +408,7 @@ describe('create on a platform that keeps its backups', () => {
     }
   });
 
-  it('asks first where it takes an older one away', async () => {
+  it('asks for confirmation if the new backup replaces an older one', async () => {
     const lost = { ...warning, title: 'nightly of 20 November goes', destructive: true };
     const told = { backupPlan: { items: [lost] } };
     const mute = await run(['create', 'prod'], world(told));
@@ -424,7 +424,7 @@ describe('create on a platform that keeps its backups', () => {
     assert.equal((await run(['create', 'prod', '--dry-run'], world(told))).code, 0);
   });
 
-  it('takes --on only in modes that can be placed', async () => {
+  it('accepts --on only in modes that support it', async () => {
     const outcome = await run(['create', 'prod', '--mode', 'export', '--on', 'x'], {
       ...world(),
       config: { clusters: [cluster({ system: 'exporting' })] },
@@ -433,7 +433,7 @@ describe('create on a platform that keeps its backups', () => {
     assert.match(outcome.err, /in mode "export"/);
   });
 
-  it('makes an export where that was asked for', async () => {
+  it('makes an export with --mode export', async () => {
     const outcome = await run(['create', 'prod', '--mode', 'export'], {
       ...world(),
       config: { clusters: [cluster({ system: 'exporting' })] },
@@ -443,13 +443,13 @@ describe('create on a platform that keeps its backups', () => {
   });
 });
 
-describe('backups that a platform keeps, beside those of the vault', () => {
+describe('backups on a platform, in the general commands', () => {
   const both = (told?: MockResponses) => ({
     ...world(told, { backups: [stored()] }),
     config: { clusters: [cluster({ system: 'exporting' })] },
   });
 
-  it('are listed below them, and have a member of their own for machines', async () => {
+  it('are listed below the local backups, and in their own JSON field', async () => {
     const { out, err, code } = await run(['list', 'prod'], both());
     assert.equal(code, 0, err);
     assert.match(out, /^ID .*\n01M.*\n\nBackups of "prod", over there:\nID .*\naaaaaa1111 /s);
@@ -462,7 +462,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     assert.equal(paramsOfCall(quiet, 'listHosted'), undefined);
   });
 
-  it('cost the list nothing where they can’t be had', async () => {
+  it('do not make the list fail if they cannot be loaded', async () => {
     const world = both();
     const failure = coreErrors.unexpected({ message: 'No route.' });
     world.operations = { ...world.operations, listHosted: () => Promise.reject(failure) };
@@ -474,7 +474,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     assert.match(json.out, /"error": \{\s*"code": "core.unexpected"/);
   });
 
-  it('are not waited for for long', async () => {
+  it('are waited for only until a timeout', async () => {
     const waiting = new Promise<never>(() => undefined);
     const cli = {
       configuration: () => Promise.resolve({ clusters: [cluster({ system: 'platform' })] }),
@@ -500,7 +500,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     assert.equal((await run(['delete', 'aaaaaa', '--yes'], world())).code, 2);
   });
 
-  it('are no file: what needs one says where to look', async () => {
+  it('cannot be verified or exported, and the error points to "hosted list"', async () => {
     for (const argv of [
       ['verify', ready.id],
       ['export', ready.id, '.'],
@@ -511,7 +511,7 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     }
   });
 
-  it('take no option that is about a vault’s', async () => {
+  it('refuse options that apply only to local backups', async () => {
     const argv = ['restore', ready.id, '--to', 'prod', '--yes', '--only', 'stack:web'];
     const outcome = await run(argv, world());
     assert.equal(outcome.code, 2);
@@ -519,14 +519,14 @@ describe('backups that a platform keeps, beside those of the vault', () => {
     assert.deepEqual(outline(outcome), []);
   });
 
-  it('say nothing of it where no cluster is of such a system', async () => {
+  it('are not mentioned if no cluster has such a type', async () => {
     const outcome = await run(['verify', 'zzzzzz'], {});
     assert.doesNotMatch(outcome.err, /hosted list/);
   });
 });
 
-describe('a share of a whole on a terminal', () => {
-  it('is told in percent alone', () => {
+describe('progress in percent on a terminal', () => {
+  it('is shown only as a percentage', () => {
     const update = { phase: 'Restoring', done: 35, unit: 'percent' as const };
     const line = 'Restoring  [#######.............]   35%';
     assert.equal(formatProgressLine(update, 2), line);

@@ -13,7 +13,7 @@ describe('An incomplete backup on the command line', () => {
       operations: { backup: () => Promise.resolve({ backup: made }) },
     });
 
-  it('ends create with 4, and says what is missing and why', async () => {
+  it('makes create exit with 4, and say what is missing and why', async () => {
     const { code, out, err } = await create();
     assert.equal(code, 4);
     assert.match(out, /INCOMPLETE/);
@@ -21,7 +21,7 @@ describe('An incomplete backup on the command line', () => {
     assert.match(err, /changed while it was read/);
   });
 
-  it('is told of with --quiet and --json too', async () => {
+  it('is also reported with --quiet and --json', async () => {
     const quiet = await create('--quiet');
     assert.equal(quiet.code, 4);
     assert.equal(quiet.out, `${made.manifest.id}\n`);
@@ -33,7 +33,7 @@ describe('An incomplete backup on the command line', () => {
     assert.equal((JSON.parse(json.err) as { type: string }).type, 'warning');
   });
 
-  it('stands out in list and show, which end with 0', async () => {
+  it('is marked in list and show, which exit with 0', async () => {
     const world = { backups: [made] };
     const list = await run(['list'], world);
     assert.equal(list.code, 0);
@@ -43,7 +43,7 @@ describe('An incomplete backup on the command line', () => {
     for (const id of LACKS) assert.match(show.out, new RegExp(`INCOMPLETE +without ${id}`));
   });
 
-  it('a whole one ends with 0 and has no such word', async () => {
+  it('is not mentioned for a complete backup, which exits with 0', async () => {
     const whole = {
       operations: { backup: () => Promise.resolve({ backup: backup() }) },
       backups: [backup()],

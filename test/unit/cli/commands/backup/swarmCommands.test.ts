@@ -6,7 +6,7 @@ import type { CliScenario } from '../../mocks';
 
 const swarm = { config: { clusters: [cluster({ name: 'prod', system: 'parted' })] } };
 
-describe('create on the command line, in parts', () => {
+describe('create with parts', () => {
   const world: CliScenario = {
     ...swarm,
     operations: { backup: () => Promise.resolve({ backup: backup() }) },
@@ -17,7 +17,7 @@ describe('create on the command line, in parts', () => {
     return (paramsOfCall(outcome, 'backup') as { scope?: unknown }).scope;
   };
 
-  it('adds to the default parts and takes from them', async () => {
+  it('adds parts to the default and removes parts from it', async () => {
     assert.equal(await scope([]), undefined);
     assert.deepEqual(await scope(['--part', 'raft']), {
       parts: ['definitions', 'volumes', 'raft'],
@@ -34,7 +34,7 @@ describe('create on the command line, in parts', () => {
     });
   });
 
-  it('takes a part that is not there, none at all, and parts of a whole for wrong usage', async () => {
+  it('refuses an unknown part, no parts at all, and parts for a cluster type without them', async () => {
     for (const flags of [
       ['--part', 'rafts'],
       ['--no-part', 'volumes', '--no-part', 'definitions'],
@@ -48,7 +48,7 @@ describe('create on the command line, in parts', () => {
     assert.match(whole.err, /only be backed up completely/);
   });
 
-  it('tells counts where a format has no index', async () => {
+  it('prints counts if the format has no Raft index', async () => {
     const made = backup({ snapshot: { id: 'x' }, counts: { services: 3, volumes: 2, raft: 0 } });
     const operations = { backup: () => Promise.resolve({ backup: made }) };
     const { out } = await run(['create', 'prod'], { ...swarm, operations });
@@ -86,7 +86,7 @@ describe('contents on the command line', () => {
   ];
   const world: CliScenario = { ...swarm, operations: { contents: () => Promise.resolve(groups) } };
 
-  it('lists what there is as a tree, and says what is not whole', async () => {
+  it('lists the objects as a tree, and marks an incomplete list', async () => {
     const { out, err, code } = await run(['contents', 'prod'], world);
     assert.equal(code, 0);
     assert.match(out, /^STACKS AND SERVICES {2}STATE {4}ID\n/);
@@ -100,13 +100,13 @@ describe('contents on the command line', () => {
     assert.deepEqual(JSON.parse(json.out), { cluster: 'prod', groups });
   });
 
-  it('refuses where the system can not list them', async () => {
+  it('refuses a cluster type that cannot list its contents', async () => {
     assert.equal((await run(['contents', 'prod'], {})).code, 2);
   });
 });
 
 describe('resume on the command line', () => {
-  it('says what was done, or that there was nothing', async () => {
+  it('reports what was done, or that there was nothing to resume', async () => {
     const resume = (done: string[]) => ({
       ...swarm,
       operations: { resume: () => Promise.resolve(done) },
@@ -158,7 +158,7 @@ describe('recover on the command line', () => {
     },
   });
 
-  it('prints the walk with the commands, and changes nothing', async () => {
+  it('prints the recovery steps with their commands, and changes nothing', async () => {
     const outcome = await run(['recover', 'prod'], world());
     assert.equal(outcome.code, 0);
     assert.match(outcome.out, /^QUORUM LOST: One of three managers answers\.\n/);
@@ -169,7 +169,7 @@ describe('recover on the command line', () => {
     assert.equal(paramsOfCall(outcome, 'recover'), undefined);
   });
 
-  it('takes a step that was confirmed, with what was answered and proposed', async () => {
+  it('runs a confirmed step with the given and the proposed answers', async () => {
     const argv = ['recover', 'prod', '--step', 'force', '--answer', 'engine=a'];
     const outcome = await run(argv, world('prod'));
     assert.equal(outcome.code, 0, outcome.err);
@@ -182,7 +182,7 @@ describe('recover on the command line', () => {
     assert.deepEqual([wrong.code, paramsOfCall(wrong, 'recover')], [130, undefined]);
   });
 
-  it('takes a secret from a variable or typed unseen, never from the command line', async () => {
+  it('reads a secret from a variable or a hidden prompt, never from an argument', async () => {
     const secret = { field: 'unlockKey', title: 'Unlock key', secret: true };
     const address = { field: 'address', title: 'Address', value: '', optional: true };
     const unlock = step('unlock', { state: 'next', questions: [secret, address] });
@@ -240,14 +240,14 @@ describe('compare on the command line', () => {
   });
   const argv = ['compare', ID, 'service/web', '--to', 'prod'];
 
-  it('ends with 0 when they are the same', async () => {
+  it('exits with 0 if both are the same', async () => {
     const outcome = await run(argv, world('image: nginx:1\nreplicas: 2\n'));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^service\/web is the same/);
     assert.equal((paramsOfCall(outcome, 'backupText') as { id: string }).id, 'service/web');
   });
 
-  it('prints what differs as a unified diff, and ends with 1', async () => {
+  it('prints the differences as a unified diff, and exits with 1', async () => {
     const outcome = await run(argv, world('image: nginx:2\nreplicas: 2\n'));
     assert.equal(outcome.code, 1);
     assert.match(
@@ -261,7 +261,7 @@ describe('compare on the command line', () => {
     assert.match(json.err, /is not in .*prod/);
   });
 
-  it('takes what is not in the backup, and what can not be compared, for wrong usage', async () => {
+  it('treats a missing or incomparable object as a usage error', async () => {
     for (const id of ['service/nope', 'raft/x']) {
       const outcome = await run(['compare', ID, id, '--to', 'prod'], world(''));
       assert.equal(outcome.code, 2, outcome.err);

@@ -46,7 +46,7 @@ function world(planned = plan(), more: CliScenario = {}): CliScenario {
 }
 
 describe('cluster-backup prune', () => {
-  it('shows all with their reasons, and stops there with --dry-run', async () => {
+  it('shows all backups with reasons, and stops there with --dry-run', async () => {
     const outcome = await run(['prune', 'prod', '--dry-run'], world());
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, new RegExp(`${ID} .* keep +1d +newest of its day`));
@@ -63,7 +63,7 @@ describe('cluster-backup prune', () => {
     });
   });
 
-  it('says what will lie where copies go', async () => {
+  it('shows how many copies each location is expected to have', async () => {
     const policy = { ...POLICY, copies: [{ to: 's3://box/a?region=eu' }] };
     const { operations, ...rest } = world();
     const policyBackups = () => Promise.resolve([toPolicyBackup(backup())]);
@@ -75,7 +75,7 @@ describe('cluster-backup prune', () => {
     assert.match(outcome.out, /^s3:\/\/box\/a: 1 copy expected now, .* within the year\./m);
   });
 
-  it('names the backup that is kept to restore from', async () => {
+  it('names the newest restorable backup that is kept', async () => {
     const good = plan({ lastGood: '2026-11-20T12:00:00.000Z' });
     const { out } = await run(['prune', 'prod', '--dry-run'], world(good));
     assert.match(out, /keeps 1 backup\b.* newest .*can be restored.* 2026-11-20 12:00:00Z/);
@@ -88,7 +88,7 @@ describe('cluster-backup prune', () => {
     assert.match(outcome.out, /Deleted 1 backup .*"prod".*\b2\.00 MB/);
   });
 
-  it('deletes nothing where something else is typed, and asks nobody who is not there', async () => {
+  it('deletes nothing if the wrong text is typed or there is no terminal', async () => {
     const other = await run(['prune', 'prod'], world(plan(), { typed: 'yes' }));
     assert.equal(other.code, 130);
     const nobody = await run(['prune', 'prod'], world());
@@ -97,7 +97,7 @@ describe('cluster-backup prune', () => {
     for (const one of [other, nobody]) assert.equal(paramsOfCall(one, 'prune'), undefined);
   });
 
-  it('asks nothing where nothing goes', async () => {
+  it('asks nothing if there is nothing to delete', async () => {
     const nothing = plan({ items: [item(ID, true, 'newest')], frees: 0 });
     const outcome = await run(['prune', 'prod', '--yes'], world(nothing));
     assert.equal(outcome.code, 0);
@@ -105,7 +105,7 @@ describe('cluster-backup prune', () => {
     assert.equal(paramsOfCall(outcome, 'prune'), undefined);
   });
 
-  it('ends with 3 where a guard keeps what would go, and says what to do', async () => {
+  it('exits with 3 and a next step if a guard stops the deletion', async () => {
     for (const args of [['--dry-run'], ['--yes']]) {
       const outcome = await run(['prune', 'prod', ...args], world(STOPPED));
       assert.equal(outcome.code, 3);
@@ -118,7 +118,7 @@ describe('cluster-backup prune', () => {
     }
   });
 
-  it('ends well where there is nothing for a guard to keep', async () => {
+  it('exits with 0 if a guard applies but nothing would be deleted', async () => {
     const stopped = { code: 'noPolicy', text: 'No numbers.', next: 'Add some.' } as const;
     const silent = plan({ items: [item(ID, true, 'manual')], frees: 0, stopped });
     const outcome = await run(['prune', 'prod', '--dry-run'], world(silent));
@@ -126,7 +126,7 @@ describe('cluster-backup prune', () => {
     assert.match(outcome.out, /No numbers\. Add some\./);
   });
 
-  it('tries out other numbers, and carries out only those of the configuration', async () => {
+  it('accepts other policy numbers only for a dry run', async () => {
     const tried = ['--schedule', '30s=5', '--manual-count', '2', '--max-backups', '9'];
     const outcome = await run(['prune', 'prod', '--dry-run', ...tried], world());
     assert.equal(outcome.code, 0, outcome.err);
@@ -141,7 +141,7 @@ describe('cluster-backup prune', () => {
     assert.equal(paramsOfCall(real, 'planPrune'), undefined);
   });
 
-  it('takes every cluster with a policy for --all, and no other', async () => {
+  it('prunes exactly the clusters that have a policy with --all', async () => {
     const clusters = [
       cluster({ name: 'one', policy: POLICY }),
       cluster({ name: 'two' }),
@@ -163,7 +163,7 @@ describe('cluster-backup prune', () => {
     );
   });
 
-  it('says what is missing: a name, a policy, a good policy', async () => {
+  it('reports a missing cluster name, a missing policy and an invalid policy', async () => {
     const of = (args: string[], config: CliScenario['config']) =>
       run(['prune', '--dry-run', ...args], { ...world(), config: config ?? {} });
     assert.match((await of([], {})).err, /No cluster was named/);
@@ -174,7 +174,7 @@ describe('cluster-backup prune', () => {
     assert.match(bad.err, /:3: It is bad\. \[config\.invalid\]/);
   });
 
-  it('asks the platform where the policy is about its side', async () => {
+  it('prunes on the platform if the policy’s mode stores backups there', async () => {
     const policy = { ...POLICY, mode: 'kept' };
     const config = { clusters: [cluster({ system: 'keeping', policy })] };
     const outcome = await run(['prune', 'prod', '--dry-run'], { ...world(), config });
@@ -190,7 +190,7 @@ describe('cluster-backup pin', () => {
   };
   const two = [backup(), backup({ id: OTHER_ID, file: 'b.snap' })];
 
-  it('pins several, and lets go of them again', async () => {
+  it('pins several backups, and unpins them', async () => {
     const pinned = await run(['pin', ID, OTHER_ID], { backups: two, operations });
     assert.equal(pinned.code, 0, pinned.err);
     assert.match(pinned.out, new RegExp(`${ID} is pinned.*\\n${OTHER_ID} is pinned`));
@@ -203,7 +203,7 @@ describe('cluster-backup pin', () => {
     assert.equal((paramsOfCall(freed, 'pin') as { pin: boolean }).pin, false);
   });
 
-  it('changes none where one of them is not there', async () => {
+  it('pins nothing if one of the backups does not exist', async () => {
     const outcome = await run(['pin', ID, '01AAAAAAAAAAAAAAAAAAAAAAAA'], {
       backups: two,
       operations,
@@ -213,7 +213,7 @@ describe('cluster-backup pin', () => {
   });
 });
 
-describe('what the policy says of a backup', () => {
+describe('the policy status of a backup', () => {
   const policy = { maxBackups: 1, verify: { every: '1h' } };
   const backups = [
     backup(),
@@ -226,7 +226,7 @@ describe('what the policy says of a backup', () => {
   ];
   const held: CliScenario = { backups, config: { clusters: [cluster({ policy })] } };
 
-  it('stands in the list', async () => {
+  it('is shown in the list', async () => {
     const { out } = await run(['list'], held);
     assert.match(out, /VERIFIED +KEPT BY/);
     assert.match(out, new RegExp(`${ID}.* ok, overdue +manual`));
@@ -234,14 +234,14 @@ describe('what the policy says of a backup', () => {
     assert.match(out, /YYX.* nothing/);
   });
 
-  it('stands in the list where there is a pin and no policy, and else takes no room', async () => {
+  it('is shown in the list without a policy only if a backup is pinned', async () => {
     const pinned = await run(['list'], { backups });
     assert.match(pinned.out, new RegExp(`${OTHER_ID}.* ok +pin`));
     const plain = await run(['list'], { backups: [backup()] });
     assert.doesNotMatch(plain.out, /KEPT BY|overdue/);
   });
 
-  it('is told of one backup, and in the document', async () => {
+  it('is shown by "show", as text and as JSON', async () => {
     const { out } = await run(['show', 'b.snap'], held);
     assert.match(out, /Verification +OVERDUE/);
     assert.match(out, /Kept +.*pinned/);
@@ -283,7 +283,7 @@ describe('cluster-backup verify --due', () => {
     },
   });
 
-  it('reads what is due, the oldest check first, at the rate of the policy', async () => {
+  it('verifies the due backups, oldest verification first, at the rate of the policy', async () => {
     const outcome = await run(['verify', '--due', 'prod'], world({ [ID]: 'ok', [OTHER_ID]: 'ok' }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.out, /^OK {2}b\.snap\nOK {2}prod-.*\n$/);
@@ -302,7 +302,7 @@ describe('cluster-backup verify --due', () => {
     });
   });
 
-  it('reads all, also after damage, and ends by it', async () => {
+  it('continues after a damaged backup, and exits with 3', async () => {
     const outcome = await run(
       ['verify', '--due', 'prod'],
       world({ [ID]: 'ok', [OTHER_ID]: 'damaged' }),
@@ -312,14 +312,14 @@ describe('cluster-backup verify --due', () => {
     assert.match(outcome.err, /b\.snap: Bits are wrong\. \[verify\.storedHash\]/);
   });
 
-  it('leaves what another is at', async () => {
+  it('skips a backup that another process is verifying', async () => {
     const outcome = await run(['verify', '--due', '--all'], world({ [ID]: 'ok' }));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(outcome.err, /b\.snap was skipped/);
     assert.match(outcome.out, /^OK {2}prod-/);
   });
 
-  it('says what is missing', async () => {
+  it('reports a missing policy and wrong arguments', async () => {
     const without = { config: { clusters: [cluster({ policy: {} })] } };
     assert.match((await run(['verify', '--due', 'prod'], without)).err, /No policy/);
     assert.match((await run(['verify'])).err, /No backup was named/);

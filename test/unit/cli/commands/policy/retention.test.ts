@@ -66,7 +66,7 @@ const blocked = () =>
 const DAILY = ['retention', 'set', 'prod', '--kind', 'production', '--schedule', '1d=7'];
 
 describe('retention on the command line', () => {
-  it('shows what holds for each kind, the default named as such', async () => {
+  it('shows the policy of each environment type, and marks the default', async () => {
     const { out, code, err } = await run(['retention', 'show', 'prod'], world());
     assert.equal(code, 0, err);
     assert.match(out, /^KIND +AUTOMATED +MANUAL +MAXIMUM +EXISTING +POLICY$/m);
@@ -84,7 +84,7 @@ describe('retention on the command line', () => {
     assert.match(err, /can't be changed: The plan lacks it/);
   });
 
-  it('previews each month of a year under a policy that does not hold yet, and sends nothing', async () => {
+  it('previews a proposed policy for each month of a year, and sends nothing', async () => {
     const argv = ['retention', 'preview', 'prod', '--schedule', '1d=7', '--schedule', '1M=12'];
     const outcome = await run([...argv, '--manual-count', '2'], world());
     assert.equal(outcome.code, 0, outcome.err);
@@ -101,7 +101,7 @@ describe('retention on the command line', () => {
     );
   });
 
-  it('lists those of a date, with what holds them', async () => {
+  it('lists the backups at a date, with the rule that keeps each', async () => {
     const argv = ['retention', 'preview', 'prod', '--schedule', '1d=2', '--at', '2026-11-22'];
     const { out, code, err } = await run(argv, world());
     assert.equal(code, 0, err);
@@ -124,19 +124,19 @@ describe('retention on the command line', () => {
     assert.doesNotMatch(json.out, /keptBy|keepReasons/);
   });
 
-  it('works nothing out from a policy that the platform does not tell', async () => {
+  it('refuses a preview if the platform does not report its policy', async () => {
     const { code, err } = await run(['retention', 'preview', 'prod'], world());
     assert.equal(code, 2);
     assert.match(err, /no policy was set/);
   });
 
-  it('previews a kind whose backups could not be read, and says so', async () => {
+  it('previews an environment type whose backups could not be listed, and says so', async () => {
     const { out, err } = await run(['retention', 'preview', 'prod', '--kind', 'staging'], world());
     assert.match(err, /could not be listed/);
     assert.match(out, /^2026-12-31 +0 +0 +- +-$/m);
   });
 
-  it('refuses what makes no sense, before anything is asked', async () => {
+  it('refuses invalid options before it plans a change', async () => {
     const cases: [string[], RegExp][] = [
       [['preview', 'prod', '--schedule', '1m=7'], /capital M/],
       [['preview', 'prod', '--schedule', '1d=0'], /1 or more/],
@@ -175,7 +175,7 @@ describe('retention on the command line', () => {
     assert.match(other.err, /core\.unsupported/);
   });
 
-  it('sets after the diff and the very request were shown and the name was typed', async () => {
+  it('sets a policy after it shows the diff and the exact request, and the name is typed', async () => {
     const outcome = await run([...DAILY, '--manual-count', '3'], world({ typed: 'prod' }));
     assert.equal(outcome.code, 0, outcome.err);
     const { change } = paramsOfCall(outcome, 'planRetention') as { change: unknown };
@@ -196,7 +196,7 @@ describe('retention on the command line', () => {
     assert.match(outcome.out, /settings were changed.*\nKIND/);
   });
 
-  it('sends nothing with --dry-run, without a confirmation, or with another word', async () => {
+  it('sends nothing with --dry-run, without a confirmation, or if the wrong text is typed', async () => {
     const dry = await run([...DAILY, '--dry-run'], world());
     assert.equal(dry.code, 0, dry.err);
     assert.equal(paramsOfCall(dry, 'writeRetention'), undefined);
@@ -209,7 +209,7 @@ describe('retention on the command line', () => {
       assert.equal(paramsOfCall(outcome, 'writeRetention'), undefined);
   });
 
-  it('shows what blocks it and ends with 3, also with --yes', async () => {
+  it('shows a blocker and exits with 3, even with --yes', async () => {
     for (const more of ['--yes', '--dry-run']) {
       const outcome = await run([...DAILY, more], world({}, { planRetention: blocked }));
       assert.equal(outcome.code, 3);
@@ -219,7 +219,7 @@ describe('retention on the command line', () => {
     }
   });
 
-  it('gives plan and outcome as JSON', async () => {
+  it('prints the plan and the result as JSON', async () => {
     const { out, code } = await run([...DAILY, '--yes', '--json'], world());
     assert.equal(code, 0);
     const policy = { schedules: [{ interval: '1d', count: 7 }] };

@@ -57,7 +57,7 @@ function world(changes: CliScenario = {}, planned = itemised()): CliScenario {
 
 const to = ['restore', ID, '--to', 'prod'];
 
-describe('restore, object by object, on the command line', () => {
+describe('a restore of selected objects on the command line', () => {
   it('prints each object under its stack, readable at 80 columns', async () => {
     const { out, err, code } = await run([...to, '--dry-run'], world());
     // The restore would leave out a chosen object.
@@ -81,7 +81,7 @@ describe('restore, object by object, on the command line', () => {
     assert.ok(text.indexOf('In no stack') > text.indexOf('Stack web'));
   });
 
-  it('prints the command for what is left for another restore: in the plan, and again at the end', async () => {
+  it('prints the command for a follow-up restore in the plan and again at the end', async () => {
     const only = [{ kind: 'dump', name: 'web_db/dump' }];
     const line = {
       severity: 'warning',
@@ -95,7 +95,7 @@ describe('restore, object by object, on the command line', () => {
     assert.ok(out.includes(`\nLoad the dump afterwards\n${command}`), out);
   });
 
-  it('hands on what was chosen, to the word', async () => {
+  it('passes all choices to the plan unchanged', async () => {
     const outcome = await run(
       [
         ...to,
@@ -149,20 +149,20 @@ describe('restore, object by object, on the command line', () => {
     'a secret from file and variable': ['--secret', 'web_key=x', '--secret-env', 'web_key=KEY'],
     'a variable that is not set': ['--secret-env', 'web_key=NOPE'],
   })) {
-    it(`refuses ${name} with 2, before anything is changed`, async () => {
+    it(`refuses ${name} with exit code 2, before anything is changed`, async () => {
       const outcome = await run([...to, '--yes', ...flags], world({ env: { KEY: 'k' } }));
       assert.equal(outcome.code, 2, outcome.err);
       assert.equal(paramsOfCall(outcome, 'restore'), undefined);
     });
   }
 
-  it('leaves stdin to the one who answers', async () => {
+  it('refuses a secret from stdin if stdin is needed for the confirmation', async () => {
     const outcome = await run([...to, '--secret', 'web_key=-'], world({ typed: 'prod' }));
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /Standard input/);
   });
 
-  it('refuses choices where all is replaced', async () => {
+  it('refuses --only for a backup that can only be restored completely', async () => {
     const outcome = await run([...to, '--yes', '--only', 'stack:web'], world({}, plan()));
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /only be restored completely/);
@@ -173,7 +173,7 @@ describe('restore, object by object, on the command line', () => {
     before(async () => (folder = await mkdtemp(join(tmpdir(), 'cluster-backup-cli-'))));
     after(() => rm(folder, { recursive: true }));
 
-    it('reads them byte for byte, hands the same to plan and restore, and prints them never', async () => {
+    it('reads them byte for byte, passes them to plan and restore, and never prints them', async () => {
       const bytes = Buffer.from([0, 255, 10, ...Buffer.from('very-secret-key\n')]);
       await writeFile(join(folder, 'key'), bytes);
       const told = coreErrors.unexpected({ message: 'The engine said very-secret-key.' });
@@ -194,7 +194,7 @@ describe('restore, object by object, on the command line', () => {
       assert.ok(!(outcome.out + outcome.err).includes('very-secret'));
     });
 
-    it('takes them from variables, and no empty or huge ones', async () => {
+    it('reads them from variables, and refuses empty, huge or missing files', async () => {
       const named = await run(
         [...to, '--dry-run', '--secret-env', 'web_key=KEY'],
         world({ env: { KEY: 'from-the-environment' } }),
@@ -217,7 +217,7 @@ describe('restore, object by object, on the command line', () => {
     });
   });
 
-  it('asks for what is changed, and not for all', async () => {
+  it('asks to confirm only the changes, not to replace everything', async () => {
     const outcome = await run(to, world({ typed: 'prod' }, itemised({ safetyBackup: false })));
     assert.equal(outcome.code, 0, outcome.err);
     assert.match(
@@ -227,7 +227,7 @@ describe('restore, object by object, on the command line', () => {
     assert.doesNotMatch(outcome.err, /everything in/i);
   });
 
-  it('sends the plan that was shown, tells each result, and warns of what was left', async () => {
+  it('sends the plan that was shown, reports each result, and warns about skipped objects', async () => {
     const outcome = await run([...to, '--yes'], world());
     assert.equal(outcome.code, 0);
     assert.deepEqual((paramsOfCall(outcome, 'restore') as { plan: unknown }).plan, itemised());
@@ -237,7 +237,7 @@ describe('restore, object by object, on the command line', () => {
     assert.match(outcome.err, /Warning: .* blocker: 1 object/);
   });
 
-  it('tells with 1 what was done when the restore did not come to its end', async () => {
+  it('reports what was done and exits with 1 if the restore is incomplete', async () => {
     const partly: ChangeResult[] = [
       { id: 'service/web_db', result: 'failed', message: 'no space' },
       { id: 'volume/node1/data', result: 'done' },
@@ -255,7 +255,7 @@ describe('restore, object by object, on the command line', () => {
     assert.deepEqual([document.restored, document.changes], [false, partly]);
   });
 
-  it('is done with 0 when all is there already, and refuses with 3 when nothing can be done', async () => {
+  it('exits with 0 if everything already matches, and with 3 if nothing can be restored', async () => {
     const only = (action: PlannedChange['action']) =>
       itemised({ possible: false, changes: [change('service/a', { action })] });
     const again = await run([...to, '--yes'], world({}, only('leave')));
@@ -275,7 +275,7 @@ describe('restore, object by object, on the command line', () => {
     }
   });
 
-  it('ends a dry run as the restore itself would end', async () => {
+  it('exits from a dry run with the code that the restore would have', async () => {
     const dry = async (...changes: PlannedChange[]) =>
       (await run([...to, '--dry-run'], world({}, itemised({ changes })))).code;
     assert.equal(await dry(change('config/a'), change('config/b', { action: 'conflict' })), 0);

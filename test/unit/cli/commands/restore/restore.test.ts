@@ -54,7 +54,7 @@ Ready to restore
     assert.equal(paramsOfCall(outcome, 'restore'), undefined);
   });
 
-  it('leads from a dry run to the restore', async () => {
+  it('says after a dry run how to run the restore', async () => {
     assert.match((await run([...to, '--dry-run'], world())).err, /without --dry-run/);
   });
 
@@ -75,7 +75,7 @@ Ready to restore
     ],
   });
 
-  it('refuses a blocked plan with 3, blockers first, whatever was said', async () => {
+  it('refuses a blocked plan with exit code 3 even with --yes, and lists blockers first', async () => {
     for (const flag of ['--dry-run', '--yes']) {
       const outcome = await run([...to, flag], world({}, blocked));
       assert.equal(outcome.code, 3);
@@ -88,7 +88,7 @@ Ready to restore
     }
   });
 
-  it('does not even read the backup where nobody can confirm', async () => {
+  it('does not read the backup if it cannot ask for confirmation', async () => {
     const outcome = await run(to, world());
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /\[cli\.confirmationNeeded\]\nNext: .*add --yes/);
@@ -97,7 +97,7 @@ Ready to restore
     assert.equal((await run([...to, '--json'], world({ typed: 'prod' }))).code, 2);
   });
 
-  it('has the name of the cluster typed', async () => {
+  it('requires the cluster name to be typed as confirmation', async () => {
     const right = await run(to, world({ typed: 'prod' }));
     assert.equal(right.code, 0, right.err);
     assert.match(right.err, /Replace everything in cluster "prod"\?/);
@@ -132,7 +132,7 @@ Ready to restore
   const checkSecrets = (outcome: Awaited<ReturnType<typeof run>>) =>
     (paramsOfCall(outcome, 'restore') as { checkSecrets?: unknown }).checkSecrets;
 
-  it('takes the token to check with from the variable named, or asks', async () => {
+  it('reads the token for the final check from a variable, or asks for it', async () => {
     const named = await run(
       [...to, '--yes', '--check-token-env', 'OLD'],
       world({ env: { OLD: 'old-token' } }, tokens),
@@ -146,7 +146,7 @@ Ready to restore
     assert.match(none.err, /Warning: Other tokens come back\. .*--check-token-env/);
   });
 
-  it('says with --json what was planned and done, in one document', async () => {
+  it('prints the plan and the result as one document with --json', async () => {
     const { out } = await run([...to, '--yes', '--json'], world());
     assert.deepEqual(JSON.parse(out), {
       source: {
@@ -172,7 +172,7 @@ describe('delete on the command line', () => {
   const title = 'This is the last backup of cluster "prod" in the vault';
   const noneLeft = { severity: 'warning', code: 'vault.noneLeft', title };
 
-  it('wants --yes or the end of the id typed, and says what has to be known', async () => {
+  it('requires --yes or the typed end of the ID, and warns about the last backup', async () => {
     const world = (more: CliScenario = {}): CliScenario => ({
       backups: [backup()],
       operations: { remove: () => Promise.resolve() },
@@ -192,7 +192,7 @@ describe('delete on the command line', () => {
     assert.equal(paramsOfCall(wrong, 'remove'), undefined);
   });
 
-  describe('of a plan that asks', () => {
+  describe('with a plan that has questions', () => {
     const asking = plan({
       possible: true,
       safetyBackup: false,
@@ -217,7 +217,7 @@ describe('delete on the command line', () => {
     const given = ['--answer', 'uninstall=1', '--accept', 'x.other', '--secret-env', 'unlockKey=K'];
     const env = { K: 'SWMKEY-1-unlock-me' };
 
-    it('says how each is answered', async () => {
+    it('shows the option that answers each question', async () => {
       const { out } = await run([...to, '--dry-run'], world({}, asking));
       assert.match(out, /Uninstall it: --answer uninstall=1\n/);
       assert.match(out, /Continue anyway: --accept x\.other\n/);
@@ -225,7 +225,7 @@ describe('delete on the command line', () => {
       assert.match(out, /No safety backup: There is nothing to back up\.\n/);
     });
 
-    it('hands on what was answered, and the secret beside it', async () => {
+    it('passes on the answers and the secret', async () => {
       const outcome = await run([...to, '--yes', ...given], world({ env }, asking));
       assert.equal(outcome.code, 0, outcome.err);
       const payloads = { 'secret/unlockKey': Buffer.from(env.K).toString('base64') };
@@ -238,7 +238,7 @@ describe('delete on the command line', () => {
       );
     });
 
-    it('names in the question what is taken away first', async () => {
+    it('names in the confirmation what is uninstalled first', async () => {
       const outcome = await run([...to, ...given], world({ env, typed: 'prod' }, asking));
       assert.match(outcome.err, /Version 1 is uninstalled first\. Replace everything .*"prod"/);
     });

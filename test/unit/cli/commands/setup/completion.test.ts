@@ -8,7 +8,7 @@ describe('completion', () => {
     ['--config=~/my\\ clusters.jsonc'],
     ['--config', '=', '~/my\\ clusters.jsonc'],
   ]) {
-    it(`offers the clusters of the file that the line names: ${words.join(' ')}`, async () => {
+    it(`offers the clusters of the file that the command line names: ${words.join(' ')}`, async () => {
       const env = { HOME: '/home/me' };
       const outcome = await run(['complete', '--', ...words, 'create', 'p'], { env });
       assert.equal(outcome.out, 'prod\n');
@@ -19,7 +19,7 @@ describe('completion', () => {
     });
   }
 
-  it('offers the clusters of the usual file otherwise', async () => {
+  it('otherwise offers the clusters of the default file', async () => {
     const outcome = await run(['complete', '--', 'create', '']);
     assert.equal(outcome.out, 'prod\n');
     assert.equal(paramsOfCall(outcome, 'readConfig'), '/home/me/cluster-backup.jsonc');

@@ -168,7 +168,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     await assertNothingStored();
   }
 
-  it('is stored byte by byte as it came, opened and checked beside that', async () => {
+  it('is stored byte for byte, and is decrypted and verified at the same time', async () => {
     const message = await sealed(content);
     let checked = 0;
     const { manifest, path } = await fetch(streamOf(message), {
@@ -200,7 +200,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     );
   });
 
-  it('refuses a message of which a byte was changed, also far behind', async () => {
+  it('refuses a message with a changed byte, even near its end', async () => {
     const message = await sealed(content);
     message.writeUInt8(message.readUInt8(message.length - 100_000) ^ 1, message.length - 100_000);
     await assertFails(fetch(streamOf(message)), 'openpgp.damaged');
@@ -214,12 +214,12 @@ describe('a backup that arrives as an OpenPGP message', () => {
     });
   }
 
-  it('refuses what follows the message', async () => {
+  it('refuses extra data after the message', async () => {
     const message = Buffer.concat([await sealed(content), Buffer.from('more')]);
     await assertFails(fetch(streamOf(message)), 'openpgp.damaged');
   });
 
-  it('keeps nothing where the platform cuts its stream', async () => {
+  it('stores nothing if the platform cuts off the stream', async () => {
     const message = await sealed(content);
     async function* cut() {
       for await (const piece of streamOf(message.subarray(0, 2 * PIECE))) yield piece as Buffer;
@@ -228,7 +228,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     await assertFails(fetch(Readable.from(cut())), 'http.cut');
   });
 
-  it('keeps nothing where the content does not pass its check, in the middle or at its end', async () => {
+  it('stores nothing if the content fails verification, in the middle or at the end', async () => {
     const damaged = () => snapshotErrors.badTar({ message: 'The archive is damaged.' });
     const message = await sealed(content);
     let pieces = 0;
@@ -240,7 +240,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     await assertFails(fetch(streamOf(message), { finish }), 'snapshot.badTar');
   });
 
-  it('keeps nothing where the system’s own rule does not hold', async () => {
+  it('stores nothing if the validation of the cluster type fails', async () => {
     const judge = (report: SnapshotReport) => {
       assert.equal(report.contentBytes, content.length);
       throw snapshotErrors.truncated({ message: 'There is too little in it.' });
@@ -271,7 +271,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     });
   }
 
-  it('can be cancelled while the platform is silent, while the vault is slow and while it is checked', async () => {
+  it('can be cancelled while it waits for the platform, the backup folder or the checker', async () => {
     const message = await sealed(Buffer.alloc(16 << 20, 'x'));
     const closed = gate();
     const hangs = () => new Readable({ read: () => undefined });
@@ -303,7 +303,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     }
   });
 
-  it('leaves no listener behind for each piece', async () => {
+  it('does not leak a listener for each chunk', async () => {
     const warnings: Error[] = [];
     const warn = (warning: Error) => void warnings.push(warning);
     process.on('warning', warn);

@@ -101,7 +101,7 @@ describe('copies of backups', () => {
   const files = () => [...stores.a.files.keys()].filter((name) => name.endsWith('.snap'));
   const notes = async (id: string) => (await vault.get(id))?.manifest.copies;
 
-  it('are not made again if they can’t be read, but named with the reason', async () => {
+  it('are not made again if they cannot be read, but are reported with the reason', async () => {
     const id = await make(1);
     await copy();
     refuse('read');
@@ -116,7 +116,7 @@ describe('copies of backups', () => {
     assert.equal((await notes(id))?.[0]?.unreadable, undefined);
   });
 
-  it('are made again if they are known to be missing or cut off', async () => {
+  it('are made again if they are known to be missing or truncated', async () => {
     const id = await make(1);
     await copy();
     const [name = ''] = files();
@@ -164,7 +164,7 @@ describe('copies of backups', () => {
     assert.equal(stores.a.uploads.length, 1);
   });
 
-  it('are reported with what the location keeps after the deletions', async () => {
+  it('are reported with the location’s retention rule, as read after the deletions', async () => {
     Object.assign(stores.a, { rule: () => Promise.resolve(`It keeps ${files().join()}.`) });
     const targets = [{ to: 'a', keep: { schedules: [{ interval: '1d', count: 1 }] } }];
     for (const day of [2, 1]) {
@@ -187,7 +187,7 @@ describe('copies of backups', () => {
     assert.deepEqual([ids, error?.code], [[old], 'copies.denied']);
   });
 
-  it('are recorded with the way in which they were verified', async () => {
+  it('are recorded with their verification method', async () => {
     const id = await make(1);
     stores.a.check = 'readBack';
     await copy();
@@ -231,7 +231,7 @@ describe('copies of backups', () => {
     const renameCluster = () =>
       rename(join(vault.location, 'prod'), join(vault.location, 'production'));
 
-    it('move with it, and are complete whenever that is interrupted', async () => {
+    it('move with the cluster, and stay complete wherever the move is interrupted', async () => {
       await renameCluster();
       const before = new Map(stores.a.files);
       for (let changes = 0, isOver = false; !isOver; changes++) {
@@ -286,7 +286,7 @@ describe('copies of backups', () => {
     });
   });
 
-  it('are none of a vault without backups', async () => {
+  it('are not made if the backup folder has no backups', async () => {
     const report = await copyToOne();
     assert.deepEqual(report, { to: 'a', copied: [], removed: [], stored: 0 });
   });

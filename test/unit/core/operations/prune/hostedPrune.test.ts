@@ -20,7 +20,7 @@ const onPlatform = (parts: ClusterParts) => ({
   policy: POLICY,
 });
 
-describe('backups that a schedule has made on a platform', () => {
+describe('scheduled backups on a platform', () => {
   const listed: HostedBackup[] = [];
   let parts: ClusterParts;
   let remove: () => Promise<void>;
@@ -67,7 +67,7 @@ describe('backups that a schedule has made on a platform', () => {
   const auto = (daysAgo: number) =>
     scheduledLabel('1d', new Date(NOW.getTime() - daysAgo * 86_400_000));
 
-  it('are known by a label that every system takes', () => {
+  it('are recognised by a label that every cluster type accepts', () => {
     const label = scheduledLabel('9999M', NOW);
     assert.equal(label, 'auto-9999M-261122120000');
     assert.equal(labelProblem(label, dcos), undefined);
@@ -85,7 +85,7 @@ describe('backups that a schedule has made on a platform', () => {
     }
   });
 
-  it('are made once for a planned moment', async () => {
+  it('are made once per scheduled time', async () => {
     const run = { schedule: '1d', since: '2026-11-22T00:00:00.000Z' };
     const record = (c: typeof context, make: (c: never) => Promise<{ id: string }>) =>
       make(c as never);
@@ -97,7 +97,7 @@ describe('backups that a schedule has made on a platform', () => {
     assert.deepEqual(names(), ['by-hand', 'auto-1d-261122120000']);
   });
 
-  it('go by the policy, and nothing else there does', async () => {
+  it('are pruned by the policy, and no other backup is', async () => {
     add('by-hand');
     add(auto(5));
     add(auto(4), 'failed');
@@ -118,7 +118,7 @@ describe('backups that a schedule has made on a platform', () => {
     assert.deepEqual(names(), stay);
   });
 
-  it('stay where the newest one failed, and where the platform does not let them go', async () => {
+  it('are kept if the newest one failed, or if the platform refuses to delete them', async () => {
     add(auto(5));
     add(auto(1), 'failed');
     assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);

@@ -52,7 +52,7 @@ describe('a prune', () => {
     policy,
   });
 
-  it('plans, with a reason for each, and changes nothing', async () => {
+  it('plans with a reason for each backup, and changes nothing', async () => {
     const old = await make(3);
     const ids = [await make(2), await make(1)];
     const plan = await planPrune(parts(), contextAt());
@@ -71,7 +71,7 @@ describe('a prune', () => {
     assert.equal((await there()).length, 3);
   });
 
-  it('deletes the oldest first, tells how far it is, and logs each with its reason', async () => {
+  it('deletes the oldest first, reports progress, and logs each deletion with its reason', async () => {
     const gone = [await make(9), await make(8), await make(7)];
     const kept = [await make(1), await make(2)];
     const context = contextAt();
@@ -90,7 +90,7 @@ describe('a prune', () => {
     assert.deepEqual((await prune(parts(), contextAt())).removed, [], 'a second one finds nothing');
   });
 
-  it('takes nothing that the plan shown does not name, and nothing that stays by now', async () => {
+  it('deletes only backups that the shown plan names and that are still due for deletion', async () => {
     const first = await make(9);
     const second = await make(8);
     await make(2);
@@ -111,7 +111,7 @@ describe('a prune', () => {
     );
   });
 
-  it('removes nothing while a guard says so, and tells why', async () => {
+  it('deletes nothing while a guard applies, and reports why', async () => {
     await make(9);
     await make(2);
     await make(1);
@@ -128,7 +128,7 @@ describe('a prune', () => {
     assert.equal((await prune(parts(), contextAt())).removed.length, 2);
   });
 
-  it('stops at the first that can not be deleted, and says how many went', async () => {
+  it('stops at the first backup that cannot be deleted, and says how many were deleted', async () => {
     const ids = [await make(9), await make(8), await make(7)];
     await make(1);
     await make(2);
@@ -147,7 +147,7 @@ describe('a prune', () => {
     await (await vault.lock('prod', 'test')).release();
   });
 
-  it('is no failure where somebody else was quicker', async () => {
+  it('does not fail if another process deleted a backup first', async () => {
     const id = await make(9);
     await make(1);
     await make(2);
@@ -162,7 +162,7 @@ describe('a prune', () => {
     );
   });
 
-  it('is cancelled between two', async () => {
+  it('can be cancelled between two deletions', async () => {
     for (const day of [9, 8, 7, 6, 2, 1]) await make(day);
     const stop = new AbortController();
     let left = 2;
@@ -178,7 +178,7 @@ describe('a prune', () => {
     await (await vault.lock('prod', 'test')).release();
   });
 
-  it('leaves what is pinned, or found to be damaged, when it is about to be deleted', async () => {
+  it('keeps a backup that is pinned or found damaged just before its deletion', async () => {
     const [pinned, damaged, gone] = [await make(9), await make(8), await make(7)];
     await make(1);
     await make(2);
@@ -212,7 +212,7 @@ describe('a prune', () => {
     ],
     ['newestMissing', async (id: string) => rm((await vault.get(id))?.path ?? '')],
   ] as const) {
-    it(`ends where a guard comes up in the middle of it: ${what}`, async () => {
+    it(`stops if a guard starts to apply during the prune: ${what}`, async () => {
       const first = await make(9);
       for (const day of [8, 7, 2]) await make(day);
       const newest = await make(1);
@@ -229,7 +229,7 @@ describe('a prune', () => {
   const OLD = { at: '2026-01-01T00:00:00.000Z', by: '0', result: 'ok' } as const;
   const pathOf = async (id: string) => (await vault.get(id))?.path ?? '';
 
-  it('takes nothing where the newest file was emptied or cut, whatever its check said', async () => {
+  it('deletes nothing if the newest file was emptied or truncated after its verification', async () => {
     for (const day of [9, 8]) await make(day);
     const newest = await make(1);
     const policy = { ...POLICY, schedules: [{ interval: '1d', count: 1 }] };
@@ -242,7 +242,7 @@ describe('a prune', () => {
     assert.equal((await there()).length, 3);
   });
 
-  it('reads the last good one first where only an old check vouches for it', async () => {
+  it('first verifies the last good backup if its verification is old', async () => {
     const before = await make(9, { verification: OLD });
     const good = await make(8, { verification: OLD });
     const part = {
@@ -269,7 +269,7 @@ describe('a prune', () => {
     assert.deepEqual(read?.manifest.verification?.result, 'ok');
   });
 
-  it('reads nothing that was checked within a week, and nothing where nothing goes', async () => {
+  it('reads no backup that was verified within a week, or if there is nothing to delete', async () => {
     const read: Vault['read'] = () => Promise.reject(new Error('It was read.'));
     for (const day of [9, 8]) await make(day, { verification: OLD });
     assert.equal((await prune(parts(POLICY, { read }), contextAt())).removed.length, 0);
@@ -277,14 +277,14 @@ describe('a prune', () => {
     assert.equal((await prune(parts(POLICY, { read }), contextAt())).removed.length, 1);
   });
 
-  it('waits for nobody who works on the cluster', async () => {
+  it('fails at once if the cluster is locked', async () => {
     await make(9);
     const held = await vault.lock('prod', 'backup');
     await assertFails(prune(parts(), contextAt()), 'vault.locked');
     await held.release();
   });
 
-  it('touches no stray, and no file whose manifest can not be read', async () => {
+  it('deletes no unmanaged file, and no file whose manifest cannot be read', async () => {
     for (const day of [9, 2, 1]) await make(day);
     const prod = join(folder, 'prod');
     const others = ['stray.snap', 'odd.snap', 'odd.snap.manifest.json'];

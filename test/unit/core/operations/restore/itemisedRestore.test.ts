@@ -73,7 +73,7 @@ const definition = lettersSystem({
   contents: { scopes: ['letter'], groups: [], list: notCalled },
 });
 
-describe('a restore object by object', () => {
+describe('a restore of selected objects', () => {
   let folder: string;
   let cluster: LettersCluster;
   let parts: ClusterParts;
@@ -103,7 +103,7 @@ describe('a restore object by object', () => {
   const plan = (text = 'then end') =>
     planRestore(source(text), parts, { safetyBackup: true, choices }, context);
 
-  it('plans changes in place of a comparison, and keeps what was chosen', async () => {
+  it('plans changes instead of a comparison, and keeps the choices', async () => {
     const made = await plan();
     assert.deepEqual(made.changes, cluster.changes);
     assert.deepEqual(made.choices, choices);
@@ -113,21 +113,21 @@ describe('a restore object by object', () => {
     assert.deepEqual(cluster.calls, [`plan then end ${JSON.stringify(choices)}`]);
   });
 
-  it('is not possible where nothing chosen has anything to do', async () => {
+  it('is not possible if no selected object needs a change', async () => {
     cluster.changes = [change('letter/a', 'leave'), change('letter/b', 'conflict')];
     assert.equal((await plan()).possible, false);
     cluster.changes = [{ ...change('letter/a', 'create'), chosen: false }];
     assert.equal((await plan()).possible, false);
   });
 
-  it('does not look into a damaged backup', async () => {
+  it('does not plan changes from a damaged backup', async () => {
     const made = await plan('cut off');
     assert.equal(made.possible, false);
     assert.equal(made.items[0]?.code, 'snapshot.truncated');
     assert.deepEqual(cluster.calls, []);
   });
 
-  it('reads the source once for several plans, but a damaged one again', async () => {
+  it('verifies an intact source once for several plans, but a damaged one each time', async () => {
     let opened = 0;
     const counting: StoredSource = {
       ...source('then end'),
@@ -148,7 +148,7 @@ describe('a restore object by object', () => {
     assert.equal(opened, 5);
   });
 
-  it('makes a safety backup of what is touched, then applies what was checked', async () => {
+  it('makes a safety backup of the affected objects, then applies the verified backup', async () => {
     const made = await plan();
     const payloads = { 'secret/x': 'eA==' };
     const result = await restore(source('then end'), parts, { plan: made, payloads }, context);
@@ -166,7 +166,7 @@ describe('a restore object by object', () => {
     assert.deepEqual(safety.scope, cluster.safety);
   });
 
-  it('tells of keys that expire, in the plan and with each backup', async () => {
+  it('warns about expiring keys, in the plan and with each backup', async () => {
     const soon = { code: 'openpgp.keyExpires', message: 'Key A expires soon.', next: 'Extend it.' };
     const asked: unknown[] = [];
     const encryptor = {
@@ -189,7 +189,7 @@ describe('a restore object by object', () => {
     assert.deepEqual(warned, ['Key A expires soon. Extend it.']);
   });
 
-  it('restores nothing over what the safety backup lacks', async () => {
+  it('restores nothing if the safety backup lacks an affected object', async () => {
     const made = await plan();
     cluster.lacks = ['letter/a'];
     const run = restore(source('then end'), parts, { plan: made }, context);
@@ -197,7 +197,7 @@ describe('a restore object by object', () => {
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
   });
 
-  it('refuses when something chosen would now be done otherwise', async () => {
+  it('refuses if the action for a selected object changed after the plan', async () => {
     const made = await plan();
     cluster.changes = [change('letter/a', 'update'), change('letter/b', 'leave')];
     const run = restore(source('then end'), parts, { plan: made }, context);
@@ -206,20 +206,20 @@ describe('a restore object by object', () => {
     assert.deepEqual(await parts.vault.list('prod'), []);
   });
 
-  it('takes no notice of what was not chosen', async () => {
+  it('ignores changes to objects that were not selected', async () => {
     const made = await plan();
     cluster.changes.push({ ...change('letter/c', 'conflict'), chosen: false });
     await restore(source('then end'), parts, { plan: made }, context);
   });
 
-  it('refuses what blocks since the plan was made', async () => {
+  it('refuses if a blocker appeared after the plan', async () => {
     const made = await plan();
     cluster.items = [{ severity: 'blocker', code: 'letters.gone', title: 'It is gone' }];
     const run = restore(source('then end'), parts, { plan: made }, context);
     await assertFails(run, 'core.notRestorable', /It is gone/);
   });
 
-  it('never ends the stream of another backup than the planned one', async () => {
+  it('never finishes sending a backup that differs from the planned one', async () => {
     const made = await plan();
     const run = restore(source('else end'), parts, { plan: made }, context);
     await assertFails(run, 'core.planChanged', /has changed since/);
@@ -246,7 +246,7 @@ describe('a restore object by object', () => {
     await (await parts.vault.lock('prod', 'test')).release();
   });
 
-  it('finishes what an interrupted run left before a backup and a restore', async () => {
+  it('cleans up an interrupted run before a backup and before a restore', async () => {
     cluster.left = ['service x'];
     await backUp(parts, { origin: { kind: 'manual' } }, context);
     assert.deepEqual(cluster.calls, ['resume', 'backup undefined']);
@@ -256,7 +256,7 @@ describe('a restore object by object', () => {
     assert.equal(cluster.calls[3], 'resume');
   });
 
-  it('finishes by itself only while nobody works on the cluster', async () => {
+  it('cleans up an interrupted run only while the cluster is not locked', async () => {
     assert.deepEqual(await resumeInterrupted(parts, context), []);
     cluster.left = ['service x'];
     const held = await parts.vault.lock('prod', 'backup');
@@ -267,7 +267,7 @@ describe('a restore object by object', () => {
     assert.deepEqual(await resumeInterrupted(parts, context), []);
   });
 
-  it('refuses parts and objects that a backup does not have, and a backup of nothing', async () => {
+  it('refuses unknown parts, unknown object types and an empty selection for a backup', async () => {
     const ask = (scope: BackupScope) =>
       expectStored(backUp(parts, { scope, origin: { kind: 'manual' } }, context));
     await assertFails(ask({ parts: ['consonants'] }), 'core.unsupported', /part "consonants"/);

@@ -62,7 +62,7 @@ class WholeCluster implements WholeAdapter {
 const told: PlanLine = { severity: 'info', code: 'letters.gap', title: 'There is a gap' };
 const warned: PlanLine = { ...told, severity: 'warning' };
 
-describe('a restore as a whole', () => {
+describe('a restore of a whole cluster', () => {
   let folder: string;
   let cluster: WholeCluster;
   let parts: ClusterParts;
@@ -99,7 +99,7 @@ describe('a restore as a whole', () => {
     restore(from, parts, { plan: made, ...more }, context);
   const kept = async () => (await parts.vault.list('prod')).map(({ manifest }) => manifest);
 
-  it('backs the present state up, then restores, then checks', async () => {
+  it('makes a safety backup, then restores, then checks the result', async () => {
     const made = await plan();
     const result = await run(made, { checkSecrets: { token: 'old' } });
     assert.deepEqual(cluster.calls, ['plan', 'plan', 'backup', 'restore', 'check token']);
@@ -150,7 +150,7 @@ describe('a restore as a whole', () => {
     assert.deepEqual(made.asksForSecret, asksForSecret);
   });
 
-  it('makes no safety backup where none is wanted', async () => {
+  it('makes no safety backup if none is wanted', async () => {
     const made = await plan(source('then end'), false);
     assert.equal(made.safetyBackup, false);
     assert.equal((await run(made)).safetyBackup, undefined);
@@ -158,7 +158,7 @@ describe('a restore as a whole', () => {
     assert.deepEqual(await kept(), []);
   });
 
-  it('makes none where there can be none, and says why', async () => {
+  it('makes no safety backup if none is possible, and says why', async () => {
     cluster.plan = { items: [], noSafetyBackup: 'Nothing is there yet.' };
     const made = await plan();
     assert.equal(made.safetyBackup, false);
@@ -168,7 +168,7 @@ describe('a restore as a whole', () => {
     assert.deepEqual(await kept(), []);
   });
 
-  it('hands choices and payloads through to plan, restore and check', async () => {
+  it('passes choices and secret values to the plan, the restore and the check', async () => {
     const choices = { answers: { a: 'b' }, accept: ['letters.gap'] };
     const payloads = { 'secret/x': 'eA==' };
     const options = { safetyBackup: false, choices, payloads };
@@ -184,7 +184,7 @@ describe('a restore as a whole', () => {
     }
   });
 
-  it('is told of a cluster that does not answer before all of a long backup was read', async () => {
+  it('reports an unresponsive cluster without first reading all of a large backup', async () => {
     const piece = Buffer.alloc(1000, 'a');
     let read = 0;
     const long: StoredSource = {
@@ -236,7 +236,7 @@ describe('a restore as a whole', () => {
     });
   }
 
-  it('goes on where a warning is gone, or something is told that is no warning', async () => {
+  it('continues if a warning is gone or a new note appeared', async () => {
     cluster.plan = { items: [warned] };
     const made = await plan();
     cluster.plan = { items: [{ ...told, title: 'Another' }] };
@@ -244,14 +244,14 @@ describe('a restore as a whole', () => {
     assert.equal(cluster.taken, 'then end');
   });
 
-  it('refuses what blocks since the plan was made', async () => {
+  it('refuses if a blocker appeared after the plan', async () => {
     const made = await plan();
     cluster.plan = { items: [{ severity: 'blocker', code: 'letters.gone', title: 'It is gone' }] };
     await assertFails(run(made), 'core.notRestorable', /It is gone/);
     assert.deepEqual(cluster.calls, ['plan', 'plan']);
   });
 
-  it('reads the backup whole once more before anything is taken away', async () => {
+  it('verifies the backup again before it removes anything from the cluster', async () => {
     cluster.plan = { items: [], removesFirst: true };
     const made = await plan();
     const from = source('then end');
@@ -264,7 +264,7 @@ describe('a restore as a whole', () => {
     assert.equal(once.opened, 1);
   });
 
-  it('takes nothing away for a backup that was changed or damaged meanwhile', async () => {
+  it('removes nothing if the backup was changed or damaged after the plan', async () => {
     cluster.plan = { items: [], removesFirst: true };
     const made = await plan();
     for (const text of ['else end', 'then is cut off']) {
@@ -273,7 +273,7 @@ describe('a restore as a whole', () => {
     assert.ok(!cluster.calls.includes('restore'));
   });
 
-  it('never ends the stream of another backup than the planned one', async () => {
+  it('never finishes sending a backup that differs from the planned one', async () => {
     const made = await plan();
     await assertFails(run(made, {}, source('else end')), 'core.planChanged', /has changed since/);
     assert.equal(cluster.taken, '');

@@ -28,7 +28,7 @@ describe('an undo', () => {
       assert.ok(count > seeds.length / 20, `${name}: ${count}`);
   });
 
-  it('names objects of other kinds, and what a partial backup does not cover', async () => {
+  it('names objects of unsupported kinds, and those that a partial backup does not cover', async () => {
     const cluster = new MockConsul();
     const from = await cluster.backUp([{ prefix: 'kv/e', depth: 0, isCovered: false }]);
     for (const path of ['kv/a', 'kv/e', 'node/one']) await cluster.write(path, 1);
@@ -94,7 +94,7 @@ describe('an undo', () => {
     assert.equal((await cluster.plan(backups)).changes[0]?.action, 'leave');
   });
 
-  it('reports a write that the cancel has ended as possibly written', async () => {
+  it('reports a write that was cancelled midway as possibly written', async () => {
     const { cluster, backups } = await withAdded(['kv/a']);
     const stop = new AbortController();
     cluster.context = coreContext(stop.signal);

@@ -30,7 +30,7 @@ describe('the address of a Consul agent', () => {
     });
   }
 
-  it('keeps a port that is the other scheme’s own', () => {
+  it('keeps a port that is the default of the other scheme', () => {
     assert.equal(addressText(parseAddress('consul.example:80'), true), 'https://consul.example:80');
     assert.equal(addressText(parseAddress('consul.example:443'), true), 'https://consul.example');
   });

@@ -16,9 +16,15 @@ type Expected = Partial<Omit<ConsulTarget, 'address'>> & { address?: string };
 
 const there = 'https://there.example:8501';
 const rows: [string, Record<string, unknown>, Record<string, string>, Environment, Expected][] = [
-  ['nothing at all', {}, {}, {}, { address: '127.0.0.1:8500', tls: false }],
   [
-    'all from the environment',
+    'defaults to the local agent without TLS',
+    {},
+    {},
+    {},
+    { address: '127.0.0.1:8500', tls: false },
+  ],
+  [
+    'takes all settings from the environment',
     {},
     {},
     {
@@ -46,7 +52,7 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
     },
   ],
   [
-    'the entry wins',
+    'prefers the configuration to the environment',
     {
       address: there,
       caFile: '/own-ca.pem',
@@ -81,14 +87,14 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
     },
   ],
   [
-    "the environment's token goes to the environment's address",
+    'sends the token of the environment to the address of the environment',
     { address: there },
     {},
     { CONSUL_HTTP_ADDR: 'https://THERE.example:8501/', CONSUL_HTTP_TOKEN: 'envtoken' },
     { token: 'envtoken' },
   ],
   [
-    'and to no other',
+    'sends the token of the environment to no other address',
     { address: 'https://elsewhere.example:8501' },
     {},
     {
@@ -113,64 +119,58 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
     },
   ],
   [
-    'not in clear to the same host that the environment reaches by TLS',
+    'does not send that token over HTTP if the environment uses TLS',
     { address: 'http://there.example:8501' },
     {},
     { CONSUL_HTTP_ADDR: there, CONSUL_HTTP_TOKEN: 'envtoken' },
     { token: undefined, tls: false },
   ],
   [
-    'without CONSUL_HTTP_ADDR the token is for the local agent',
+    'does not send that token to a remote address if CONSUL_HTTP_ADDR is not set',
     { address: 'https://elsewhere.example' },
     {},
     { CONSUL_HTTP_TOKEN: 'envtoken', CONSUL_CACERT: '/ca.pem', CONSUL_HTTP_SSL_VERIFY: '0' },
     { token: undefined, caFile: '/ca.pem', insecureSkipVerify: false },
   ],
   [
-    'the local agent by its address',
+    'sends that token to the configured address of the local agent',
     { address: 'http://127.0.0.1:8500' },
     {},
     { CONSUL_HTTP_TOKEN: 'envtoken' },
     { token: 'envtoken' },
   ],
   [
-    'a token file from the environment beside its token',
+    'takes both a token and a token file from the environment',
     {},
     {},
     { CONSUL_HTTP_TOKEN: 'envtoken', CONSUL_HTTP_TOKEN_FILE: '/token' },
     { token: 'envtoken', tokenFile: '/token' },
   ],
-  ['CONSUL_HTTP_SSL adds TLS', {}, {}, { CONSUL_HTTP_SSL: 'true' }, { tls: true }],
+  ['uses TLS if CONSUL_HTTP_SSL is set', {}, {}, { CONSUL_HTTP_SSL: 'true' }, { tls: true }],
   [
-    'http:// in the environment does not take it back',
+    'uses TLS with CONSUL_HTTP_SSL despite http:// in the environment',
     {},
     {},
     { CONSUL_HTTP_ADDR: 'http://there.example:8500', CONSUL_HTTP_SSL: '1' },
     { tls: true },
   ],
   [
-    'http:// in the entry does',
+    'uses no TLS with http:// in the configuration, despite CONSUL_HTTP_SSL',
     { address: 'http://there.example:8500' },
     {},
     { CONSUL_HTTP_ADDR: 'there.example:8500', CONSUL_HTTP_SSL: '1' },
     { tls: false },
   ],
   [
-    'words that Go does not take for a boolean count for nothing',
+    'ignores values that Go does not accept as booleans',
     {},
     {},
     { CONSUL_HTTP_SSL: 'yes', CONSUL_HTTP_SSL_VERIFY: 'no' },
     { tls: false, insecureSkipVerify: false },
   ],
+  ['ignores empty variables', {}, {}, { CONSUL_HTTP_ADDR: '' }, { address: '127.0.0.1:8500' }],
   [
-    'empty variables count for nothing',
-    {},
-    {},
-    { CONSUL_HTTP_ADDR: '' },
-    { address: '127.0.0.1:8500' },
-  ],
-  [
-    'a socket',
+    'uses neither TLS nor the token of the environment for a socket',
     { address: 'unix:///run/consul.sock' },
     {},
     { CONSUL_HTTP_TOKEN: 'envtoken', CONSUL_HTTP_SSL: '1' },
@@ -178,7 +178,7 @@ const rows: [string, Record<string, unknown>, Record<string, string>, Environmen
   ],
 ];
 
-describe("a cluster's entry and the environment of Consul's own tool", () => {
+describe('a Consul connection from the configuration and the environment', () => {
   for (const [title, connection, secrets, env, expected] of rows) {
     it(title, () => {
       const target = resolveTarget(consulCluster(connection, secrets), env);
@@ -190,7 +190,7 @@ describe("a cluster's entry and the environment of Consul's own tool", () => {
     });
   }
 
-  it('takes client certificate and key both or neither', () => {
+  it('requires a client certificate and its key together', () => {
     for (const entry of [{ clientCert: '/c.pem' }, { clientKey: '/k.pem' }]) {
       assert.throws(
         () => resolveTarget(consulCluster(entry), { CONSUL_CLIENT_KEY: '/env-key.pem' }),
@@ -199,7 +199,7 @@ describe("a cluster's entry and the environment of Consul's own tool", () => {
     }
   });
 
-  it('warns of what the environment turned off', () => {
+  it('warns if the environment turns off certificate verification', () => {
     const target = resolveTarget(consulCluster({}), {
       CONSUL_HTTP_ADDR: there,
       CONSUL_HTTP_SSL_VERIFY: 'false',
@@ -208,12 +208,12 @@ describe("a cluster's entry and the environment of Consul's own tool", () => {
   });
 });
 
-describe('the files of a connection', () => {
+describe('loading the settings of a connection', () => {
   let folder: string;
   beforeEach(async () => (folder = await mkdtemp(join(tmpdir(), 'connection-'))));
   afterEach(() => rm(folder, { recursive: true }));
 
-  it('a token file wins over the token, unless it is empty', async () => {
+  it('prefers a token file to the token, unless the file is empty', async () => {
     const file = join(folder, 'token');
     await writeFile(file, ' from-the-file \n');
     const target = resolveTarget(consulCluster({ tokenFile: file }, { token: 'given' }), {});
@@ -222,7 +222,7 @@ describe('the files of a connection', () => {
     assert.equal((await loadHttpSettings(target, {})).headers['x-consul-token'], 'given');
   });
 
-  it('says which file can not be read', async () => {
+  it('names a file that cannot be read', async () => {
     const file = join(folder, 'none.pem');
     const target = resolveTarget(consulCluster({ address: there, caFile: file }), {});
     await assert.rejects(
@@ -235,7 +235,7 @@ describe('the files of a connection', () => {
     );
   });
 
-  it('takes all certificates of a folder, and refuses one without any', async () => {
+  it('reads all certificates of a CA folder, and refuses a folder without any', async () => {
     const target = resolveTarget(consulCluster({ address: there, caPath: folder }), {});
     await assert.rejects(loadHttpSettings(target, {}), /no certificate/);
     for (const name of ['a.pem', 'b.crt']) {
@@ -254,16 +254,16 @@ describe('the files of a connection', () => {
   });
 });
 
-describe('what a secret is bound to', () => {
+describe('the protection of a Consul token', () => {
   const binding = (connection: Record<string, unknown>) =>
     consul.secretBinding(consulCluster(connection).connection);
 
-  it('is the same for ways to write one address', () => {
+  it('binds it in the same way for different spellings of one address', () => {
     assert.equal(binding({ address: 'https://There.example:443/' }), 'https://there.example');
     assert.equal(binding({ address: 'https://there.example' }), 'https://there.example');
   });
 
-  it('differs by host, scheme, port, prefix, and by not verifying', () => {
+  it('binds it to host, scheme, port, prefix and certificate verification', () => {
     const all = [
       {},
       { address: 'https://there.example' },
@@ -277,7 +277,7 @@ describe('what a secret is bound to', () => {
     assert.equal(new Set(all).size, all.length);
   });
 
-  it('warns of a token in clear to another machine only', () => {
+  it('warns about an unencrypted connection only if it leads to another machine', () => {
     const token = { token: 't' };
     const warn = (address: string) =>
       consul.warnings(consulCluster({ address }, token).connection).length;

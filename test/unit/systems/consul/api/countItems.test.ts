@@ -11,8 +11,8 @@ function inPieces(text: string, size: number): Readable {
   return Readable.from(pieces);
 }
 
-describe('counting the items of a JSON list as it passes', () => {
-  it('agrees with JSON.parse, however the bytes are cut', () =>
+describe('counting the items of a streamed JSON list', () => {
+  it('agrees with JSON.parse, however the bytes are split', () =>
     fc.assert(
       fc.asyncProperty(
         fc.oneof(fc.array(fc.jsonValue()), fc.dictionary(fc.string(), fc.jsonValue())),

@@ -30,7 +30,7 @@ async function text(contents: Contents, path: string, secrets = false): Promise<
 }
 
 describe('the tree of a Consul snapshot', () => {
-  it('has a little of everything, each thing under a path of its own', async () => {
+  it('lists each kind of object under its own path', async () => {
     const contents = await holding(...mixedRecords());
     const paths: string[] = [];
     for await (const thing of contents.walk()) {
@@ -75,7 +75,7 @@ describe('the tree of a Consul snapshot', () => {
     assert.equal(await text(contents, 'kv/pwd'), '');
   });
 
-  it('tells a key from a folder of the same name, wherever its slashes are', async () => {
+  it('distinguishes a key from a folder of the same name, wherever its slashes are', async () => {
     const keys = ['/', '//x', '/a', 'a', 'a/', 'a//', 'a/b', 'a/b/', 'a0'];
     const contents = await holding(...keys.map((key) => kv(key, `<${key}>`)));
     for (const key of keys) assert.equal(await text(contents, `kv/${key}`), `<${key}>`);
@@ -99,7 +99,7 @@ describe('the tree of a Consul snapshot', () => {
     assert.equal(contents.find('kv/b'), undefined);
   });
 
-  it('gives a folder of 100,000 keys page by page, folders in it counted', async () => {
+  it('lists a folder of 100,000 keys page by page, including subfolders', async () => {
     const keys = Array.from({ length: 100_000 }, (_, i) => String(i).padStart(6, '0'));
     const records = keys.map((key) => kv(`many/${key}`, key));
     const contents = await holding(kv('many/000007/below', ''), ...records);
@@ -117,7 +117,7 @@ describe('the tree of a Consul snapshot', () => {
     assert.deepEqual(found, expected);
   });
 
-  it('masks secrets until they are asked for, and never has one in a path', async () => {
+  it('masks secrets unless they are requested, and never puts one in a path', async () => {
     const secret = '5ec2e700-0000-0000-0000-000000000001';
     const contents = await holding(
       { type: 17, value: { AccessorID: 'one', SecretID: secret, Description: 'd' } },
@@ -166,8 +166,8 @@ describe('the tree of a Consul snapshot', () => {
   });
 });
 
-describe('finding in it', () => {
-  it('goes by any part of a path, whatever the case, and by the bytes of a value', async () => {
+describe('a search in the tree of a Consul snapshot', () => {
+  it('matches any part of a path, ignoring case, and the bytes of a value', async () => {
     const contents = await holding(
       kv('app/Limits', '{"burst":50}'),
       kv('app/burst', ''),
@@ -189,7 +189,7 @@ describe('finding in it', () => {
   });
 });
 
-describe('comparing two of them', () => {
+describe('a comparison of two Consul snapshots', () => {
   const differencesOf = async (before: Contents, after: Contents) =>
     (await compareContents(before, after, { limit: Infinity }, signal)).differences;
 
@@ -223,7 +223,7 @@ describe('comparing two of them', () => {
     assert.deepEqual([...first.differences, ...rest.differences], differences);
   });
 
-  it('sees no change in what only Consul notes, nor in what a later version adds empty', async () => {
+  it('ignores Consul’s bookkeeping fields, and empty fields that a later version adds', async () => {
     const entry = (Config: Record<string, number>, more = {}): TestRecord => ({
       type: 22,
       value: { Kind: 'proxy-defaults', Name: 'global', Config, ...more },

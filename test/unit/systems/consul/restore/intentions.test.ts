@@ -88,7 +88,7 @@ const intention = (SourceName: string, Action: string, more: Record<string, stri
   ...more,
 });
 
-describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
+describe('Intentions that are restored into Consul 1.9 or later', () => {
   let server: ApiServer;
   before(async () => {
     server = await ApiServer.start();
@@ -128,7 +128,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
       .sources(space, 'db')
       .map((one) => `${one['SourceNS']}/${one['SourceName']} ${one['Action']}`);
 
-  it('go by their names where they have no ids any more, several of one destination at once', async () => {
+  it('are written by name if they have no IDs, several for one destination at once', async () => {
     const consul = new MockIntentions(false);
     consul.set('default', 'db', [intention('web', 'allow'), intention('x', 'deny')]);
     const wanted = [intention('api', 'deny'), { ...intention('web', 'deny'), Meta: { by: 'me' } }];
@@ -144,7 +144,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
     ]);
   });
 
-  it('go by their ids as long as their entry has some, and keep their metadata', async () => {
+  it('are written by ID while their entry has IDs, and keep their metadata', async () => {
     const consul = new MockIntentions(false);
     consul.set('default', 'db', [{ ...intention('web', 'allow'), ID: 'one' }]);
     const wanted = [intention('api', 'deny'), { ...intention('web', 'deny'), Meta: { by: 'me' } }];
@@ -154,7 +154,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
     assert.deepEqual(web?.['Meta'], { by: 'me' });
   });
 
-  it('are left alone where somebody wrote them since the plan', async () => {
+  it('are not overwritten if someone changed them after the plan', async () => {
     const consul = new MockIntentions(false);
     consul.set('default', 'db', [intention('web', 'allow')]);
     const theirs = [intention('web', 'allow', { Description: 'mine' }) as Source];
@@ -164,7 +164,7 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
     assert.deepEqual(actions(consul), ['default/web allow']);
   });
 
-  it('are told apart by their namespaces, and by the peer that they come from', async () => {
+  it('are distinguished by their namespaces and their source peer', async () => {
     const consul = new MockIntentions(true);
     const peer = { ...intention('web', 'allow'), SourcePeer: 'other' };
     consul.set('default', 'db', [peer, intention('web', 'allow')]);
@@ -185,14 +185,14 @@ describe('Intentions of a backup, put back into Consul from 1.9 on', () => {
     assert.deepEqual(actions(consul), ['default/web allow', 'default/web allow']);
   });
 
-  it('of a namespace can’t go where there are none', async () => {
+  it('with a namespace cannot be restored into a Consul without namespaces', async () => {
     const wanted = [intention('web', 'deny', { SourceNS: 'team' })];
     const { changes } = await restoreIntentions(new MockIntentions(false), wanted);
     assert.equal(changes[0]?.action, 'cannot');
     assert.match(changes[0].reason ?? '', /Enterprise/);
   });
 
-  it('come back with their whole entry, which takes nothing that older versions kept in it', async () => {
+  it('are restored with their whole configuration entry, without its legacy metadata', async () => {
     let entry: Record<string, unknown> = { Kind: 'service-intentions', Name: 'db', ModifyIndex: 7 };
     // Follows agent/structs/config_entry_intentions.go: normalize clears IDs and times, validate refuses metadata.
     server.replies = [

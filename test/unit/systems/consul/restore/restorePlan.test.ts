@@ -44,7 +44,7 @@ const withTypes = (...names: string[]) =>
 const withFacts = (facts: SnapshotReport['facts']) =>
   report({ facts: { ...report().facts, ...facts } });
 
-describe("Consul's lines of a restore plan", () => {
+describe('the Consul part of a restore plan', () => {
   type Given = [SnapshotReport, ConsulStatus, TokenAccess, MeshCa | undefined];
   const linesOf = (...[content, status, token, shown]: Given) =>
     restorePlanItems(content, { status, token, ca: shown, live: {} });
@@ -167,7 +167,7 @@ describe('comparing a restored cluster with the snapshot', () => {
   const find = (name: string, counts: Parameters<typeof compareCounts>[1]) =>
     compareCounts(report(), counts).find((check) => check.name === name);
 
-  it('tells what was found', () => {
+  it('reports the counts that were found', () => {
     assert.deepEqual(find('KVS', { KVS: { count: 5, index: 90 } }), {
       name: 'KVS',
       expected: 5,
@@ -177,17 +177,17 @@ describe('comparing a restored cluster with the snapshot', () => {
     assert.equal(find('KVS', { KVS: { count: 4, index: undefined } })?.found, 4);
   });
 
-  it('does not blame the restore for what was written since', () => {
+  it('ignores a difference caused by writes after the restore', () => {
     assert.equal(find('KVS', { KVS: { count: 6, index: 101 } })?.found, undefined);
     assert.equal(find('KVS', { KVS: { count: 5, index: 101 } })?.found, 5);
   });
 
-  it('leaves open what can not be counted', () => {
+  it('reports no result for what cannot be counted', () => {
     assert.deepEqual(find('KVS', {}), { name: 'KVS', expected: 5, found: undefined });
     assert.equal(find('PreparedQuery', {}), undefined);
   });
 
-  it('sees what is too much', () => {
+  it('reports records that the snapshot does not have', () => {
     assert.equal(find('PreparedQuery', { PreparedQuery: { count: 1, index: 50 } })?.expected, 0);
   });
 });

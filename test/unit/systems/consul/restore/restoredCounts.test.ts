@@ -34,15 +34,15 @@ const line = (
 ) =>
   restorePlanItems(content(facts, server), { ...target, live }).find((item) => item.code === code);
 
-describe('what a restore brings back and what is there', () => {
-  it('warns of a backup whose servers are all others', () => {
+describe('the plan’s comparison of a snapshot with the cluster', () => {
+  it('warns about a backup that shares no server with the cluster', () => {
     assert.equal(line('consul.otherServers', {}, {}), undefined);
     const item = line('consul.otherServers', {}, {}, 'id-9');
     assert.equal(item?.severity, 'warning');
     assert.match(item.title, /another cluster.* or .*before .*rebuilt/);
   });
 
-  it('warns of a node whose name the backup knows with another id', () => {
+  it('warns about a node that has another ID in the backup', () => {
     const facts = { nodeIds: ['old server 0', 'same n1', 'gone n2'] };
     const nodes = new Map([
       ['server 0', 'new'],
@@ -75,7 +75,7 @@ describe('what a restore brings back and what is there', () => {
     assert.equal(line('consul.servicesLeave', facts, {}), undefined);
   });
 
-  it('says what the snapshot itself lacks', () => {
+  it('warns about login methods that are missing in the snapshot', () => {
     const item = line('consul.loginMethods', { missingAuthMethods: ['two'] }, {});
     assert.equal(item?.severity, 'warning');
   });

@@ -40,21 +40,21 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(whole.subarray(0, -1)), 'snapshot.truncated');
   });
 
-  it('when the archive inside is cut at any block, the gzip around it whole', async () => {
+  it('when the tar inside is cut at any block and the gzip is intact', async () => {
     const tar = await tarOf(membersOf(state));
     for (let length = 0; length < tar.length; length += TAR_BLOCK) {
       assert.equal(await refusal(gzipSync(tar.subarray(0, length))), 'snapshot.truncated');
     }
   });
 
-  it('when the archive inside is cut within a block', async () => {
+  it('when the tar inside is cut within a block', async () => {
     const tar = await tarOf(membersOf(state));
     for (const length of [1, 511, 600, 1500, tar.length - 1]) {
       assert.equal(await refusal(gzipSync(tar.subarray(0, length))), 'snapshot.truncated');
     }
   });
 
-  it('when a bit flipped in a member and the compression around it is whole', async () => {
+  it('when a bit is flipped in a member and the gzip is intact', async () => {
     for (const index of [0, 1]) {
       const content = membersOf(state)[index]?.content ?? Buffer.alloc(0);
       for (let at = 0; at < content.length; at += Math.ceil(content.length / 60)) {
@@ -67,7 +67,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     }
   });
 
-  it('when a bit flipped in the list of checksums', async () => {
+  it('when a bit is flipped in the list of checksums', async () => {
     const [meta, records, sums] = membersOf(state);
     assert.ok(meta && records && sums);
     const codes = new Set<string | undefined>();
@@ -79,7 +79,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.deepEqual([...codes].sort(), ['snapshot.badChecksum', 'snapshot.badSums']);
   });
 
-  it('when a bit flipped in a header of the archive', async () => {
+  it('when a bit is flipped in a tar header', async () => {
     const tar = await tarOf(membersOf(state));
     for (let at = 0; at < TAR_BLOCK; at += 5) {
       const flipped = Buffer.from(tar);
@@ -105,7 +105,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.ok(codes.has('snapshot.badGzip'));
   });
 
-  it('when the checksum at the end of the compression is wrong', async () => {
+  it('when the gzip checksum is wrong', async () => {
     const whole = Buffer.from(await snapOf(state));
     whole[whole.length - 6] = (whole.at(-6) ?? 0) ^ 1;
     assert.equal(await refusal(whole), 'snapshot.badGzip');
@@ -121,7 +121,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(await packed([])), 'snapshot.missingMember');
   });
 
-  it('when a member comes twice, or one too many', async () => {
+  it('when a member is duplicated or unexpected', async () => {
     const members = membersOf(state);
     for (const member of members) {
       assert.equal(await refusal(await packed([...members, member])), 'snapshot.duplicateMember');
@@ -131,7 +131,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(await packed([extra, ...members])), 'snapshot.unexpectedMember');
   });
 
-  it('when a member leads out of the folder it is unpacked in, or is no file', async () => {
+  it('when a member’s path leaves the target folder, or it is not a file', async () => {
     const members = membersOf(state);
     const content = Buffer.from('x');
     const names = ['../evil', '/etc/evil', 'a/../../evil', '..\\evil', 'C:evil', '..'];
@@ -159,7 +159,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(gzipSync(await buffer(archive))), 'snapshot.unsafeMember');
   });
 
-  it('when a header speaks of all members, as no Consul takes one', async () => {
+  it('when it has a global pax header, which Consul does not accept', async () => {
     const content = Buffer.from('13 comment=x\n');
     const header = await tarOf([{ name: 'pax_global_header', content }]);
     header.write('g', 156, 'latin1');
@@ -170,7 +170,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(gzipSync(tar)), 'snapshot.unexpectedMember');
   });
 
-  it('when bytes follow the archive, or the compression', async () => {
+  it('when extra bytes follow the tar or the gzip', async () => {
     const tar = await tarOf(membersOf(state));
     const more = [Buffer.from('x'), Buffer.alloc(512), Buffer.alloc(9216), tar.subarray(0, 1024)];
     for (const tail of more) {
@@ -211,7 +211,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     }
   });
 
-  it('when the size in meta.json is not the size there is', async () => {
+  it('when the size in meta.json is not the actual size', async () => {
     assert.equal(
       await refusal(await snapOf(state, { Size: state.length - 1 })),
       'snapshot.sizeMismatch',
@@ -234,14 +234,14 @@ describe('a damaged snapshot is refused with its own error', () => {
     }
   });
 
-  it('when small members are large', async () => {
+  it('when meta.json or the checksum file is too large', async () => {
     for (const name of ['meta.json', 'SHA256SUMS']) {
       const content = Buffer.alloc(1024 * 1024 + 1, ' ');
       assert.equal(await refusal(await packed([{ name, content }])), 'snapshot.tooLarge');
     }
   });
 
-  it('when a record is cut, or states lengths that lead nowhere', async () => {
+  it('when a record is truncated or states an impossible length', async () => {
     const header = stateBin([]);
     const bad: Record<string, Buffer> = {
       'cut in a record': state.subarray(0, -3),
@@ -308,7 +308,7 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(await packed(members)), 'snapshot.otherProduct');
   });
 
-  it('but what could be read is still there', async () => {
+  it('but its readable part is still reported', async () => {
     const records = Array.from({ length: 3000 }, (_, i) => kv(`key/${i}`, `value ${i * 7919}`));
     const whole = await snapOf(stateBin(records));
     const cut = await read(whole.subarray(0, whole.length / 2));

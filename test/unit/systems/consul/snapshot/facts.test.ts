@@ -25,8 +25,8 @@ const method = (name: string): TestRecord => ({
   value: { Config: { Name: 'not this one' }, Name: name, Type: 'jwt' },
 });
 
-describe('what a restore has to know of a snapshot', () => {
-  it('names login methods that its own rules name and that are not in it', async () => {
+describe('the restore facts of a snapshot', () => {
+  it('name login methods that binding rules refer to but the snapshot lacks', async () => {
     const facts = await factsOf([rule('two'), rule('one'), rule('two'), method('one')]);
     assert.deepEqual(facts['missingAuthMethods'], ['two']);
     const [remark, ...more] = snapshotRemarks({ facts });
@@ -35,13 +35,13 @@ describe('what a restore has to know of a snapshot', () => {
     assert.deepEqual(snapshotRemarks({ facts: await factsOf([rule('one'), method('one')]) }), []);
   });
 
-  it('counts tokens without an accessor', async () => {
+  it('count tokens without an accessor', async () => {
     const facts = await factsOf([aclToken(''), aclToken('a')]);
     assert.equal(facts['aclTokensWithoutAccessor'], 1);
     assert.match(snapshotRemarks({ facts })[0]?.title ?? '', /^1 ACL token .*no accessor$/);
   });
 
-  it('keeps locks whose sessions do not end by themselves', async () => {
+  it('list locks whose sessions never expire', async () => {
     const session = (id: string, ttl: string): TestRecord => ({
       type: 3,
       value: { ID: id, Node: 'n1', TTL: ttl },
@@ -60,7 +60,7 @@ describe('what a restore has to know of a snapshot', () => {
     assert.deepEqual(facts['endlessLocks'], ['s1 a b']);
   });
 
-  it('tells services of agents from those that were registered by hand', async () => {
+  it('distinguish services of agents from manually registered ones', async () => {
     const facts = await factsOf([
       node('n1', { ID: 'id-1' }),
       service('n1', 'web'),
@@ -74,7 +74,7 @@ describe('what a restore has to know of a snapshot', () => {
     assert.deepEqual(facts['nodeIds'], ['id-1 n1']);
   });
 
-  it('knows the CA by its root where its configuration is blank', async () => {
+  it('identify the CA by its root if its configuration is empty', async () => {
     const { type, value } = caRoot('aa:bb', true);
     const root = { type, value: { ...(value as object), ExternalTrustDomain: 'cluster-a' } };
     const facts = await factsOf([root, { type: 15, value: null }]);

@@ -5,8 +5,8 @@ import {
   goJsonString,
 } from '../../../../../src/systems/consul/snapshot/inspectOutput';
 
-describe('texts as Go writes them', () => {
-  it('sizes', () => {
+describe('Go-compatible formatting', () => {
+  it('formats sizes like Go', () => {
     const sizes: [number, string][] = [
       [0, '0'],
       [1, '1B'],
@@ -23,7 +23,7 @@ describe('texts as Go writes them', () => {
     for (const [bytes, text] of sizes) assert.equal(goByteSize(bytes), text);
   });
 
-  it('JSON strings', () => {
+  it('escapes JSON strings like Go', () => {
     const bytes = (text: string) => Buffer.from(text).toString('latin1');
     assert.equal(goJsonString(bytes('plain/ä𝄞')), '"plain/ä𝄞"');
     assert.equal(goJsonString(bytes('\u007f\b\f\u2029')), '"\u007f\\u0008\\u000c\\u2029"');
@@ -33,7 +33,7 @@ describe('texts as Go writes them', () => {
     assert.equal(goJsonString('\xf0\x9d\x84'), '"\\ufffd\\ufffd\\ufffd"');
   });
 
-  it('columns end where a line has no such cell', () => {
+  it('ends a column at a line without that cell', () => {
     const text = 'a\tb\nlonger than eight\tb\n\nc\t\td\ntail';
     assert.equal(
       alignColumns(text, 8, 2),

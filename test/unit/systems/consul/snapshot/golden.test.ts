@@ -30,7 +30,7 @@ describe('inspect, against what a real Consul prints', () => {
     assert.equal(toInspectPretty(inspection), expected.trimEnd());
   });
 
-  it('lays the second table out like the vendor, aligned by its own widest name', async () => {
+  it('aligns the second table by its own widest name, like Consul', async () => {
     const snap = await snapOf(
       stateBin([kv('vault/core/leader', 'x'.repeat(1500)), kv('vault/core/audit', 'y')]),
     );
@@ -66,13 +66,13 @@ describe('inspect, against what a real Consul prints', () => {
     assert.equal(name, String.raw`"\u003ca\u003e\u0026\"\\\u2028\t\u0001é\ufffd\ufffd"`);
   });
 
-  it('lets no key write to the terminal', async () => {
+  it('escapes terminal control characters in key names', async () => {
     const snap = await snapOf(stateBin([kv('\u001b[2Jgone\n', '')]));
     const text = toInspectPretty(await inspect(snap, { depth: 2, filter: '' }));
     assert.ok(text.includes(String.raw` \x1b[2Jgone\x0a `));
   });
 
-  it('keeps keys apart that differ only in bytes that are no UTF-8', async () => {
+  it('distinguishes keys that differ only in invalid UTF-8 bytes', async () => {
     const keys = [Buffer.from([0x80]), Buffer.from([0x81])];
     const snap = await snapOf(stateBin(keys.map((key) => kv(key, ''))));
     const { keys: rows } = await inspect(snap, { depth: 2, filter: '' });

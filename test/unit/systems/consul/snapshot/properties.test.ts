@@ -28,8 +28,8 @@ const record = fc.oneof(
 );
 const pieceSizes = fc.array(fc.integer({ min: 1, max: 700 }), { minLength: 1, maxLength: 8 });
 
-describe('whatever a snapshot holds', () => {
-  it('every record is counted with all its bytes', async () => {
+describe('the checker with random snapshots', () => {
+  it('counts every record with all its bytes', async () => {
     const dialect = fc.constantFrom('old' as const, 'new' as const);
     await fc.assert(
       fc.asyncProperty(fc.array(record, { maxLength: 30 }), dialect, async (records, form) => {
@@ -50,7 +50,7 @@ describe('whatever a snapshot holds', () => {
     );
   });
 
-  it('the report does not depend on how the bytes are cut into pieces', async () => {
+  it('reports the same however the bytes are split into chunks', async () => {
     const snap = await snapOf(stateBin(mixedRecords()));
     // Uncompressed, so that chunk boundaries of the file also split the records.
     const stored = gzipSync(gunzipSync(snap), { level: 0 });
@@ -65,7 +65,7 @@ describe('whatever a snapshot holds', () => {
     );
   });
 
-  it('no change of a byte passes, unless nothing of the content changed', async () => {
+  it('refuses every changed byte, unless the content is unchanged', async () => {
     const snap = await snapOf(stateBin(mixedRecords()));
     const content = gunzipSync(snap);
     const change = fc.record({
@@ -84,7 +84,7 @@ describe('whatever a snapshot holds', () => {
     );
   });
 
-  it('no garbage in state.bin hangs or crashes the reader', async () => {
+  it('neither hangs nor crashes on garbage in state.bin', async () => {
     const state = stateBin(mixedRecords());
     const change = fc.record({
       at: fc.nat({ max: state.length }),
@@ -106,7 +106,7 @@ describe('whatever a snapshot holds', () => {
     );
   });
 
-  it('members may come in any order', async () => {
+  it('accepts members in any order', async () => {
     const members = membersOf(stateBin(mixedRecords()));
     const orders = [
       [0, 2, 1],

@@ -43,7 +43,7 @@ describe('record types', () => {
     assert.deepEqual(unsupportedRecordTypes('1.11.0', ['ACL']), ['ACL']);
   });
 
-  it('are marked where they hold secrets, or belong to Enterprise', () => {
+  it('are marked if they contain secrets or belong to Enterprise', () => {
     assert.equal(recordTypeByName('ACLToken')?.sensitive, true);
     assert.equal(recordTypeByName('Index')?.sensitive, undefined);
     assert.equal(isEnterpriseType('Unknown(64)'), true);

@@ -10,7 +10,7 @@ import {
 } from '../../../../support/snapshots/records';
 
 describe('the records of a state.bin', () => {
-  it('are counted by type, the first with the bytes of the header', async () => {
+  it('are counted by type, and the header bytes are added to the first', async () => {
     const records = [kv('a', '1'), kv('b', '2'), node('n1')];
     const sizes = records.map((record) => encodeRecord(record).length);
     const state = stateBin(records);
@@ -32,7 +32,7 @@ describe('the records of a state.bin', () => {
     assert.deepEqual(report.facts.enterpriseTypes, ['Unknown(67)']);
   });
 
-  it('tell nodes, services and checks apart, and leave out what a peer exported', async () => {
+  it('are counted as nodes, services and checks, without those imported from a peer', async () => {
     const { report } = await read(await snapOf(stateBin(mixedRecords())));
     const { Node, Service, ServiceName, Check, Imported } = report?.counts ?? {};
     assert.deepEqual(
@@ -65,7 +65,7 @@ describe('the records of a state.bin', () => {
     assert.deepEqual(young.report?.facts.caRoots, old.report?.facts.caRoots);
   });
 
-  it('may hold extensions and every width of number', async () => {
+  it('may contain msgpack extensions and numbers of every width', async () => {
     const forms = [
       'c70201aabb',
       'd401aa',
@@ -80,7 +80,7 @@ describe('the records of a state.bin', () => {
     assert.equal(report?.counts['Unknown(50)'], 1);
   });
 
-  it('state identity, servers and time', async () => {
+  it('are reported with the identity, servers and time of the snapshot', async () => {
     const { report } = await read(await snapOf(stateBin([])));
     assert.deepEqual(report?.identity, {
       id: '2-42-1795273087137',

@@ -36,7 +36,7 @@ describe("a server's own Raft folder", () => {
   const read = async (keys?: KeysQuery) =>
     inspect([await readFile(join(folder, 'state.bin'))], keys, opened);
 
-  it('has the CRC-64 of Go', () => {
+  it('is checked with the same CRC-64 as Go uses', () => {
     const crc = new Crc64();
     crc.update(Buffer.from('1234'));
     crc.update(Buffer.from('56789'));
@@ -45,7 +45,7 @@ describe("a server's own Raft folder", () => {
     assert.equal(new Crc64().digest().toString('hex'), '0000000000000000');
   });
 
-  it('reads like the snapshot it is', async () => {
+  it('is read like a snapshot', async () => {
     await write(state);
     const inspection = await read({ depth: 2, filter: '' });
     assert.equal(inspection.report.totalSize, state.length);
@@ -67,7 +67,7 @@ describe("a server's own Raft folder", () => {
     await assert.rejects(read(), { code: 'snapshot.notRaftFolder' });
   });
 
-  it('tells what it could read of a damaged one', async () => {
+  it('reports its readable part if it is damaged', async () => {
     const flipped = Buffer.from(state);
     flipped.fill(0xc1, state.length - 300);
     await write(flipped);
@@ -77,7 +77,7 @@ describe("a server's own Raft folder", () => {
     assert.ok(((await checker.partial()).stats ?? []).length > 3);
   });
 
-  it('of Nomad is named', async () => {
+  it('of Nomad is refused as another product', async () => {
     await write(Buffer.from([0x80, 0, 0x80]), { Size: 3, CRC: null });
     await assert.rejects(read(), { code: 'snapshot.otherProduct' });
   });

@@ -7,14 +7,14 @@ import { metaFor, metaJson, snapOf, tarHeader } from '../../../../support/snapsh
 import { inspect } from '../../../../support/snapshots/inspect';
 import { encodeRecord, kv, stateBin } from '../../../../support/snapshots/records';
 
-describe('a snapshot on its way', () => {
+describe('the streaming checker of a snapshot', () => {
   let snap: Buffer = Buffer.alloc(0);
   before(async () => {
     const records = Array.from({ length: 3000 }, (_, i) => kv(`k/${i}`, randomBytes(1000)));
     snap = await snapOf(stateBin(records));
   });
 
-  it('holds the sender back instead of filling memory', async () => {
+  it('applies backpressure instead of filling memory', async () => {
     const checker = consulFormat.checker();
     const pushing = checker.push(snap);
     let done = false;
@@ -26,7 +26,7 @@ describe('a snapshot on its way', () => {
     checker.destroy();
   });
 
-  it('refuses more bytes once it is refused, and may be destroyed at any time', async () => {
+  it('refuses more bytes after a failure, and may be destroyed at any time', async () => {
     const checker = consulFormat.checker();
     await assert.rejects(
       (async () => {
@@ -45,7 +45,7 @@ describe('a snapshot on its way', () => {
     await assert.rejects(other.finish(), { code: 'core.cancelled' });
   });
 
-  it('may pack as well as it likes, and takes no memory on the way', async () => {
+  it('uses little memory even for highly compressed data', async () => {
     // 272 MB of empty values in half a megabyte, as a store of zeros gives them.
     const record = encodeRecord(kv('k', Buffer.alloc(500_000)));
     const block = Buffer.concat(Array.from({ length: 16 }, () => record));
@@ -77,7 +77,7 @@ describe('a snapshot on its way', () => {
     assert.ok(process.memoryUsage().rss - before < 150 * 1024 ** 2);
   });
 
-  it('that was packed a second time is to be unpacked once', async () => {
+  it('advises decompressing a snapshot that was compressed twice', async () => {
     const error = await expectError(inspect([gzipSync(snap)]), 'snapshot.notGzip');
     assert.match(error.next, /Decompress it once/);
   });

@@ -12,7 +12,7 @@ import { jwtPart, verifyJwt } from '../../../../mocks/dcos/jwt';
 const address = 'https://dcos.example.com/';
 const secret = (name: string) => ({ secret: name });
 
-describe('DC/OS: how one logs in', () => {
+describe('DC/OS: the login settings', () => {
   const { privateKey, publicKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const pem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
   let folder: string;
@@ -43,7 +43,7 @@ describe('DC/OS: how one logs in', () => {
     });
   };
 
-  it('is exactly one of three, else the message says which are too many or missing', async () => {
+  it('must use exactly one of three methods, or the error says what is extra or missing', async () => {
     await bad({}, /no way to log in.*exactly one/);
     await bad(
       { user: 'me', password: secret('p'), token: secret('t') },
@@ -65,7 +65,7 @@ describe('DC/OS: how one logs in', () => {
     await bad({ token: secret('t') }, /empty `token`/, { token: '' });
   });
 
-  it('is by password, by key or by token', async () => {
+  it('use a password, a private key or a token', async () => {
     assert.deepEqual(
       (await resolve({ user: 'me', password: secret('p') }, { password: 'pw' })).login,
       { kind: 'password', uid: 'me', password: 'pw' },
@@ -85,7 +85,7 @@ describe('DC/OS: how one logs in', () => {
     }
   });
 
-  it('says what is wrong with a private key, and not what is in it', async () => {
+  it('report what is wrong with a private key, without showing its content', async () => {
     const key = (text: string) =>
       [{ serviceAccount: 's', privateKey: secret('k') }, { privateKey: text }] as const;
     const [entry] = key('');
@@ -103,7 +103,7 @@ describe('DC/OS: how one logs in', () => {
     );
   });
 
-  it('shows a service account by a JWT of RS256 with uid and exp, 5 minutes from now', () => {
+  it('identify a service account with an RS256 JWT that expires in 5 minutes', () => {
     const now = Date.now();
     for (const type of ['pkcs8', 'pkcs1'] as const) {
       const token = signLoginToken(
@@ -119,7 +119,7 @@ describe('DC/OS: how one logs in', () => {
     assert.equal(tokenExpiryOf('not a jwt'), undefined);
   });
 
-  it('keeps the path of an address and its origin apart', async () => {
+  it('separate the origin of an address from its path', async () => {
     const { http } = await resolve(
       { address: 'https://proxy.example.com/dcos/', token: secret('t') },
       { token: 'tok' },

@@ -24,8 +24,8 @@ const wire = (more: Record<string, unknown> = {}) =>
     ...more,
   });
 
-describe('DC/OS: a backup as the service tells it', () => {
-  it('is named by its label, and keeps every member it came with', () => {
+describe('DC/OS: a backup as the service reports it', () => {
+  it('is named by its label, and keeps all fields of the response', () => {
     const told = toHostedBackup(wire({ size: 12, owner: { uid: 'me' }, empty: null }));
     assert.equal(told.id, ID);
     assert.equal(told.name, 'nightly');
@@ -42,7 +42,7 @@ describe('DC/OS: a backup as the service tells it', () => {
     ]);
   });
 
-  it('may be nothing but an id, or say words that are not known', () => {
+  it('may have only an ID, or an unknown status', () => {
     const bare = toHostedBackup(backupSchema.parse({ id: 'foo' }));
     assert.equal(bare.name, 'foo');
     assert.equal(bare.state, 'unknown');
@@ -64,7 +64,7 @@ describe('DC/OS: a backup as the service tells it', () => {
     assert.equal(backupsSchema.safeParse({ errors: [] }).success, false);
   });
 
-  it('tells why it failed, under whatever name the reason stands', () => {
+  it('has its failure reason, whichever field contains it', () => {
     for (const key of ['error', 'message', 'failureReason', 'whatever']) {
       const failed = toHostedBackup(
         wire({
@@ -84,7 +84,7 @@ describe('DC/OS: a backup as the service tells it', () => {
     assert.equal(toHostedBackup(wire({ status: 'STATUS_ERROR' })).error, undefined);
   });
 
-  it('has restores, told as an object, as a list, or by a key', () => {
+  it('has restores, reported as an object, a list or a map', () => {
     const marathon = { component_status: { marathon: { status: 'STATUS_RESTORING' } } };
     const [one] = toHostedBackup(wire({ restores: marathon })).restores ?? [];
     assert.equal(one?.state, 'restoring');
@@ -124,7 +124,7 @@ describe('DC/OS: a backup as the service tells it', () => {
     }
   });
 
-  it('is at work also where only its restores say so', () => {
+  it('counts as busy even if only its restores say so', () => {
     const marathon = { component_status: { marathon: { status: 'STATUS_RESTORING' } } };
     const restoring = wire({ restores: marathon });
     assert.equal(findBusyBackup([wire(), restoring])?.id, restoring.id);
@@ -133,19 +133,19 @@ describe('DC/OS: a backup as the service tells it', () => {
     assert.notEqual(findBusyBackup([wire({ status: 'STATUS_BACKING_UP' })]), undefined);
   });
 
-  it('has a label that may hold dashes itself', () => {
+  it('has a label that may itself contain dashes', () => {
     assert.equal(labelOf(`a-b-${UUID}`), 'a-b');
     assert.equal(labelOf(UUID), UUID);
     assert.equal(labelOf('foo'), 'foo');
   });
 });
 
-describe('DC/OS: what became of a restore', () => {
+describe('DC/OS: the result of a restore', () => {
   const restores = (status: string, more: object = {}) => ({
     restores: { component_status: { marathon: { status, ...more } } },
   });
 
-  it('is told by the restores where they tell of it, though the backup stays ready', () => {
+  it('comes from the restores field if present, although the backup stays ready', () => {
     const watch = new RestoreWatch(wire());
     assert.equal(watch.poll(wire()), undefined);
     assert.equal(watch.hasStarted, false);
@@ -154,7 +154,7 @@ describe('DC/OS: what became of a restore', () => {
     assert.equal(watch.poll(wire(restores('STATUS_READY'))), 'ready');
   });
 
-  it('is not told by a restore before it', () => {
+  it('is not taken from an earlier restore', () => {
     const before = wire(restores('STATUS_READY'));
     const watch = new RestoreWatch(before);
     assert.equal(watch.poll(before), undefined);
@@ -164,7 +164,7 @@ describe('DC/OS: what became of a restore', () => {
     assert.equal(watch.poll(before), 'ready');
   });
 
-  it('is told by the backup’s own status where no restores ever come', () => {
+  it('comes from the backup’s own status if there is no restores field', () => {
     const watch = new RestoreWatch(wire());
     assert.equal(watch.poll(wire({ status: 'STATUS_RESTORING' })), undefined);
     assert.equal(watch.poll(wire()), 'ready');
@@ -173,7 +173,7 @@ describe('DC/OS: what became of a restore', () => {
     assert.equal(failing.poll(wire({ status: 'STATUS_ERROR' })), 'failed');
   });
 
-  it('is open while either of them is at it', () => {
+  it('is pending while either status says restoring', () => {
     const watch = new RestoreWatch(wire());
     const both = { status: 'STATUS_RESTORING', ...restores('STATUS_READY') };
     assert.equal(watch.poll(wire(both)), undefined);
@@ -181,7 +181,7 @@ describe('DC/OS: what became of a restore', () => {
     assert.equal(watch.poll(wire(restores('STATUS_ERROR', { error: 'x' }))), 'failed');
   });
 
-  it('names versions that differ, as far as both tell them', () => {
+  it('is preceded by a warning if the known parts of the versions differ', () => {
     assert.deepEqual(versionLines('1.10', '1.10.4'), []);
     assert.deepEqual(versionLines('2.1.0', '2.1.0'), []);
     assert.deepEqual(versionLines('', '2.1.0'), []);
@@ -193,8 +193,8 @@ describe('DC/OS: what became of a restore', () => {
   });
 });
 
-describe('DC/OS: the words of a failure', () => {
-  it('are found in each service’s form, and never in a page', () => {
+describe('DC/OS: error messages', () => {
+  it('are extracted from each service’s JSON format, and never from HTML', () => {
     assert.equal(dcosErrorText('{"errors":["no such id","and more"]}'), 'no such id; and more');
     assert.equal(dcosErrorText('{"title":"Unauthorized","description":"no"}'), 'Unauthorized; no');
     assert.equal(dcosErrorText('{"message":"not found"}'), 'not found');

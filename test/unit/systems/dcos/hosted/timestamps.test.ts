@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { newestFirst, toNanosecondTime } from '../../../../../src/systems/dcos/hosted/backupState';
 
-describe('DC/OS: times of nanoseconds', () => {
+describe('DC/OS: timestamps with nanoseconds', () => {
   it('keep all their digits, in UTC', () => {
     for (const [raw, full] of [
       ['2019-03-18T23:06:41.836197172Z', '2019-03-18T23:06:41.836197172Z'],
@@ -15,13 +15,13 @@ describe('DC/OS: times of nanoseconds', () => {
     }
   });
 
-  it('are none where they are none', () => {
+  it('are undefined for invalid input', () => {
     for (const raw of ['', 'yesterday', '2019-13-45T00:00:00Z', '0001-01-01T00:00:00Z']) {
       assert.equal(toNanosecondTime(raw), undefined, raw);
     }
   });
 
-  it('sort by what a Date would cut off, whatever the number of digits', () => {
+  it('are sorted to the nanosecond, whatever the number of digits', () => {
     const raws = [
       '2019-03-18T23:06:41.836197172Z',
       '2019-03-18T23:06:41.836197173Z',

@@ -62,8 +62,8 @@ const changed = (change: (document: Record<string, unknown>) => void): string =>
   return JSON.stringify(document);
 };
 
-describe('Export of Marathon’s groups: check', () => {
-  it('takes a whole one in pieces of any size and tells what is in it', async () => {
+describe('The checker of a Marathon export', () => {
+  it('accepts an intact export in chunks of any size, and reports its contents', async () => {
     for (const size of [1, 7, 4096, Infinity]) {
       const report = await check(TEXT, size);
       assert.deepEqual(report.counts, { Group: 2, App: 3, Pod: 1 });
@@ -78,7 +78,7 @@ describe('Export of Marathon’s groups: check', () => {
     }
   });
 
-  it('is the same text whatever order Marathon tells things in', () => {
+  it('gets the same export text in whatever order Marathon lists the fields', () => {
     const turned: MarathonTree = {
       groups: [
         {
@@ -101,7 +101,7 @@ describe('Export of Marathon’s groups: check', () => {
     assert.notEqual(canonicalJson(other), canonicalJson(TREE));
   });
 
-  it('gives the text of a group, an app or a pod', () => {
+  it('returns the text of a group, an app or a pod', () => {
     assert.equal(objectText(TREE, 'marathonGroup//'), canonicalJson(TREE));
     assert.match(objectText(TREE, 'marathonGroup//shop') ?? '', /"\/shop\/cache"/);
     assert.equal(
@@ -112,7 +112,7 @@ describe('Export of Marathon’s groups: check', () => {
     assert.equal(objectText(TREE, 'marathonApp//shop/cache'), undefined);
   });
 
-  it('says of every cut that the end is missing', async () => {
+  it('reports an export that is cut anywhere as truncated', async () => {
     const bytes = Buffer.from(TEXT);
     const head = TEXT.indexOf('"version"');
     // A missing final line feed is accepted.
@@ -123,12 +123,12 @@ describe('Export of Marathon’s groups: check', () => {
     await refused('', 'notMarathon', /empty/);
   });
 
-  it('says of a changed byte that the checksum fails', async () => {
+  it('reports a changed byte as a checksum error', async () => {
     await refused(TEXT.replace('sleep 1', 'sleep 2'), 'badChecksum');
     await refused(TEXT.replace(/"sha256": "./, '"sha256": "!'), 'badExport', /sha256/);
   });
 
-  it('refuses what is no JSON, no UTF-8, or has something behind it', async () => {
+  it('refuses invalid JSON, invalid UTF-8 and trailing data', async () => {
     await refused(`${TEXT}{}`, 'badExport', /not JSON/);
     await refused(TEXT.replace('"cmd":', '"cmd"'), 'badExport', /not JSON/);
     const bytes = Buffer.from(TEXT);
@@ -136,7 +136,7 @@ describe('Export of Marathon’s groups: check', () => {
     await refused(bytes, 'badExport', /UTF-8/);
   });
 
-  it('refuses other forms, and says where', async () => {
+  it('refuses an unexpected structure, and names the field', async () => {
     await refused(
       changed((one) => (one['version'] = 2)),
       'badExport',
@@ -163,7 +163,7 @@ describe('Export of Marathon’s groups: check', () => {
     );
   });
 
-  it('refuses what is nested without an end, and does not fall', async () => {
+  it('refuses excessive nesting without crashing', async () => {
     const deep = (levels: number) =>
       TEXT.replace('"sleep 1"', '['.repeat(levels) + ']'.repeat(levels));
     await refused(deep(200), 'badExport', /nested/);
@@ -177,7 +177,7 @@ describe('Export of Marathon’s groups: check', () => {
     );
   });
 
-  it('takes no more than its limit, and keeps nothing of what was too much', async () => {
+  it('refuses input above its size limit', async () => {
     const checker = new MarathonChecker(1000);
     await checker.push(Buffer.alloc(600));
     await assert.rejects(checker.push(Buffer.alloc(600)), { code: 'snapshot.tooLarge' });
@@ -187,7 +187,7 @@ describe('Export of Marathon’s groups: check', () => {
     await check(TEXT, 100, new MarathonChecker(Buffer.byteLength(TEXT)));
   });
 
-  it('does not take names of JavaScript for its own', async () => {
+  it('accepts keys such as __proto__ and constructor as ordinary data', async () => {
     const tree = JSON.parse(
       '{"id":"/","apps":[{"id":"/a","labels":{"__proto__":"x","constructor":"y"}}]}',
     ) as MarathonTree;
@@ -196,7 +196,7 @@ describe('Export of Marathon’s groups: check', () => {
     await check(text);
   });
 
-  it('stops when it is told to', async () => {
+  it('stops when it is destroyed', async () => {
     const checker = new MarathonChecker();
     await checker.push(Buffer.from(TEXT));
     checker.destroy();
@@ -204,7 +204,7 @@ describe('Export of Marathon’s groups: check', () => {
     assert.deepEqual(checker.partial().counts, {});
   });
 
-  it('is known by its bytes and by its name', async () => {
+  it('is selected by the bytes or the name of a file', async () => {
     assert.equal(detectFileKind(Buffer.from(TEXT)).id, 'marathon');
     assert.equal(detectFileKind(Buffer.from('{"format":"cluster-backup/swarm"}')).id, 'unknown');
     assert.equal(formatOfFile('x.marathon.json.gpg'), 'marathon');

@@ -6,7 +6,7 @@ import { addressText } from '../../../../../src/systems/consul/api/address';
 import { findConsul } from '../../../../../src/systems/consul/find';
 import { findEngines } from '../../../../../src/systems/shared/docker/find';
 
-describe('What Add Cluster finds by itself', () => {
+describe('The discovery in Add Cluster', () => {
   /** A mock probe that records addresses instead of connecting. */
   const asking = (answer: boolean) => {
     const asked: string[] = [];
@@ -17,7 +17,7 @@ describe('What Add Cluster finds by itself', () => {
     return { asked, answers };
   };
 
-  it('is the Consul that the environment names, and only then not the one of this machine', async () => {
+  it('finds the Consul that the environment names, or else the local one', async () => {
     const env = { CONSUL_HTTP_ADDR: 'consul.example:8501', CONSUL_HTTP_SSL: 'true' };
     const { asked, answers } = asking(true);
     const [named] = await findConsul(env, answers);
@@ -29,14 +29,14 @@ describe('What Add Cluster finds by itself', () => {
     assert.equal(own?.label, 'Consul at http://127.0.0.1:8500');
   });
 
-  it('is no Consul that does not answer, and none at an address that is none', async () => {
+  it('finds no Consul that does not respond or has an invalid address', async () => {
     const { asked, answers } = asking(false);
     assert.deepEqual(await findConsul({}, answers), []);
     assert.deepEqual(await findConsul({ CONSUL_HTTP_ADDR: 'ftp://x' }, answers), []);
     assert.equal(asked.length, 1);
   });
 
-  it('is DOCKER_HOST, and each of Docker’s contexts that can be read', async () => {
+  it('finds DOCKER_HOST and every readable Docker context', async () => {
     const folder = await temporaryFolder('contexts');
     try {
       const meta = join(folder.path, 'contexts', 'meta');

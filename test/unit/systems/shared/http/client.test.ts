@@ -62,7 +62,7 @@ describe('the HTTP client', () => {
     assert.deepEqual(seen, ['GET /gate/v1/x?dc=a%20b&stale']);
   });
 
-  it('repeats a GET that a busy server puts off', async () => {
+  it('repeats a GET if the server is busy', async () => {
     answer = (_, response) => {
       response.statusCode = seen.length < 3 ? 503 : 200;
       response.end('done');
@@ -82,13 +82,13 @@ describe('the HTTP client', () => {
     assert.equal((await client.getText({ path: '/', signal: forever })).text, 'done');
   });
 
-  it('does not wait for half an hour because a server says so', async () => {
+  it('does not wait half an hour, even if Retry-After asks for it', async () => {
     answer = (_, response) => response.writeHead(429, { 'retry-after': '1800' }).end('slow down');
     await assert.rejects(client.get({ path: '/', signal: forever }), HttpStatusError);
     assert.equal(seen.length, 1);
   });
 
-  it('does not repeat what a server refuses', async () => {
+  it('does not repeat a request that the server refuses', async () => {
     answer = (_, response) => response.writeHead(403).end('no');
     await assert.rejects(
       client.get({ path: '/', signal: forever }),
@@ -104,7 +104,7 @@ describe('the HTTP client', () => {
     assert.equal(seen.length, 1);
   });
 
-  it('says that nothing listens', async () => {
+  it('reports that nothing listens on the port', async () => {
     const port = (server.address() as AddressInfo).port;
     await new Promise((resolve) => server.close(resolve));
     const lonely = clientFor(port);
@@ -112,7 +112,7 @@ describe('the HTTP client', () => {
     await lonely.close();
   });
 
-  it('says that a name is not known', async () => {
+  it('reports an unknown host name', async () => {
     const lost = new HttpClient({
       origin: 'http://no-such-host.invalid',
       pathPrefix: '',
@@ -124,18 +124,18 @@ describe('the HTTP client', () => {
     await lost.close();
   });
 
-  it('gives up on a server that does not answer', async () => {
+  it('times out if the server does not respond', async () => {
     answer = () => undefined;
     await fails(client.get({ path: '/', signal: forever }), 'http.timeout');
   });
 
-  it('fails the body when the server falls silent', async () => {
+  it('fails the body if the server stalls', async () => {
     answer = (_, response) => response.write('beginning');
     const { body } = await client.get({ path: '/', signal: forever });
     await fails(body.toArray(), 'http.stalled');
   });
 
-  describe('of a server that sends a blank now and then', () => {
+  describe('with a server that trickles whitespace', () => {
     let dripping: NodeJS.Timeout;
     beforeEach(() => {
       answer = (_, response) => {
@@ -145,17 +145,17 @@ describe('the HTTP client', () => {
     });
     afterEach(() => clearInterval(dripping));
 
-    it('gives up on a small answer', async () => {
+    it('times out on a small response', async () => {
       await fails(client.getText({ path: '/', signal: forever }), 'http.timeout');
       assert.equal(seen.length, 1);
     });
 
-    it('gives up on a transfer', async () => {
+    it('times out on a transfer', async () => {
       const { body } = await client.get({ path: '/', signal: forever });
       await fails(body.toArray(), 'http.stalled');
     });
 
-    it('goes on reading what is still being written', async () => {
+    it('keeps reading a live stream', async () => {
       const { body } = await client.get({ path: '/', signal: forever, isLive: true });
       const end = delay(1000).then(() => body.destroy());
       let bytes = 0;
@@ -167,7 +167,7 @@ describe('the HTTP client', () => {
     });
   });
 
-  it('refuses an answer that is longer than it may be', async () => {
+  it('refuses a response above the size limit', async () => {
     answer = (_, response) => response.end(Buffer.alloc(3000));
     const most = async (mostBytes: number) =>
       (await client.get({ path: '/', signal: forever, maxBytes: mostBytes })).body.toArray();
@@ -175,7 +175,7 @@ describe('the HTTP client', () => {
     await fails(most(2999), 'http.tooLarge');
   });
 
-  it('reads a small answer that comes slowly, but steadily', async () => {
+  it('reads a small response that arrives slowly but steadily', async () => {
     const part = Buffer.alloc(32 * 1024, 'ü');
     answer = (_, response) => {
       let left = 8;
@@ -235,7 +235,7 @@ describe('the HTTP client', () => {
     });
   }
 
-  it('cancels at every stage', async () => {
+  it('can be cancelled at every stage', async () => {
     answer = (request, response) => {
       if (request.url?.endsWith('body')) response.write('beginning');
       if (request.url?.endsWith('busy')) response.writeHead(503, { 'retry-after': '20' }).end();
@@ -249,11 +249,11 @@ describe('the HTTP client', () => {
     await fails(body.toArray(), 'core.cancelled');
   });
 
-  describe('sending', () => {
+  describe('with a request body', () => {
     const put = (body: Readable, size?: number, signal = forever) =>
       client.put({ path: '/', body, size, signal, contentType: 'application/octet-stream' });
 
-    it('sends once, also when the server is only busy', async () => {
+    it('sends only once, even if the server is busy', async () => {
       answer = (request, response) => {
         request.resume().on('end', () => response.writeHead(503).end());
       };
@@ -261,7 +261,7 @@ describe('the HTTP client', () => {
       assert.equal(seen.length, 1);
     });
 
-    it('sends once, also when the connection is reset', async () => {
+    it('sends only once, even if the connection is reset', async () => {
       answer = (request) => request.socket.resetAndDestroy();
       await fails(put(Readable.from(['abc'])), 'http.reset');
       assert.equal(seen.length, 1);
@@ -290,7 +290,7 @@ describe('the HTTP client', () => {
       });
     }
 
-    it('does not take a body that is shorter than it should be', async () => {
+    it('fails if the body is shorter than its declared size', async () => {
       answer = (request, response) => {
         request.on('error', () => undefined);
         request.resume().on('end', () => response.end());
@@ -321,7 +321,7 @@ describe('the HTTP client', () => {
       assert.deepEqual(reported, []);
     });
 
-    it('waits for the answer longer than small questions may take', async () => {
+    it('waits longer for the response than for a small request', async () => {
       answer = (request, response) => {
         request.resume().on('end', () => setTimeout(() => response.end('ok'), 1500));
       };

@@ -19,7 +19,7 @@ const errors = errorTable('thing', {
 const answer = z.object({ name: z.string() });
 const GOOD = { body: { name: 'x' } };
 
-describe('the JSON API of a platform', () => {
+describe('the client for a platform’s JSON API', () => {
   let server: ApiServer;
   let api: JsonApi;
   /** Logins so far. */
@@ -57,7 +57,7 @@ describe('the JSON API of a platform', () => {
     api.send({ ...question, path: '/make', method: 'POST', body: { a: 1 }, ...more }, answer);
   const tokens = () => server.seen.map(({ headers }) => headers.authorization);
 
-  it('says who we are, and logs in once', async () => {
+  it('logs in once, and sends the token with each request', async () => {
     server.replies = [GOOD];
     assert.deepEqual(await get(), { name: 'x' });
     await get();
@@ -65,7 +65,7 @@ describe('the JSON API of a platform', () => {
     assert.deepEqual(server.lines, ['GET /v1/things?a=b', 'GET /v1/things?a=b']);
   });
 
-  it('asks an open question without logging in', async () => {
+  it('sends a public request without logging in', async () => {
     server.replies = [GOOD];
     await api.get({ ...question, open: true }, answer);
     assert.deepEqual(tokens(), [undefined]);
@@ -82,7 +82,7 @@ describe('the JSON API of a platform', () => {
     }
   });
 
-  it('is denied where the new token is refused as well', async () => {
+  it('fails if the new token is refused as well', async () => {
     server.replies = [{ status: 401, body: '<html>who?</html>' }];
     const error = await assertFails(get(), 'thing.denied', /"admin" is not logged in/);
     assert.equal(server.seen.length, 2);
@@ -91,7 +91,7 @@ describe('the JSON API of a platform', () => {
     assert.ok(!hasHttpStatus(error, 403));
   });
 
-  it('does not log in again where we may not do it', async () => {
+  it('does not log in again after a 403', async () => {
     server.replies = [{ status: 403, body: { error: 'no right' } }];
     await assertFails(
       send(),
@@ -106,7 +106,7 @@ describe('the JSON API of a platform', () => {
     ['seconds', () => '1'],
     ['a date', () => new Date(Date.now() + 2000).toUTCString()],
   ] as const) {
-    it(`waits as long as it is asked to, in ${what}, also with what changes something`, async () => {
+    it(`waits for Retry-After in ${what}, even for a request that changes something`, async () => {
       const times: number[] = [];
       const limited = () => {
         times.push(Date.now());
@@ -125,7 +125,7 @@ describe('the JSON API of a platform', () => {
     });
   }
 
-  it('does not wait for ever: who asks for more than half a minute is told of', async () => {
+  it('fails instead of waiting if Retry-After is more than half a minute', async () => {
     server.replies = [{ status: 429, headers: { 'retry-after': '3600' }, body: { error: 'slow' } }];
     await assertFails(
       send(),
@@ -148,7 +148,7 @@ describe('the JSON API of a platform', () => {
     assert.equal(server.seen.length, 1);
   });
 
-  it('never asks twice for a change that failed', async () => {
+  it('never repeats a failed request that changes something', async () => {
     for (const status of [500, 502, 503, 504]) {
       server.seen.length = 0;
       server.replies = [{ status, headers: { 'retry-after': '0' }, body: { error: 'broken' } }];
@@ -157,13 +157,13 @@ describe('the JSON API of a platform', () => {
     }
   });
 
-  it('asks again at a status at which nothing was done, where that is said', async () => {
+  it('repeats such a request for statuses that are declared safe to retry', async () => {
     server.replies = [{ status: 503, headers: { 'retry-after': '0' } }, GOOD];
     assert.deepEqual(await send({ retryStatuses: [503] }), { name: 'x' });
     assert.equal(server.seen.length, 2);
   });
 
-  it('asks again what changes nothing, where the failure may pass', async () => {
+  it('repeats a read request after a temporary failure', async () => {
     server.replies = [{ status: 502, headers: { 'retry-after': '0' } }, GOOD];
     assert.deepEqual(await get(), { name: 'x' });
     assert.equal(server.seen.length, 2);
@@ -172,7 +172,7 @@ describe('the JSON API of a platform', () => {
     assert.equal(server.seen.length, 3);
   });
 
-  it('never shows a page of HTML, nor a secret', async () => {
+  it('never shows an HTML page or a secret in an error', async () => {
     server.replies = [{ status: 500, body: ' <!DOCTYPE html><p>secret lore</p>' }];
     const page = await assertFails(send(), 'thing.failed', /status 500: a page of HTML/);
     assert.doesNotMatch(page.message, /lore/);
@@ -188,7 +188,7 @@ describe('the JSON API of a platform', () => {
     assert.ok(long.message.length < 500);
   });
 
-  it('takes nothing else for an answer of the API', async () => {
+  it('refuses HTML, invalid JSON and JSON in an unknown format', async () => {
     for (const [body, words] of [
       ['<html></html>', /list its things.* page of HTML/],
       ['nonsense', /not JSON/],
@@ -200,14 +200,14 @@ describe('the JSON API of a platform', () => {
     }
   });
 
-  it('tells what it knows nothing of apart from other refusals', async () => {
+  it('distinguishes a 404 from other refusals', async () => {
     server.replies = [{ status: 404 }];
     await assertFails(get(), 'thing.unknown', /not found \(status 404/);
     server.replies = [{ status: 409, body: { error: 'busy' } }];
     await assertFails(send(), 'thing.refused', /status 409: busy/);
   });
 
-  it('sends the body of a DELETE with its length, and an empty POST with one of nothing', async () => {
+  it('sends Content-Length for a DELETE with a body and for an empty POST', async () => {
     server.replies = [{ body: '' }];
     assert.equal(await send({ method: 'DELETE', body: { id: 'é' } }), undefined);
     assert.equal(await send({ body: undefined }), undefined);
@@ -221,7 +221,7 @@ describe('the JSON API of a platform', () => {
     for (const { headers } of server.seen) assert.equal(headers['transfer-encoding'], undefined);
   });
 
-  it('warns of no leak where many questions are asked at the same time', async () => {
+  it('causes no listener leak warning with many concurrent requests', async () => {
     const warnings: string[] = [];
     const listen = ({ message }: Error) => void warnings.push(message);
     process.on('warning', listen);

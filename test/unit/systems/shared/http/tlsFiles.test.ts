@@ -22,12 +22,12 @@ describe('the CA file of a connection', () => {
   };
   const [pem = ''] = rootCertificates;
 
-  it('is trusted in place of the system’s; the server is verified in any case', async () => {
+  it('replaces the system’s CAs, and the server is always verified', async () => {
     assert.deepEqual(await from(pem), { rejectUnauthorized: true, ca: [pem] });
     assert.deepEqual(await readTls({}, 'Thing "a"'), { rejectUnauthorized: true });
   });
 
-  it('is refused where it is not there, holds no certificate, or a damaged one', async () => {
+  it('is refused if it is missing, contains no certificate, or is damaged', async () => {
     const missing = readTls({ caFile: join(folder, 'none.crt') }, 'Thing "a"');
     await assertFails(missing, 'http.badCaFile', /none\.crt.* Thing "a".* can't be read/);
     await assertFails(from(''), 'http.badCaFile', /is empty/);
@@ -45,7 +45,7 @@ describe('the CA file of a connection', () => {
     assert.deepEqual((await from(Buffer.from(`\ufeff${pem}`, 'utf16le'))).ca, [pem]);
   });
 
-  it('is called by its name where it is of another kind', async () => {
+  it('is refused with the name of its format if it is PKCS #12 or PKCS #7', async () => {
     const pkcs12 = Buffer.from('30820a1f020103308209d506092a864886f70d010701', 'hex');
     await assertFails(from(pkcs12), 'http.badCaFile', /PKCS #12 file: .*openssl pkcs12/);
     const pkcs7 = Buffer.from('3082051f06092a864886f70d010702a0820510', 'hex');

@@ -5,7 +5,7 @@ import { assertFails } from '../../../core/mocks';
 
 const forever = new AbortController().signal;
 
-describe('a token that is renewed', () => {
+describe('a cached token', () => {
   let now: number;
   let asked: number;
   /** Produces the next token. Calls are counted. */
@@ -26,7 +26,7 @@ describe('a token that is renewed', () => {
     give = () => Promise.resolve({ value: `t${asked}`, expires: now + 900 });
   });
 
-  it('is got when it is first needed, and kept', async () => {
+  it('is fetched when it is first needed, and then reused', async () => {
     const tokens = keeper();
     assert.equal(asked, 0);
     assert.equal(await tokens.get(forever), 't1');
@@ -34,7 +34,7 @@ describe('a token that is renewed', () => {
     assert.equal(asked, 1);
   });
 
-  it('is got anew just before it runs out', async () => {
+  it('is renewed just before it expires', async () => {
     const tokens = keeper();
     await tokens.get(forever);
     now += 839;
@@ -44,7 +44,7 @@ describe('a token that is renewed', () => {
     assert.equal(await tokens.get(forever), 't2');
   });
 
-  it('is kept for ever where it does not say when it ends', async () => {
+  it('is kept indefinitely if it has no expiry time', async () => {
     give = () => Promise.resolve({ value: 'lasting' });
     const tokens = keeper();
     await tokens.get(forever);
@@ -53,13 +53,13 @@ describe('a token that is renewed', () => {
     assert.equal(asked, 1);
   });
 
-  it('is used as it comes where it is too short-lived for the margin', async () => {
+  it('is still used if its lifetime is shorter than the renewal margin', async () => {
     give = () => Promise.resolve({ value: `t${asked}`, expires: now + 10 });
     assert.match(await keeper().get(forever), /^t\d$/);
     assert.ok(asked <= 2);
   });
 
-  it('is asked for once by many at the same time', async () => {
+  it('is fetched once for many concurrent callers', async () => {
     const tokens = keeper();
     const got = await Promise.all(
       Array.from({ length: 20 }, () => tokens.get(new AbortController().signal)),
@@ -73,7 +73,7 @@ describe('a token that is renewed', () => {
     assert.equal(asked, 2);
   });
 
-  it('is got by the others where one of them cancels', async () => {
+  it('still reaches the other callers if one of them cancels', async () => {
     let arrive: (token: Token) => void = () => undefined;
     give = () => new Promise((resolve) => (arrive = resolve));
     const tokens = keeper();
@@ -88,7 +88,7 @@ describe('a token that is renewed', () => {
     await assertFails(tokens.get(stop.signal), 'core.cancelled');
   });
 
-  it('is asked for again after a failure', async () => {
+  it('is fetched again after a failure', async () => {
     const good = give;
     give = () => Promise.reject(new Error('not now'));
     const tokens = keeper();
@@ -99,7 +99,7 @@ describe('a token that is renewed', () => {
     assert.equal(await tokens.get(forever), 't2');
   });
 
-  it('is asked for again after a renewal that failed, by the very next one', async () => {
+  it('is fetched again by the next caller after a failed renewal', async () => {
     const tokens = keeper();
     await tokens.get(forever);
     now += 900;
@@ -111,7 +111,7 @@ describe('a token that is renewed', () => {
     assert.equal(asked, 3);
   });
 
-  it('is dropped when it was refused, but not the one that came after it', async () => {
+  it('is dropped when it was refused, but a newer token is kept', async () => {
     const tokens = keeper();
     await tokens.get(forever);
     await tokens.drop('t1');
@@ -122,7 +122,7 @@ describe('a token that is renewed', () => {
     assert.equal(asked, 2);
   });
 
-  it('is shared by who has the same credentials, and by nobody else', () => {
+  it('is shared only by callers with the same credentials', () => {
     const make = () => keeper();
     const mine = sharedTokenCache(['test', 'https://a', 'user', 'secret'], make);
     assert.equal(sharedTokenCache(['test', 'https://a', 'user', 'secret'], make), mine);

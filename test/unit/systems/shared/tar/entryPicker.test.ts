@@ -40,7 +40,7 @@ describe('picking entries of a tar', () => {
     return { before: statesOf(tar), after: statesOf(Buffer.concat([...out, picker.end()])) };
   };
 
-  it('keeps all that their headers say, however the bytes are cut', async () => {
+  it('keeps all header fields, however the bytes are split', async () => {
     for (const size of [100_000, 512, 333]) {
       const { before, after } = await pick(
         { './a': true, [`./${long}/b`]: true, './null': true },
@@ -53,7 +53,7 @@ describe('picking entries of a tar', () => {
     }
   });
 
-  it('gives them other names and changes nothing else', async () => {
+  it('renames entries and changes nothing else', async () => {
     const latin = `./caf\xe9/${long}`;
     const { before, after } = await pick(
       { [`./${long}/b`]: { path: latin }, './hard': { link: latin } },

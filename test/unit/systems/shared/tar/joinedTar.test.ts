@@ -43,7 +43,7 @@ function unpacked(tar: Buffer): Map<string, string> {
   return found;
 }
 
-describe('a tar that an engine gives in several goes', () => {
+describe('a tar that is joined from several attempts', () => {
   const files = (text: string) => [
     { name: './', type: 'directory' as const },
     { name: './a/', type: 'directory' as const },
@@ -55,14 +55,14 @@ describe('a tar that an engine gives in several goes', () => {
     { name: './d', content: text },
   ];
 
-  it('is what the engine gave, byte by byte, where nothing was cut', async () => {
+  it('is identical to the engine’s tar if it was not interrupted', async () => {
     const whole = await tarWith(files('x'));
     for (const chunk of [1, 511, 4096, whole.length]) {
       assert.ok(feedAttempt(new JoinedTar(WHAT), whole, chunk, false).equals(whole));
     }
   });
 
-  it('holds every file once and whole, wherever it was cut', async () => {
+  it('contains every file once and complete, wherever it was interrupted', async () => {
     const [before, after] = [await tarWith(files('x')), await tarWith(files('y'))];
     fc.assert(
       fc.property(
@@ -89,7 +89,7 @@ describe('a tar that an engine gives in several goes', () => {
     );
   });
 
-  it('has nothing of a file that went away before its first byte', async () => {
+  it('omits a file that was deleted before its first byte was read', async () => {
     const whole = await tarWith(files('x'));
     const at = whole.indexOf('./a.b') + 512;
     const tar = new JoinedTar(WHAT);
@@ -100,7 +100,7 @@ describe('a tar that an engine gives in several goes', () => {
     assert.equal(found.get('./d'), 'x');
   });
 
-  it('does not go on where a hard link leads to what came before', async () => {
+  it('cannot be continued if a hard link points to a file of an earlier attempt', async () => {
     const linked = [
       { name: './', type: 'directory' as const },
       { name: './a', content: 'a' },
@@ -113,7 +113,7 @@ describe('a tar that an engine gives in several goes', () => {
     assert.throws(() => tar.push(whole), /hard links/);
   });
 
-  it('says so in itself when it is given up, and tar reads it', async () => {
+  it('is marked as incomplete when it is abandoned, and tar can still read it', async () => {
     requireUnixFeature('tar');
     const { path, remove } = await temporaryFolder('joined');
     try {

@@ -28,8 +28,8 @@ import { requireUnixFeature } from '../../../../support/platform';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
-describe('a swarm archive as it is written', () => {
-  it('is taken apart by tar and sha256sum alone', async () => {
+describe('the writer of a swarm backup', () => {
+  it('writes a file that can be unpacked with only tar and sha256sum', async () => {
     requireUnixFeature('tar and sha256sum');
     const { path, remove } = await temporaryFolder('archive');
     try {
@@ -87,14 +87,14 @@ describe('a swarm archive as it is written', () => {
     }
   });
 
-  it('is the same whatever the chunks it came in', async () => {
+  it('writes the same bytes whatever the chunk size of its input', async () => {
     const cluster = await smallCluster();
     const [one, other] = await Promise.all([swarmArchive(cluster, 1), swarmArchive(cluster, 4096)]);
     assert.ok(one.equals(other));
     assert.match(one.toString('latin1'), /"Index": 18446744073709551615/);
   });
 
-  it('refuses what comes out of order or twice', async () => {
+  it('refuses parts that come out of order or twice', async () => {
     const writer = createSwarmArchive();
     const read = buffer(writer.stream).catch(() => undefined);
     const archive: TestArchive = {
@@ -116,7 +116,7 @@ describe('a swarm archive as it is written', () => {
     await read;
   });
 
-  it('refuses a broken tar while it comes', async () => {
+  it('refuses a broken tar while it is streamed', async () => {
     const archive: TestArchive = { volumes: [{ node: 'n', name: 'v', tar: Buffer.alloc(0) }] };
     for (const [tar, code] of [
       [Buffer.alloc(2048, 'x'), 'snapshot.badTar'],
@@ -140,7 +140,7 @@ describe('a swarm archive as it is written', () => {
     }
   });
 
-  it('waits for its reader, and fails when the reader goes away', async () => {
+  it('waits for its reader, and fails when the reader is destroyed', async () => {
     const tar = await tarWith([{ name: 'big', content: Buffer.alloc(64 << 20) }]);
     const writer = createSwarmArchive();
     let over = false;

@@ -13,7 +13,7 @@ import {
 } from '../../../../support/snapshots/swarmDamage';
 import { autoDetectingFormat } from '../../../../../src/systems/formatDetection';
 
-describe('the check of a swarm archive', () => {
+describe('the checker of a swarm backup', () => {
   let archive: Buffer;
   let members: OuterMember[];
   before(async () => {
@@ -32,7 +32,7 @@ describe('the check of a swarm archive', () => {
       ),
     );
 
-  it('tells what is in a whole one', async () => {
+  it('reports the contents of an intact backup', async () => {
     const { report, code, message } = await checkSwarmArchive(archive);
     assert.equal(code, undefined, message);
     const head = createHash('sha256');
@@ -72,13 +72,13 @@ describe('the check of a swarm archive', () => {
     assert.equal(report.contentBytes, archive.length);
   });
 
-  it('is the format of its ending and id', async () => {
+  it('is selected by the file extension and the format ID', async () => {
     assert.equal((await formatById('swarm')).id, 'swarm');
     assert.equal(formatOfFile('a.swarm.tar.gpg'), 'swarm');
     assert.equal(formatOfFile('a.tar'), undefined);
   });
 
-  it('is told by its bytes, where nothing else is known', async () => {
+  it('is selected by the first bytes if nothing else is known', async () => {
     assert.deepEqual(detectFileKind(archive), { id: 'swarm', title: 'Swarm backup' });
     assert.equal(detectFileKind(archive.subarray(0, 600)).id, 'swarm');
     assert.equal(
@@ -99,7 +99,7 @@ describe('the check of a swarm archive', () => {
     await assert.rejects(nothing.finish(), { code: 'snapshot.truncated' });
   });
 
-  it('does not depend on how the bytes are cut', async () => {
+  it('does not depend on how the bytes are split', async () => {
     const whole = await checkSwarmArchive(archive);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 3000 }), async (size) => {
@@ -109,7 +109,7 @@ describe('the check of a swarm archive', () => {
     );
   });
 
-  it('refuses one that ends early, wherever', async () => {
+  it('refuses a backup that is truncated anywhere', async () => {
     const cuts = members.flatMap(({ at, content }) => [
       at,
       at + 1,
@@ -128,7 +128,7 @@ describe('the check of a swarm archive', () => {
     assert.equal((await checkSwarmArchive(Buffer.alloc(0))).code, 'snapshot.truncated');
   });
 
-  it('notices every flipped bit', async () => {
+  it('detects a flipped bit in the header or content of any member', async () => {
     const meaningful = members.flatMap(({ at, content }) => [
       ...[0, 40, 100, 124, 136, 148, 156, 257].map((i) => at + i),
       ...[0, content.length >> 1, content.length - 1].map((i) => at + 512 + i),
@@ -141,7 +141,7 @@ describe('the check of a swarm archive', () => {
     }
   });
 
-  it('names what was changed where the sums were made to fit', async () => {
+  it('names a structural change even if the checksums were adjusted', async () => {
     const cases: [Buffer, string][] = [
       [await packMembers(members, false), ''],
       [await packMembers(members.slice(1)), 'missingMember'],
@@ -227,7 +227,7 @@ describe('the check of a swarm archive', () => {
     }
   });
 
-  it('refuses wrong sums', async () => {
+  it('refuses wrong checksums', async () => {
     const sums = find('SHA256SUMS').content.toString();
     for (const [text, reason] of [
       [sums.replace(/^.{64}/, '0'.repeat(64)), 'badChecksum'],
@@ -282,7 +282,7 @@ describe('the check of a swarm archive', () => {
     }
   });
 
-  it('tells what will not be restored, without calling it damaged', async () => {
+  it('reports content that will not be restored, without calling the backup damaged', async () => {
     const tar = await tarWith([
       { name: './null', type: 'character-device', devmajor: 1, devminor: 3 },
       { name: './dev', type: 'block-device', devmajor: 8 },
@@ -296,7 +296,7 @@ describe('the check of a swarm archive', () => {
     ]);
   });
 
-  it('tells what could be read of a damaged one', async () => {
+  it('reports the readable part of a damaged backup', async () => {
     const cut = find('volumes/node1/data/tar.000001').at + 700;
     const { report } = await checkSwarmArchive(archive.subarray(0, cut));
     assert.equal(report.counts['Service'], 1);

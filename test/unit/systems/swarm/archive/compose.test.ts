@@ -62,7 +62,7 @@ describe('a stack as a Compose file', () => {
     assert.deepEqual(file.services.web.networks, { back: null, front: { aliases: ['www'] } });
   });
 
-  it('holds neither payloads nor data, and says what must be there before', () => {
+  it('contains no secret values or config data, and lists what must exist first', () => {
     const file = parse(yaml(), { version: '1.1' });
     assert.deepEqual(file.secrets.key, { external: true, name: 'shop_key' });
     assert.deepEqual(file.configs.conf, { external: true, name: 'shop_conf' });
@@ -72,7 +72,7 @@ describe('a stack as a Compose file', () => {
     assert.ok(!yaml().includes('Service.Name'));
   });
 
-  it('names every field that it does not know, wherever it stands', () => {
+  it('reports every unknown field, at any depth', () => {
     const spec = definition(read(), 'service/shop_web').value['Spec'];
     const places = objects(spec);
     assert.ok(places.length > 30, String(places.length));
@@ -86,7 +86,7 @@ describe('a stack as a Compose file', () => {
     }
   });
 
-  it('names what Compose has no word for', () => {
+  it('reports fields that Compose cannot express', () => {
     assert.deepEqual(
       container((spec) => (spec.DNSConfig.Options = ['ndots:2'])),
       [`${IN}.DNSConfig.Options`],
@@ -105,7 +105,7 @@ describe('a stack as a Compose file', () => {
     );
   });
 
-  it('names what deploying would do in another way', () => {
+  it('reports settings that deploying would change', () => {
     const why = (found: string[]) => found.map((one) => one.replace(/^.*\((.*)\)$/, '$1'));
     const job = { ReplicatedJob: { MaxConcurrent: 1, TotalCompletions: 4 } };
     const cases: [string[], RegExp][] = [
@@ -134,7 +134,7 @@ describe('a stack as a Compose file', () => {
     }
   });
 
-  it('names a network that no service uses, and a volume that was made in another way', () => {
+  it('reports an unused network, and a volume that was created with other options', () => {
     assert.deepEqual(
       losses('service/shop_plain', (value) => {
         value.Spec.TaskTemplate.Networks[0].Target = definition(read(), 'network/shop_back').value[
@@ -154,7 +154,7 @@ describe('a stack as a Compose file', () => {
     assert.deepEqual(composeOf('shop', definitions), { loss: ['volume shop_data: Options.o'] });
   });
 
-  it('takes a digest as it is, and then the platforms that came with it', () => {
+  it('accepts placement platforms only for an image with a digest', () => {
     const pinned = `busybox:test@sha256:${'0'.repeat(64)}`;
     const platforms = [{ Architecture: 'amd64', OS: 'linux' }];
     const place = (image: string) =>
@@ -166,7 +166,7 @@ describe('a stack as a Compose file', () => {
     assert.deepEqual(place('busybox:test'), ['service shop_web: TaskTemplate.Placement.Platforms']);
   });
 
-  it('writes jobs that Compose can say, and which command line they need', () => {
+  it('writes jobs that Compose can express, with the Docker CLI version they need', () => {
     const definitions = read();
     const spec = definition(definitions, 'service/shop_web').value['Spec'] as any;
     spec.Mode = { ReplicatedJob: { MaxConcurrent: 3, TotalCompletions: 3 } };
@@ -177,13 +177,13 @@ describe('a stack as a Compose file', () => {
     assert.deepEqual([deploy.mode, deploy.replicas], ['replicated-job', 3]);
   });
 
-  it('says so when there is no such stack', () => {
+  it('reports a stack that does not exist', () => {
     assert.deepEqual(composeOf('nothing', read()), {
       loss: ['stack nothing: (it has no service)'],
     });
   });
 
-  it('writes times, processors and sizes exactly', () => {
+  it('writes durations, CPUs and sizes exactly', () => {
     assert.deepEqual([0, 1, 1_500_000, 90e9, 3600e9, 7384e9].map(formatGoDuration), [
       '0s',
       '1ns',

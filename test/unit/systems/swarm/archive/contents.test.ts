@@ -65,7 +65,7 @@ async function walk(
 const one = (tar: Buffer): TestArchive => ({ volumes: [{ node: 'n', name: 'v', tar }] });
 const folder = 'volumes/n/v';
 
-describe('the head of a swarm archive', () => {
+describe('the head of a swarm backup', () => {
   it('is read without the rest', async () => {
     const cluster = await smallCluster();
     const archive = await swarmArchive(cluster);
@@ -97,7 +97,7 @@ describe('the head of a swarm archive', () => {
     assert.match(head.sha256, /^[0-9a-f]{64}$/);
   });
 
-  it('is refused where it is damaged or ends early', async () => {
+  it('is refused if it is truncated', async () => {
     const archive = await swarmArchive(await smallCluster());
     for (const cut of [0, 600, 3000]) {
       await assert.rejects(readSwarmHead(streamOf(archive.subarray(0, cut))), {
@@ -106,14 +106,14 @@ describe('the head of a swarm archive', () => {
     }
   });
 
-  it('is there also where nothing follows', async () => {
+  it('is also read from a backup without volumes', async () => {
     const { manifest } = await readSwarmHead(streamOf(await swarmArchive({})));
     assert.deepEqual(manifest.volumes, []);
   });
 });
 
-describe('the contents of a swarm archive', () => {
-  it('are handed on byte by byte, however they are cut', async () => {
+describe('the volume contents of a swarm backup', () => {
+  it('are passed on byte for byte, however they are split', async () => {
     const cluster = await smallCluster();
     const archive = await swarmArchive(cluster);
     await fc.assert(
@@ -129,7 +129,7 @@ describe('the contents of a swarm archive', () => {
     );
   });
 
-  it('that are skipped are not judged', async () => {
+  it('are not validated if they are skipped', async () => {
     const tar = await tarWith([{ name: '/etc/passwd', content: 'x' }]);
     const archive = await swarmArchive(one(tar));
     let ended = false;
@@ -140,7 +140,7 @@ describe('the contents of a swarm archive', () => {
     assert.ok(ended);
   });
 
-  it('keep links that merely point elsewhere, pipes, and names of any bytes', async () => {
+  it('may include symbolic links to outside paths, pipes and unusual names', async () => {
     const tar = await tarWith([
       { name: './', type: 'directory' },
       { name: './passwd', type: 'symlink', linkname: '/etc/passwd' },
@@ -227,7 +227,7 @@ describe('the contents of a swarm archive', () => {
     ],
   };
   for (const [what, [reason, entries]] of Object.entries(hostile)) {
-    it(`are refused before a byte passes: ${what}`, async () => {
+    it(`are refused before an unsafe entry is passed on: ${what}`, async () => {
       const good = [{ name: 'good', content: 'G'.repeat(600) }];
       const head = (await tarWith(good)).subarray(0, -1024);
       const tar = await tarWith([...good, ...entries]);
@@ -244,7 +244,7 @@ describe('the contents of a swarm archive', () => {
     });
   }
 
-  it('are refused where they have too many entries or links', async () => {
+  it('are refused if they have too many entries or links', async () => {
     const entries = Array.from({ length: 500 }, (_, i) => ({ name: `f${i}`, content: '' }));
     const archive = await swarmArchive(one(await tarWith(entries)));
     const limits = { ...DEFAULT_ENTRY_LIMITS, entries: 499 };
@@ -258,7 +258,7 @@ describe('the contents of a swarm archive', () => {
     );
   });
 
-  it('abort their sink where the archive is damaged or the sink fails', async () => {
+  it('abort their sink if the backup is damaged or the sink fails', async () => {
     const tar = await tarWith([{ name: 'f', content: Buffer.alloc(50_000, 'y') }]);
     const archive = await swarmArchive(one(tar));
     const { aborted, ended, code } = await walk(archive.subarray(0, 20_000));

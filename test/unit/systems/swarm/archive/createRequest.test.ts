@@ -44,10 +44,10 @@ function replayed(
   return buildCreateRequest({ ...one, value }, names, target, options);
 }
 
-describe('the body that creates a definition again', () => {
+describe('the request that recreates a definition', () => {
   const nodeId = definition(definitions, 'node/node1').value['ID'] as string;
 
-  it("has the target cluster's ids, and no other of the backup's cluster", () => {
+  it('uses the IDs of the target cluster, and none of the original cluster', () => {
     const { body, unresolved } = replayed('service/shop_web', everything, {}, ({ Spec }) => {
       Spec.TaskTemplate.Placement.Constraints.push(`node.id == ${nodeId}`);
       const config = Spec.TaskTemplate.ContainerSpec.Configs[0].ConfigID;
@@ -69,7 +69,7 @@ describe('the body that creates a definition again', () => {
     }
   });
 
-  it('names, once each, what the target cluster does not have', () => {
+  it('names each object that the target cluster lacks, once', () => {
     const { unresolved } = replayed('service/shop_web', nothing, {}, ({ Spec }) => {
       Spec.TaskTemplate.Placement.Constraints = [`node.id==${nodeId}`, `node.id!=${nodeId}`];
       Spec.TaskTemplate.Networks.push({ Target: 'of-no-backup' });
@@ -85,7 +85,7 @@ describe('the body that creates a definition again', () => {
     ]);
   });
 
-  it('follows what was restored under another name', () => {
+  it('refers to renamed objects by their new names', () => {
     const target: TargetIds = {
       ...everything,
       secret: (name) => ({ id: `s-${name}`, name: `${name}-2` }),
@@ -106,7 +106,7 @@ describe('the body that creates a definition again', () => {
     );
   });
 
-  it('moves the networks of old services to where the engine looks first', () => {
+  it('moves the networks of old services into the task template', () => {
     const { body } = replayed('service/shop_web', everything, {}, ({ Spec }) => {
       Spec.Networks = Spec.TaskTemplate.Networks;
       delete Spec.TaskTemplate.Networks;
@@ -116,7 +116,7 @@ describe('the body that creates a definition again', () => {
     assert.deepEqual(body.TaskTemplate.Networks[1].Aliases, ['www', 'web']);
   });
 
-  it('pins ports that the engine gave and frees an image of its digest, when asked', () => {
+  it('pins assigned ports and removes the image digest on request', () => {
     const published = (options: CreateOptions) =>
       replayed('service/shop_web', everything, options).body.EndpointSpec.Ports.map(
         ({ PublishedPort }: any) => PublishedPort,
@@ -131,7 +131,7 @@ describe('the body that creates a definition again', () => {
     assert.equal(image({ stripDigest: true }), 'host:5000/a/b:1');
   });
 
-  it('leaves out of a network what the allocator gave, and its addresses when asked', () => {
+  it('omits the allocated values of a network, and its addresses on request', () => {
     const { body } = replayed('network/shop_front');
     assert.deepEqual(body, {
       Name: 'shop_front',
@@ -154,7 +154,7 @@ describe('the body that creates a definition again', () => {
     assert.deepEqual(free.IPAM, { Driver: 'default', Options: null });
   });
 
-  it('puts a secret together with the payload that was given for it', () => {
+  it('adds the given value to a secret', () => {
     assert.equal('Data' in replayed('secret/shop_key').body, false);
     assert.deepEqual(replayed('secret/shop_key', everything, { data: 'aHVzaA==' }).body, {
       Name: 'shop_key',
@@ -164,7 +164,7 @@ describe('the body that creates a definition again', () => {
     assert.ok('Data' in replayed('config/shop_conf').body);
   });
 
-  it('leaves the definition as it was', () => {
+  it('does not modify the definition', () => {
     const before = JSON.stringify(definitions);
     for (const one of definitions) {
       buildCreateRequest(one, names, everything, { pinPorts: true, stripDigest: true, name: 'x' });

@@ -5,8 +5,8 @@ import { JoinedTar } from '../../../../../src/systems/shared/tar/joinedTar';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
 import { checkSwarmArchive } from '../../../../support/snapshots/swarmDamage';
 
-describe('a swarm archive in which a volume broke off', () => {
-  it('is sound, says so, and has the others', async () => {
+describe('a swarm backup in which a volume was interrupted', () => {
+  it('is intact, names the incomplete volume, and contains the others', async () => {
     const whole = await tarWith([
       { name: './', type: 'directory' },
       { name: './file', content: 'x'.repeat(5000) },

@@ -47,7 +47,7 @@ function shuffled(value: unknown, seed: () => number): unknown {
 }
 
 describe('a portable definition', () => {
-  it('names networks, secrets and configs, and holds no id of its cluster', () => {
+  it('refers to networks, secrets and configs by name, and contains no ID of its cluster', () => {
     const ids = definitions.flatMap(({ value }) => [value.Id, value.ID]).filter(Boolean);
     assert.ok(ids.length > 8);
     for (const one of definitions) {
@@ -60,7 +60,7 @@ describe('a portable definition', () => {
     }
   });
 
-  it('says of a node constraint the host name', () => {
+  it('uses the host name in a node constraint', () => {
     const nodeId = String(definition(definitions, 'node/node1').value.ID);
     const found = portable(
       changed('service/shop_web', (value) => {
@@ -71,7 +71,7 @@ describe('a portable definition', () => {
     assert.deepEqual((found.body.TaskTemplate as Spec).Placement.Constraints, ['node.id==@node1']);
   });
 
-  it('leaves out what the engine would do anyway, whichever way it is said', () => {
+  it('omits engine defaults, however they are written', () => {
     const plain = 'service/shop_plain';
     assert.deepEqual(
       differs(plain, (spec) => {
@@ -98,7 +98,7 @@ describe('a portable definition', () => {
     );
   });
 
-  it('keeps what only looks like nothing', () => {
+  it('keeps zero and false values that differ from the default', () => {
     const at = (change: (spec: Spec) => void) => differs('service/shop_plain', change);
     assert.deepEqual(
       at((spec) => (spec.UpdateConfig = { Parallelism: 0 })),
@@ -130,7 +130,7 @@ describe('a portable definition', () => {
     );
   });
 
-  it('names what differs by its path, and takes sets for sets', () => {
+  it('names differences by their path, and ignores the order of sets', () => {
     const web = 'service/shop_web';
     const container = (change: (spec: Spec) => void) =>
       differs(web, (spec) => change(spec.TaskTemplate.ContainerSpec));
@@ -160,7 +160,7 @@ describe('a portable definition', () => {
     assert.ok(container((spec) => spec.Mounts.reverse()).length > 0, 'the order of mounts counts');
   });
 
-  it('leaves out of a network what the allocator gave, and keeps its options', () => {
+  it('omits the allocated values of a network, and keeps its options', () => {
     const body = of('network/shop_front').body;
     assert.deepEqual(body.Options, { encrypted: '' });
     assert.deepEqual(body.IPAM, { Config: [{ Gateway: '10.77.0.1', Subnet: '10.77.0.0/24' }] });
@@ -184,7 +184,7 @@ describe('a portable definition', () => {
     );
   });
 
-  it('keeps integers beyond 2^53 exact, and takes equal numbers for equal', () => {
+  it('keeps integers beyond 2^53 exact, and treats equal numbers and bigints as equal', () => {
     const big = (text: bigint | number) =>
       portable(
         changed('service/shop_web', (value) => {
@@ -199,7 +199,7 @@ describe('a portable definition', () => {
     assert.deepEqual(differingPaths(big(4n), big(4)), []);
   });
 
-  it('is the same whatever the order of keys, and its own portable form', () => {
+  it('does not depend on the order of keys, and is unchanged when converted again', () => {
     fc.assert(
       fc.property(fc.infiniteStream(fc.nat()), fc.nat(definitions.length - 1), (seeds, index) => {
         const one = definitions[index] as Definition;

@@ -6,7 +6,7 @@ import { descriptionOf } from '../../../../support/snapshots/describe';
 import { manifestOf, tarWith } from '../../../../support/snapshots/swarm';
 import { applicableEntries } from '../../../../../src/core/sheet';
 
-describe('a consistent swarm archive with a volume that was read live', () => {
+describe('a consistent swarm backup with a volume that was read live', () => {
   it('is complete, and its page names the volume and the reason', async () => {
     const tar = await tarWith([{ name: './', type: 'directory' }]);
     const writer = createSwarmArchive();

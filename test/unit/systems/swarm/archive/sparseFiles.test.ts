@@ -13,7 +13,7 @@ import { requireUnixFeature } from '../../../../support/platform';
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
 
-describe('a swarm archive of a volume that is mostly holes', function () {
+describe('a swarm backup of a sparse volume', function () {
   this.timeout(60_000);
   let tar: Buffer;
   let archive: Buffer;
@@ -28,14 +28,14 @@ describe('a swarm archive of a volume that is mostly holes', function () {
     archive = await swarmArchive({ volumes: [{ node: 'node1', name: 'data', tar }] });
   });
 
-  it('takes little more than what every version reads, and is sound', async () => {
+  it('is intact, and stores only a limited number of zero pieces in full', async () => {
     assert.ok(archive.length < (MAX_FULL_ZERO_PIECES + 4) * PIECE_BYTES, String(archive.length));
     const { code, message, report } = await checkSwarmArchive(archive);
     assert.equal(code, undefined, message);
     assert.deepEqual(report.facts['contents'], [`${sha256(tar)} ${tar.length} volumes/node1/data`]);
   });
 
-  it('gives the volume back, to a restore and to tar alone', async () => {
+  it('returns the volume unchanged, both to a restore and to plain tar', async () => {
     requireUnixFeature('tar and sha256sum');
     const { path, remove } = await temporaryFolder('holes');
     try {
@@ -57,7 +57,7 @@ describe('a swarm archive of a volume that is mostly holes', function () {
     assert.equal(hash.digest('hex'), sha256(tar));
   });
 
-  it('is refused when a hole is not what it says', async () => {
+  it('is refused if a sparse map is wrong', async () => {
     const bad = Buffer.from(archive);
     const map = bad.lastIndexOf(`1\n${PIECE_BYTES}\n0\n`);
     assert.ok(map > 0);

@@ -17,8 +17,8 @@ const service = {
   },
 };
 
-describe('Docker Swarm: what no engine was reached for', () => {
-  it('makes a backup incomplete where the engine is listed, and is a note where it is not', async () => {
+describe('Docker Swarm: a node whose engine was not reached', () => {
+  it('makes the backup incomplete if the engine is configured, and adds a note if it is not', async () => {
     const tasks = ['n2', 'n3'].map((NodeID) => ({ ID: NodeID, ServiceID: 's1', NodeID }));
     const engine = {
       json: (_: string, __: unknown, schema: { parse(value: unknown): unknown }) =>

@@ -37,7 +37,7 @@ describe('Docker Swarm: the plan of a consistent backup', () => {
     }
   }
 
-  it('asks an engine for three hundred services what it asks for three', async () => {
+  it('sends as many requests for 300 services as for three', async () => {
     assert.deepEqual(await requestsFor(300), await requestsFor(3));
   });
 });

@@ -33,7 +33,7 @@ describe('the plan of a restore of containers', () => {
     );
   });
 
-  it('leaves what is the same, whether it runs or not', () => {
+  it('leaves an identical container alone, whether or not it is running', () => {
     const stopped = container('web', {
       labels: labels('api', 'db:service_started:false'),
       networks: ['app'],
@@ -59,7 +59,7 @@ describe('the plan of a restore of containers', () => {
     assert.deepEqual([change?.action, change?.code], ['cannot', 'nameTaken']);
   });
 
-  it('names what stands in the way', () => {
+  it('reports a missing image, a port in use, a missing path and a missing dependency', () => {
     const mounts = [{ Type: 'bind', Source: '/srv/a', Destination: '/a', RW: true }];
     const source = engineBackup([container('web', { mounts, ports: { '80/tcp': '8080' } })]);
     const id = 'container/node1/web';
@@ -81,7 +81,7 @@ describe('the plan of a restore of containers', () => {
     assert.equal(lonely?.code, 'dependencyMissing');
   });
 
-  it('sees a subnet that another network of the same engine has', () => {
+  it('reports a subnet that another network on the same engine uses', () => {
     const live = engineWith([bridge('wide', '172.30.0.0/16')]);
     const id = 'network/node1/app';
     assert.equal(planOf(backup, live)[id]?.code, 'subnetTaken');
@@ -89,17 +89,17 @@ describe('the plan of a restore of containers', () => {
   });
 });
 
-describe('what a backup takes of an engine', () => {
+describe('the scope of a backup of containers', () => {
   const passing = container('passing', { host: { AutoRemove: true } });
 
-  it('leaves out containers that go when they stop, and networks that nobody else uses', () => {
+  it('leaves out --rm containers, and networks that no other container uses', () => {
     const all = resolveBackupScope([app, passing], undefined);
     assert.deepEqual(all.definitions, []);
     assert.match(all.notes.join(), /--rm.*passing/);
     assert.deepEqual(resolveBackupScope([app, db, passing], undefined).definitions, [app, db]);
   });
 
-  it('takes with a container what it needs, and a project by its name', () => {
+  it('includes the dependencies of a container, and selects a project by name', () => {
     const all = [app, bridge('other', '172.31.0.0/24'), web, db];
     const one = resolveBackupScope(all, { only: [{ kind: 'container', name: 'web' }] });
     assert.deepEqual(one.definitions, [app, web, db]);
@@ -107,7 +107,7 @@ describe('what a backup takes of an engine', () => {
     assert.deepEqual(stack.definitions, [app, web, db]);
   });
 
-  it('tells a person’s own containers from tasks, parts of products and helpers', () => {
+  it('distinguishes standalone containers from tasks, UCP containers and helpers', () => {
     assert.equal(isStandaloneContainer({ a: 'b' }), true);
     assert.equal(isStandaloneContainer(undefined), true);
     for (const key of [
@@ -120,11 +120,11 @@ describe('what a backup takes of an engine', () => {
   });
 });
 
-describe('a container that is created again', () => {
+describe('a container that is recreated', () => {
   const same = (name: string) => name;
   const naming = { network: same, volume: same, container: same };
 
-  it('mounts its nameless volumes by their names, and joins its other networks afterwards', () => {
+  it('mounts its anonymous volumes by name, and joins its other networks afterwards', () => {
     const mounts = [{ Type: 'volume', Name: 'abc', Destination: '/data', RW: true }];
     const { value } = container('web', { mounts, networks: ['app', 'back'] });
     const { body, extraNetworks } = buildContainerRequest(value as JsonObject, new Map(), naming);
@@ -135,7 +135,7 @@ describe('a container that is created again', () => {
     assert.equal('Hostname' in body, false);
   });
 
-  it('names the container whose network it shares, and its links as an engine takes them', () => {
+  it('refers by name to the container whose network it shares, and converts its links', () => {
     const host = { NetworkMode: `container:${db.value['Id'] as string}`, Links: ['/a:/web/b'] };
     const { value } = container('web', { host });
     const names = new Map([[db.value['Id'] as string, 'zdb']]);

@@ -35,7 +35,7 @@ const at = (state: 'same' | 'differs' | 'missing') => ({
   },
 });
 
-describe('files that Compose projects mount', () => {
+describe('the handling of files that Compose projects mount', () => {
   it('treats a key file as a secret, whatever it is called in the container', async () => {
     const stream = () => {
       const body = pack();
@@ -63,14 +63,14 @@ describe('files that Compose projects mount', () => {
     );
   });
 
-  it('writes a config only where it is missing, and says to which path', () => {
+  it('writes a config only if it is missing, and names the path', () => {
     const plan = planOf(backup, engineWith([]), {}, at('missing'));
     assert.equal(plan[config.id]?.action, 'create');
     assert.match(plan[config.id]?.reason ?? '', /\/srv\/shop\/site\.conf is written on node1/);
     assert.equal(planOf(backup, engineWith([]), {}, at('same'))[config.id]?.action, 'leave');
   });
 
-  it('writes over a file only when that was chosen', () => {
+  it('overwrites a file only if that was selected', () => {
     const skipped = planOf(backup, engineWith([]), {}, at('differs'))[config.id];
     assert.equal(skipped?.action, 'conflict');
     const choices = { conflict: 'replace' as const };
@@ -91,7 +91,7 @@ describe('files that Compose projects mount', () => {
     assert.equal(planOf(backup, engineWith([]), {}, at('differs'))[secret.id]?.action, 'leave');
   });
 
-  it('never writes to a path that leads elsewhere than it says', () => {
+  it('never writes to a path that contains ".."', () => {
     const sly = file('config', 'srv/../etc/cron.d/x', 'a');
     const change = planOf(engineBackup([sly]), engineWith([]), { conflict: 'replace' })[sly.id];
     assert.deepEqual([change?.action, change?.code], ['cannot', 'unsafeContent']);
@@ -103,7 +103,7 @@ describe('files that Compose projects mount', () => {
     assert.deepEqual([...new Set(Object.values(plan).map(({ action }) => action))], ['cannot']);
   });
 
-  it('lists the files of secrets, and names what else is mounted from the machine', () => {
+  it('lists the files of secrets, and names other bind mounts as not included', () => {
     assert.deepEqual(secretFiles(backup.definitions), [
       {
         id: 'secret/node1/srv/shop/key.txt',
@@ -126,7 +126,7 @@ describe('files that Compose projects mount', () => {
     assert.match(notes.join('\n'), /Not included: \/srv\/data, which web mounts/);
   });
 
-  it('has a place in the archive that leads back to it', () => {
+  it('stores each file under a member name that can be parsed back', () => {
     const member = parseMemberName(definitionMember(config));
     assert.deepEqual(member, {
       kind: 'definition',

@@ -9,7 +9,7 @@ const dumpsOf = (labels: Record<string, string>) => {
 };
 
 describe('Labels with dump commands', () => {
-  it('name dumps', () => {
+  it('define dumps', () => {
     const { dumps, misnamed } = dumpsOf({
       'cluster-backup.dump': 'one',
       'cluster-backup.load': 'read',
@@ -26,7 +26,7 @@ describe('Labels with dump commands', () => {
     assert.deepEqual(misnamed, { left: [], incomplete: [] });
   });
 
-  it('make the backup incomplete if their names are not allowed, and get a better one proposed', () => {
+  it('make the backup incomplete if their names are invalid, and a valid name is suggested', () => {
     for (const [given, better] of [
       ['a/b', 'a-b'],
       ['.hidden', 'hidden'],

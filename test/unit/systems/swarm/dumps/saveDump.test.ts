@@ -6,7 +6,7 @@ import type { ChangeResult } from '../../../../../src/core/model';
 import { saveDump } from '../../../../../src/systems/swarm/dumps/saveDump';
 
 describe('a dump that is written to a file', () => {
-  it('leaves nothing behind if it is not the one that was checked', async () => {
+  it('leaves nothing behind if it differs from the verified dump', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'cb-dump-'));
     try {
       const checked = { folder: 'dump', sha256: 'a', bytes: 3 };

@@ -32,11 +32,11 @@ function offered(source: RestoreSource, choices = {}) {
 }
 
 describe('A restore of a backup with dumps', () => {
-  it('offers none where the volumes of the service are restored', () => {
+  it('offers no dump if the volumes of the service are restored', () => {
     assert.deepEqual(offered(backup([])), []);
   });
 
-  it('offers the dump where a volume is not in the backup, and says that it is not loaded now', () => {
+  it('offers the dump if a volume is not in the backup, and says that it is not loaded now', () => {
     const [item, ...others] = offered(backup(['volume/node1/rows']));
     assert.deepEqual(others, []);
     assert.deepEqual([item?.severity, item?.code], ['warning', 'swarm.dumpInstead']);
@@ -49,7 +49,7 @@ describe('A restore of a backup with dumps', () => {
     });
   });
 
-  it('offers it where a volume could not be read to its end, or its node is gone', () => {
+  it('offers the dump if a volume is incomplete or its node is gone', () => {
     const whole = backup([]);
     const [id = '', content] = [...whole.contents][0] ?? [];
     const cut = {
@@ -65,7 +65,7 @@ describe('A restore of a backup with dumps', () => {
     assert.equal(suggestDumps(whole, Object.values(planOf(whole, away))).length, 1);
   });
 
-  it('offers no dump that is not complete, and none of a service that was not chosen', () => {
+  it('offers no incomplete dump, and no dump of a service that was not selected', () => {
     const folder = dump.folder;
     const dumps = new Map([[dump.id, { folder, sha256: 'a', bytes: 9, refused: 'not whole' }]]);
     assert.deepEqual(offered(backup(['volume/node1/rows'], { dumps })), []);

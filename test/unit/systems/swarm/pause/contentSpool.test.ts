@@ -53,7 +53,7 @@ describe('volumes that are read during a pause', () => {
   const pieces = [512, 300_000, 512, 70_000, 1_000, 262_144, 200_000, 5].map((n) => randomBytes(n));
 
   for (const room of [Infinity, 400_000, 0]) {
-    it(`come into the archive whole and in order, with room for ${room} bytes`, async () => {
+    it(`are written to the backup complete and in order, with room for ${room} bytes`, async () => {
       const held = new ContentSpool(archive, disk(room)).whilePaused(() => isPaused);
       assert.ok(held);
       const ends: Promise<unknown>[] = [];
@@ -72,7 +72,7 @@ describe('volumes that are read during a pause', () => {
     });
   }
 
-  it('are not kept any more once the pause is over', async () => {
+  it('are no longer spooled once the pause is over', async () => {
     const held = new ContentSpool(archive, disk()).whilePaused(() => isPaused);
     const content = held?.content('data');
     await content?.write(Buffer.from('one'));

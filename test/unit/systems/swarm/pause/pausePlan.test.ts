@@ -7,7 +7,7 @@ import { swarm } from '../../../../../src/systems/swarm/definition';
 import { planBackupNotices } from '../../../../../src/systems/swarm/backup/planNotices';
 import { startMockEngine } from '../../../../mocks/dockerEngine';
 
-describe('Docker Swarm: what is known before a consistent backup', () => {
+describe('Docker Swarm: the pause lines in the plan of a backup', () => {
   const nothing = () => undefined;
   const context = {
     signal: new AbortController().signal,
@@ -36,7 +36,7 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
     }
   }
 
-  it('is nothing where containers can be paused, and in mode live', async () => {
+  it('are empty if all containers can be paused, and in mode live', async () => {
     assert.deepEqual(await linesOf({}), []);
     assert.deepEqual(await linesOf({ neverPause: ['*'] }, { mode: 'live' }), []);
     const asked = swarm.capabilities.modes.filter(({ id }) =>
@@ -48,7 +48,7 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
     );
   });
 
-  it('names volumes that take too long, for how long, and the setting', async () => {
+  it('name volumes that take too long, with the duration and the setting', async () => {
     const [first, ...others] = await linesOf({ timeouts: { pause: 0.5 } });
     assert.equal(others.length, 1);
     assert.deepEqual([first?.severity, first?.code], ['warning', 'swarm.readLive']);
@@ -57,7 +57,7 @@ describe('Docker Swarm: what is known before a consistent backup', () => {
     assert.match(first?.detail ?? '', /"timeouts": \{ "pause": 1 \} .*cluster’s entry/);
   });
 
-  it('names containers that are never paused, and sizes that are not known', async () => {
+  it('name containers that are never paused, and unknown sizes', async () => {
     const lines = await linesOf({ neverPause: ['service1*'] }, { sized: false });
     assert.deepEqual(
       lines.map(({ severity, code }) => [severity, code]),

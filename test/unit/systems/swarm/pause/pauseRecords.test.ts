@@ -7,7 +7,7 @@ import {
 } from '../../../../../src/systems/swarm/pause/pauseRecords';
 
 describe('the records of pauses on an engine', () => {
-  it('count as left when their time is up, or when their run was cut off', async () => {
+  it('count as abandoned when they expire or their run was interrupted', async () => {
     const record = (run: string, seconds: number) => {
       const at = new Date(Date.now() + seconds * 1000).toISOString();
       const label = pauseRecordLabel({ since: at, until: at, containers: [] });

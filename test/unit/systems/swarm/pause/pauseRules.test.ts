@@ -29,7 +29,7 @@ const rules = {
 describe('Containers that a backup never pauses', () => {
   const why = (more: Partial<RunningContainer>) => findPauseExclusion(container(more), rules) ?? '';
 
-  it('are its own, those on its way to an engine, and those that the configuration names', () => {
+  it('are its own, those that carry its engine connection, and those in neverPause', () => {
     assert.equal(why({}), '');
     assert.match(why({ id: OWN }), /this program runs in it/);
     for (const folder of ['/', '/var/run', '/var/run/docker.sock']) {
@@ -43,7 +43,7 @@ describe('Containers that a backup never pauses', () => {
     assert.equal(why({ service: 'db2' }), '');
   });
 
-  it('include the container that this program runs in, however that shows', async () => {
+  it('include the container that this program runs in, however it is detected', async () => {
     const ids = (files: Record<string, string>, machine = 'laptop') =>
       findOwnContainerIds((path) => Promise.resolve(files[path] ?? ''), machine);
     const [mounts, groups] = ['/proc/self/mountinfo', '/proc/self/cgroup'] as const;

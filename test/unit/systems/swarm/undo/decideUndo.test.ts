@@ -76,7 +76,7 @@ describe('swarm undo: a changed config', () => {
 });
 
 describe('swarm undo: a service', () => {
-  it('stays with the new config that an earlier undo gave it', () => {
+  it('keeps the new config that an earlier undo gave it', () => {
     const now = state(newSite, config(COPY, 'old'), service('web', { configs: [COPY], port: 1 }));
     const { steps } = decide(['service/web'], state(oldSite, web), now);
     assert.equal(steps.writeServices[0]?.configs.get('site'), COPY);

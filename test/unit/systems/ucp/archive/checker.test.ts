@@ -22,13 +22,13 @@ const without = (...names: string[]) =>
   tarWith(ucpMembers().filter(({ name }) => !names.includes(name.slice(2))));
 const plus = (...members: Member[]) => tarWith([...ucpMembers(), ...members]);
 
-describe('the check of a UCP or MKE backup', () => {
+describe('the checker of a UCP or MKE backup', () => {
   let archive: Buffer;
   before(async () => {
     archive = await ucpArchive();
   });
 
-  it('tells what is in a whole one', async () => {
+  it('reports the contents of an intact backup', async () => {
     const { checker, report, code, message } = await checkUcpArchive(archive);
     assert.equal(code, undefined, message);
     const files = ucpMembers().filter(isFile);
@@ -84,7 +84,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(all.at(-1)?.isCa, true);
   });
 
-  it('takes chains, and counts what is no certificate', async () => {
+  it('reads certificate chains, and lists unreadable certificates', async () => {
     const chain = certificate('server') + KEY + certificate('ca');
     const broken = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
     const { checker, report, code } = await checkUcpArchive(
@@ -115,7 +115,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(checker.certificates.found.length, 2000);
   });
 
-  it('takes one as a user has listed it, with files beside the volumes', async () => {
+  it('accepts the layout of a real user’s backup, with files beside the volumes', async () => {
     const members = listedMembers();
     assert.equal(members.length, 27);
     const { checker, report, code, message } = await checkUcpArchive(await tarWith(members));
@@ -133,7 +133,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(detectFileKind(await tarWith(members)).id, 'ucp');
   });
 
-  it('asks for the key of the controller, and for nothing else', async () => {
+  it('requires the key of the controller, and only warns about few files', async () => {
     const noKey = await checkUcpArchive(await without(SERVER_KEY));
     assert.equal(noKey.code, 'snapshot.ucpUnsound');
     assert.match(noKey.message ?? '', /ucp-controller-server-certs\/key\.pem is missing or empty/);
@@ -150,7 +150,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.match(String(few.report.facts['doubt']), /It has 26 .* expects at least 27/);
   });
 
-  it('tells one of an older version by its volumes', async () => {
+  it('recognises a backup of an older version by its volumes', async () => {
     const whole = await checkUcpArchive(await ucpArchive('older'));
     assert.equal(whole.code, undefined, whole.message);
     assert.deepEqual([whole.report.facts['rule'], whole.report.facts['sound']], ['older', true]);
@@ -162,7 +162,7 @@ describe('the check of a UCP or MKE backup', () => {
     );
   });
 
-  it('takes a volume that 3.2 may back up or leave out for no sign of an older version', async () => {
+  it('does not treat a volume that is optional in 3.2 as a sign of an older version', async () => {
     for (const volume of ['ucp-node-certs', 'ucp-metrics-data']) {
       const one = ucpMembers('older')
         .filter(({ name }) => name.startsWith(`./${volume}/`))
@@ -173,7 +173,7 @@ describe('the check of a UCP or MKE backup', () => {
     }
   });
 
-  it('does not depend on how the bytes are cut', async () => {
+  it('does not depend on how the bytes are split', async () => {
     const { report } = await checkUcpArchive(archive);
     await fc.assert(
       fc.asyncProperty(fc.integer({ min: 1, max: 5000 }), async (size) => {
@@ -183,7 +183,7 @@ describe('the check of a UCP or MKE backup', () => {
     );
   });
 
-  it('has another identity where anything of its structure is another', async () => {
+  it('reports a different identity if anything in the structure differs', async () => {
     const id = async (bytes: Buffer) => (await checkUcpArchive(bytes)).report.identity.id;
     const first = await id(archive);
     assert.equal(await id(await ucpArchive()), first);
@@ -195,7 +195,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(new Set([first, await id(other), await id(later)]).size, 3);
   });
 
-  it('refuses one that ends early, wherever', async () => {
+  it('refuses a backup that is truncated anywhere', async () => {
     const end = archive.length - 1024;
     const cuts = Array.from({ length: 200 }, (_, i) => Math.floor((end * i) / 200));
     for (const cut of [...cuts, 1, 511, 512, 513, end, end + 1, end + 512, archive.length - 1]) {
@@ -207,7 +207,7 @@ describe('the check of a UCP or MKE backup', () => {
     }
   });
 
-  it('takes zeros behind the end, and nothing else', async () => {
+  it('accepts trailing zeros, but no other trailing data', async () => {
     const filled = Buffer.concat([archive, Buffer.alloc(20 * 512)]);
     assert.equal((await checkUcpArchive(filled)).code, undefined);
     assert.equal((await checkUcpArchive(filled, 700)).code, undefined);
@@ -218,7 +218,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal((await checkUcpArchive(twice)).code, 'snapshot.trailingData');
   });
 
-  it('notices a damaged header', async () => {
+  it('detects a damaged header', async () => {
     await fc.assert(
       fc.asyncProperty(fc.nat(ucpMembers().length - 1), fc.nat(156), async (member, byte) => {
         const bad = Buffer.from(archive);
@@ -233,7 +233,7 @@ describe('the check of a UCP or MKE backup', () => {
     );
   });
 
-  it('says what a file is that is no such backup', async () => {
+  it('says what a file is if it is not a UCP backup', async () => {
     const cases: [string, Buffer, RegExp][] = [
       ['a swarm backup', await swarmArchive(await smallCluster()), /it is a Swarm backup/],
       ['a Consul snapshot', fixture('consul-1.10-mixed.snap'), /it is a Consul snapshot/],
@@ -272,7 +272,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal((await checkUcpArchive(Buffer.alloc(0))).code, 'snapshot.truncated');
   });
 
-  it('refuses what must not be put back', async () => {
+  it('refuses entries that are unsafe to restore', async () => {
     const cases: [string, Member[], string][] = [
       ['a device', [{ name: './ucp-kv/sda', type: 'block-device' }], 'deviceNode'],
       ['a path that leads up', [{ name: './ucp-kv/../../etc/passwd' }], 'escapes'],
@@ -308,7 +308,7 @@ describe('the check of a UCP or MKE backup', () => {
     }
   });
 
-  it('takes links and pipes as real volumes have them', async () => {
+  it('accepts links and pipes, which real volumes have', async () => {
     const { code, message } = await checkUcpArchive(
       await plus(
         { name: './ucp-kv/current', type: 'symlink', linkname: '/var/lib/x' },
@@ -320,7 +320,7 @@ describe('the check of a UCP or MKE backup', () => {
     assert.equal(code, undefined, message);
   });
 
-  it('ends when it is told to', async () => {
+  it('stops when it is destroyed', async () => {
     const checker = new UcpChecker();
     await checker.push(archive.subarray(0, 5000));
     checker.destroy();
@@ -329,15 +329,15 @@ describe('the check of a UCP or MKE backup', () => {
   });
 });
 
-describe('what tells a UCP or MKE backup', () => {
-  it('is its ending and id', async () => {
+describe('the format of a UCP or MKE backup', () => {
+  it('is selected by the file extension and the format ID', async () => {
     assert.equal((await formatById('ucp')).id, 'ucp');
     assert.equal(formatOfFile('a.ucp.tar'), 'ucp');
     assert.equal(formatOfFile('a.UCP.tar.gpg'), 'ucp');
     assert.equal(formatOfFile('a.tar'), undefined);
   });
 
-  it('is how it begins', async () => {
+  it('is detected by the first bytes', async () => {
     const archive = await ucpArchive();
     const ucp = { id: 'ucp', title: 'UCP or MKE backup' };
     assert.deepEqual(detectFileKind(archive), ucp);
@@ -358,7 +358,7 @@ describe('what tells a UCP or MKE backup', () => {
     assert.equal(detectFileKind(archive.subarray(0, 512)).id, 'tar');
   });
 
-  it('is found out while bytes come, whatever was assumed', async () => {
+  it('is detected while streaming, whatever format was assumed', async () => {
     const archive = await ucpArchive();
     const pax = await tarWith(
       ucpMembers().map((m) => ({ ...m, pax: { comment: 'x'.repeat(700) } })),

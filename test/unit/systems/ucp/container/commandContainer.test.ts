@@ -27,7 +27,7 @@ async function created(...SecurityOptions: string[]): Promise<Created> {
 }
 
 describe('The container of UCP', () => {
-  it('may use the socket where the engine uses SELinux, and has its usual rules elsewhere', async () => {
+  it('disables SELinux labels only if the engine uses SELinux, and has no log or TTY', async () => {
     for (const option of ['name=selinux', 'selinux']) {
       const { HostConfig } = await created('name=seccomp,profile=builtin', option);
       assert.deepEqual(HostConfig.SecurityOpt, ['label=disable'], option);

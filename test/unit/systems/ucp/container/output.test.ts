@@ -62,7 +62,7 @@ describe('The log of UCP and MKE', () => {
     }
   });
 
-  it('joins what arrives in pieces, also within a character', () => {
+  it('joins lines that arrive in pieces, even within a character', () => {
     const text = Buffer.from('INFO[0000] größer\nWARN[0001] später\r\nERRO[0002] ohne Ende');
     for (let size = 1; size < 12; size++) {
       const { log, told } = open();
@@ -76,7 +76,7 @@ describe('The log of UCP and MKE', () => {
     }
   });
 
-  it('cuts a line without an end, and keeps little of many', () => {
+  it('cuts off an endless line, and keeps only the last lines', () => {
     const { log, told } = open();
     const noise = Buffer.alloc(1024 * 1024, 'x');
     for (let i = 0; i < 20; i++) log.push(noise);
@@ -89,7 +89,7 @@ describe('The log of UCP and MKE', () => {
     assert.equal(log.lines.at(-1)?.message, 'line 999');
   });
 
-  it('gives the reason: a fatal line before an error before the last', () => {
+  it('takes the reason from a fatal line, then an error, then the last line', () => {
     const { log } = open();
     log.push(Buffer.from('INFO[0000] last message\n'));
     assert.equal(log.reason, 'last message');
@@ -99,7 +99,7 @@ describe('The log of UCP and MKE', () => {
     assert.equal(log.reason, 'the cause');
   });
 
-  it('makes phases of its steps', () => {
+  it('turns its steps into progress phases', () => {
     const phase = (text: string) => phaseOf(parseLogLine(text) ?? { level: 'info', message: '' });
     assert.equal(phase('INFO[0000] Backing up etcd...'), 'Backing up etcd');
     assert.equal(phase('DEBU[0000] Backing up etcd'), undefined);

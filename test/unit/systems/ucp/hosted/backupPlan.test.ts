@@ -13,8 +13,8 @@ const lines = (version: string, encryptedBy: 'us' | 'product', passphrase?: stri
     resolveUcpVersion(version),
   ).map(({ severity, code }) => `${severity} ${code}`);
 
-describe('What is said before a backup over the HTTP API', () => {
-  it('warns that the file lies there unencrypted, unless the product encrypts it', () => {
+describe('The plan of a backup over the HTTP API', () => {
+  it('warns that the file on the manager is unencrypted, unless the product encrypts it', () => {
     const plain = ['warning ucp.unencryptedThere', 'info ucp.staysThere'];
     assert.deepEqual(lines('3.8.1', 'us', 'correct horse battery'), plain);
     assert.deepEqual(lines('3.2.4', 'us'), plain);
@@ -22,7 +22,7 @@ describe('What is said before a backup over the HTTP API', () => {
     assert.deepEqual(lines('3.2.4', 'product', 'correct horse battery'), ['info ucp.staysThere']);
   });
 
-  it('is stopped by a passphrase that the product would not take, and by a version without it', () => {
+  it('is blocked by a passphrase that is too short, and by a version without the API', () => {
     assert.deepEqual(lines('3.8.1', 'product', 'short'), [
       'blocker ucp.passphraseTooShort',
       'info ucp.staysThere',
@@ -30,7 +30,7 @@ describe('What is said before a backup over the HTTP API', () => {
     assert.deepEqual(lines('3.1.9', 'us'), ['blocker ucp.noBackupApi']);
   });
 
-  it('lets nobody choose the manager', () => {
+  it('is blocked if a manager is selected', () => {
     const [first] = lines('3.8.1', 'us', undefined, 'node2');
     assert.equal(first, 'blocker ucp.anyManager');
   });

@@ -34,8 +34,8 @@ const read = (wire: unknown): ApiBackup => {
   return backup;
 };
 
-describe('what the HTTP API of UCP says of a backup', () => {
-  it('is read whichever way its names are written; year 1 is no time', () => {
+describe('a backup as the UCP API reports it', () => {
+  it('is parsed with any spelling of its field names, and year 1 means no time', () => {
     const backup = read(WIRE);
     assert.equal(backup.created, '2026-11-21T12:00:00.123Z');
     assert.equal(backup.completed, undefined);
@@ -55,7 +55,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
     assert.equal(ucpErrorText('no JSON'), undefined);
   });
 
-  it('is told in the words of all systems', () => {
+  it('is converted to the format that all platforms share', () => {
     const told = toHostedBackup(read(WIRE), 'It is not finished.');
     assert.equal(told.state, 'inProgress');
     assert.equal(told.where, 'manager1:/backups');
@@ -63,7 +63,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
     assert.equal(toHostedBackup(read({ ...WIRE, backupState: 'NEW' }), '').state, 'unknown');
   });
 
-  it('says where its file lies, and nothing that leads elsewhere is followed', () => {
+  it('has a file location only if its path is safe', () => {
     const place = (more: object) => fileLocationOf(read({ ...WIRE, ...more }));
     assert.deepEqual(place({}), { folder: '/backups', name: 'a.tar' });
     assert.deepEqual(place({ backupPath: '/backups/' }), { folder: '/backups', name: 'a.tar' });
@@ -82,7 +82,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
     }
   });
 
-  it('is given a name that is not there yet', () => {
+  it('gets a file name that is not used yet', () => {
     const now = new Date('2026-11-21T12:00:00.500Z');
     const name = (taken: string[], label?: string) => uniqueFileName('prod', now, label, taken);
     assert.equal(name([]), 'prod-20261121T120000Z.tar');
@@ -92,7 +92,7 @@ describe('what the HTTP API of UCP says of a backup', () => {
   });
 });
 
-describe('the one file of a tar', () => {
+describe('the single file in a tar', () => {
   const pieces = (bytes: Buffer, size: number) =>
     Readable.from(
       (function* () {
@@ -100,7 +100,7 @@ describe('the one file of a tar', () => {
       })(),
     );
 
-  it('comes out as it is, with its size and its first bytes, however it is cut', async () => {
+  it('is extracted unchanged with its size and first bytes, however the tar is split', async () => {
     const content = 'what is in it\n'.repeat(1000);
     const tar = await tarWith([{ name: 'a.tar', content }]);
     for (const size of [1, 511, 512, 513, 70_000]) {
@@ -117,7 +117,7 @@ describe('the one file of a tar', () => {
     assert.equal((await buffer(empty.stream)).length, 0);
   });
 
-  it('is refused where there is another thing, several, or none, and where the tar ends early', async () => {
+  it('is refused if the tar has no file, several, another entry type, or is truncated', async () => {
     const code = async (bytes: Buffer): Promise<unknown> => {
       try {
         await buffer((await extractSingleFile(pieces(bytes, 1000), 'The tar')).stream);
@@ -137,7 +137,7 @@ describe('the one file of a tar', () => {
     assert.equal(await code(Buffer.from('no tar at all'.repeat(100))), 'snapshot.badTar');
   });
 
-  it('lets go of the tar when it is let go', async () => {
+  it('destroys the tar stream when its own stream is destroyed', async () => {
     const tar = await tarWith([{ name: 'a', content: 'x'.repeat(5_000_000) }]);
     const source = pieces(tar, 10_000);
     const { stream } = await extractSingleFile(source, 'The tar');

@@ -61,7 +61,7 @@ const blockers = (change: Partial<RestoreFacts>) =>
     .map(({ code }) => code);
 
 describe('The plan of a restore of UCP', () => {
-  it('has nothing to ask on the swarm that the backup was made on', () => {
+  it('has no questions on the swarm that the backup was made on', () => {
     assert.deepEqual(told({}), {
       'ucp.version': 'info',
       'ucp.manager': 'info',
@@ -75,7 +75,7 @@ describe('The plan of a restore of UCP', () => {
     assert.match(line({}, 'ucp.notRestored').title, /services.*networks.*secrets.*registry/);
   });
 
-  describe('compares versions', () => {
+  describe('for the version', () => {
     for (const [image, backup, expected] of [
       ['3.2.6', '3.2.6', true],
       ['3.2.8', '3.2.6', true],
@@ -93,7 +93,7 @@ describe('The plan of a restore of UCP', () => {
       });
     }
 
-    it('takes the same version before a later patch, and offers what else is there', () => {
+    it('prefers the same version to a later patch, and offers the other images', () => {
       const given = { images: images('3.2.5', '3.2.6', '3.2.8') };
       assert.equal(chooseRestoreImage(facts(given)).image?.reference, 'docker/ucp:3.2.6');
       const [question] = line(given, 'ucp.version').questions ?? [];
@@ -105,7 +105,7 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(line(chosen, 'ucp.laterPatch').severity, 'warning');
     });
 
-    it('says which image to pull where none fits', () => {
+    it('says which image to pull if none fits', () => {
       const missing = line({ images: [] }, 'ucp.imageMissing');
       assert.equal(missing.severity, 'blocker');
       assert.match(missing.detail ?? '', /docker pull docker\/ucp:3\.2\.6$/);
@@ -135,7 +135,7 @@ describe('The plan of a restore of UCP', () => {
       assert.deepEqual(chooseRestoreImage(facts(accepted)).force, true);
     });
 
-    it('can not force what knows no --force', () => {
+    it('cannot force a version that has no --force option', () => {
       const given = {
         backup: { version: '3.1.7' },
         images: images('3.1.8'),
@@ -160,7 +160,7 @@ describe('The plan of a restore of UCP', () => {
       assert.deepEqual(blockers(answered), []);
     });
 
-    it('takes no later patch where something is uninstalled first', () => {
+    it('allows no later patch if something is uninstalled first', () => {
       const installed = { version: '3.2.8', containers: ['ucp-controller'], volumes: [] };
       const later = { installed, images: images('3.2.8') };
       const missing = line(later, 'ucp.imageMissing');
@@ -170,23 +170,23 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(chooseRestoreImage(facts({ images: images('3.2.8') })).image?.version, '3.2.8');
     });
 
-    it('restores none of 2.0, which does that itself', () => {
+    it('blocks a backup of version 2.0, which is too old', () => {
       const given = { backup: { version: '2.0.3' }, images: images('2.0.3') };
       assert.deepEqual(blockers(given), ['ucp.restoreTooOld']);
       const next = { backup: { version: '2.1.0' }, images: images('2.1.0') };
       assert.deepEqual(blockers(next), []);
     });
 
-    it('knows MKE 4 as another product', () => {
+    it('blocks MKE 4 as another product', () => {
       assert.deepEqual(blockers({ backup: { version: '4.0.1' } }), ['ucp.otherProduct']);
     });
   });
 
-  describe('looks what is still installed', () => {
+  describe('with UCP still installed', () => {
     const installed = { version: '3.2.5', containers: ['ucp-controller'], volumes: ['ucp-kv'] };
     const both = { installed, images: images('3.2.5', '3.2.6') };
 
-    it('blocks until it is said that the very version goes first', () => {
+    it('blocks until the uninstall of exactly that version is confirmed', () => {
       const [question] = line(both, 'ucp.installed').questions ?? [];
       assert.deepEqual(blockers(both), ['ucp.installed']);
       assert.equal(question?.action, 'Uninstall UCP 3.2.5 first');
@@ -198,7 +198,7 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(noSafetyBackupReason(facts(both)), undefined);
     });
 
-    it('names it as destructive, with its own limit, once it is said', () => {
+    it('marks a confirmed uninstall as destructive, and names its timeout', () => {
       const given = { ...both, answers: { uninstall: '3.2.5' } };
       const warning = line(given, 'ucp.uninstall');
       assert.deepEqual([warning.severity, warning.destructive], ['warning', true]);
@@ -207,7 +207,7 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(isUninstallChosen(facts(given)), true);
     });
 
-    it('asks whose network plug-in it is, where its files would go', () => {
+    it('asks who manages the network plug-in if the uninstall would delete its files', () => {
       const mke = { version: '3.8.1', containers: ['ucp-controller'], volumes: [] };
       const given = {
         installed: mke,
@@ -225,24 +225,24 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(line(older, 'ucp.uninstall').questions?.length, 1);
     });
 
-    it('needs the image of what is installed', () => {
+    it('needs the image of the installed version', () => {
       const given = { installed, answers: { uninstall: '3.2.5' } };
       assert.deepEqual(blockers(given), ['ucp.imageMissing']);
     });
 
-    it('takes the version of the restore for parts without a controller', () => {
+    it('uses the version of the restore for parts without a controller', () => {
       const parts = { installed: { containers: ['ucp-kv'], volumes: [] } };
       assert.deepEqual(blockers(parts), ['ucp.installed']);
       assert.deepEqual(blockers({ ...parts, answers: { uninstall: '3.2.6' } }), []);
       assert.match(noSafetyBackupReason(facts(parts)) ?? '', /Only parts/);
     });
 
-    it('warns of volumes that were left', () => {
+    it('warns about leftover volumes', () => {
       const given = { installed: { containers: [], volumes: ['ucp-kv'] } };
       assert.equal(line(given, 'ucp.remains').severity, 'warning');
     });
 
-    it('can not uninstall where there is no manager', () => {
+    it('cannot uninstall without a swarm manager', () => {
       const given = { ...both, swarm: { state: 'none' } as const };
       assert.deepEqual(line(given, 'ucp.installed').questions, []);
       assert.equal(isUninstallChosen(facts({ ...given, answers: { uninstall: '3.2.5' } })), false);
@@ -250,19 +250,19 @@ describe('The plan of a restore of UCP', () => {
     });
   });
 
-  describe('looks where it is restored', () => {
+  describe('for the target', () => {
     for (const [state, code] of [
       ['worker', 'ucp.worker'],
       ['locked', 'ucp.locked'],
       ['noQuorum', 'ucp.noQuorum'],
       ['pending', 'ucp.swarmPending'],
     ] as const) {
-      it(`blocks where the engine is "${state}"`, () => {
+      it(`blocks if the engine is "${state}"`, () => {
         assert.deepEqual(blockers({ swarm: { state } }), [code]);
       });
     }
 
-    it('asks in no swarm for an address, and takes no other words', () => {
+    it('asks for a host address if there is no swarm, and refuses an invalid one', () => {
       const none = { swarm: { state: 'none' } as const };
       assert.deepEqual(blockers(none), ['ucp.noSwarm']);
       const [question] = line(none, 'ucp.noSwarm').questions ?? [];
@@ -275,7 +275,7 @@ describe('The plan of a restore of UCP', () => {
       }
     });
 
-    it('warns of client bundles on another swarm, a new one, and one that is not known', () => {
+    it('warns about client bundles on another, a new or an unknown swarm', () => {
       const other = { state: 'manager', id: 'swarm2', autolock: false, managers: [] } as const;
       assert.equal(line({ swarm: other }, 'ucp.otherSwarm').severity, 'warning');
       assert.equal(line({ swarm: { state: 'none' } }, 'ucp.otherSwarm').severity, 'warning');
@@ -283,7 +283,7 @@ describe('The plan of a restore of UCP', () => {
       assert.equal(line(unknown, 'ucp.swarmUnknown').severity, 'warning');
     });
 
-    it('asks for the unlock key where autolock is on, and says where it will stand', () => {
+    it('asks for the unlock key if autolock is on, and says where the key will be visible', () => {
       const swarm = { state: 'manager', id: 'swarm1', autolock: true, managers: [] } as const;
       assert.deepEqual(blockers({ swarm }), ['ucp.autolock']);
       assert.equal(line({ swarm }, 'ucp.autolock').asks?.given, false);
@@ -296,7 +296,7 @@ describe('The plan of a restore of UCP', () => {
       );
     });
 
-    it('names managers that are not there', () => {
+    it('names managers that are down', () => {
       const managers = [manager(1), manager(2, false)];
       const swarm = { state: 'manager', id: 'swarm1', autolock: false, managers } as const;
       assert.match(line({ swarm }, 'ucp.managersDown').title, /node2/);
@@ -304,7 +304,7 @@ describe('The plan of a restore of UCP', () => {
     });
   });
 
-  it('hands on what the product takes besides, and no other words', () => {
+  it('passes on the product’s other options, and refuses invalid values', () => {
     const swarm = { state: 'none' } as const;
     const answers = {
       hostAddress: '10.0.0.1',
@@ -346,7 +346,7 @@ describe('The plan of a restore of UCP', () => {
     assert.deepEqual(blockers({ swarm, answers: { san: '--force' } }), ['ucp.badName']);
   });
 
-  it('warns where the archive looks like another version’s', () => {
+  it('warns if the backup looks like one of another version', () => {
     const backup = { version: '3.2.6', instance: 'swarm1', rule: 'older' };
     assert.equal(line({ backup }, 'ucp.ruleDiffers').severity, 'warning');
   });

@@ -19,7 +19,7 @@ describe('Upsun: the log of an activity', () => {
     }
   });
 
-  it('told again from its beginning, repeats nothing', () => {
+  it('repeats no line when it is read again from the start', () => {
     const reader = new LogReader();
     assert.deepEqual(reader.push(line('1', 'a') + line('2', 'b')), ['a', 'b']);
     // Cut off in the middle of a line.
@@ -31,7 +31,7 @@ describe('Upsun: the log of an activity', () => {
     assert.equal(reader.isSealed(), true);
   });
 
-  it('does so without ids too, by counting', () => {
+  it('repeats no line without IDs either, by counting lines', () => {
     const reader = new LogReader();
     assert.deepEqual(reader.push(line(undefined, 'x') + line(undefined, 'x')), ['x', 'x']);
     reader.restart();
@@ -41,7 +41,7 @@ describe('Upsun: the log of an activity', () => {
     assert.deepEqual(reader.push(more), ['x']);
   });
 
-  it('has a limit, for its lines and in all', () => {
+  it('has a size limit per line and in total', () => {
     const reader = new LogReader();
     const part = 'x'.repeat(1 << 16);
     for (let i = 0; i < 5000; i++) assert.deepEqual(reader.push(part), []);
@@ -63,7 +63,7 @@ describe('Upsun: the log of an activity', () => {
     assert.equal(reader.isFull(), false);
   });
 
-  it('is not disturbed by what is no log', () => {
+  it('ignores lines that are not log entries', () => {
     const reader = new LogReader();
     assert.deepEqual(reader.push('<html>\n\n[1,2]\n"text"\n{"data":7}\n{"_id":1}\n'), []);
     assert.equal(reader.isSealed(), false);

@@ -36,8 +36,8 @@ const row = (more: Record<string, unknown> = {}) =>
 const fact = (from: ReturnType<typeof row>, name: string) =>
   from.facts.find(([each]) => each === name)?.[1];
 
-describe('Upsun: a backup in the words of all systems', () => {
-  it('has all that the platform tells', () => {
+describe('Upsun: a backup in the format that all platforms share', () => {
+  it('has every field that the platform reports', () => {
     const { facts, ...rest } = row({ later: { field: 1 } });
     assert.deepEqual(rest, {
       id: told.id,
@@ -67,7 +67,7 @@ describe('Upsun: a backup in the words of all systems', () => {
     ]);
   });
 
-  it('tells one of the schedule', () => {
+  it('shows the mode, index and expiry of an automated backup', () => {
     const one = row({ automated: true, safe: false, index: 3, expires_at: '2026-08-17T00:00:00Z' });
     assert.equal(one.automated, true);
     assert.equal(fact(one, 'Mode'), 'live');
@@ -77,7 +77,7 @@ describe('Upsun: a backup in the words of all systems', () => {
     assert.equal(fact(one, 'Expires'), '2026-08-17 00:00 UTC');
   });
 
-  it('can’t be restored when it goes, when the platform says so, or in a state that is not known', () => {
+  it('is not restorable while it is deleted, if the platform says so, or in an unknown state', () => {
     assert.equal(row({ status: 'DELETING' }).state, 'deleting');
     assert.equal(row({ status: 'DELETING' }).restore, 'It is being deleted.');
     assert.equal(row({ restorable: false }).state, 'ready');
@@ -87,14 +87,14 @@ describe('Upsun: a backup in the words of all systems', () => {
     assert.match(String(odd.restore), /ARCHIVED/);
   });
 
-  it('bears a platform that tells little', () => {
+  it('tolerates a response with only an ID', () => {
     const one = toHostedBackup(backupSchema.parse({ id: 'x' }), 'main');
     assert.equal(one.state, 'unknown');
     assert.equal(one.bytes, undefined);
     assert.equal(fact(one, 'Size used'), 'not reported');
   });
 
-  it('is told as being restored while an activity does that', () => {
+  it('is shown as restoring while a restore activity runs', () => {
     const activity = activitySchema.parse({
       id: 'a',
       type: 'environment.restore',
@@ -105,7 +105,7 @@ describe('Upsun: a backup in the words of all systems', () => {
     assert.equal(one.restore, 'It is being restored.');
   });
 
-  it('is shown while it is made, by its activity', () => {
+  it('is shown from its activity while it is being made', () => {
     const one = activityToHostedBackup(
       activitySchema.parse({
         id: 'act1',

@@ -28,11 +28,11 @@ const kept = (manual: number | undefined, all?: number) =>
     },
   });
 
-describe('Upsun: which backup goes for a further one', () => {
+describe('Upsun: the backup that a new one evicts', () => {
   // Not in the order of their age, as a listing may be.
   const three = [backup('b', 2), backup('a', 1), backup('c', 3)];
 
-  it('is the oldest one made by hand, at the limit and above', () => {
+  it('is the oldest manual backup, at or above the limit', () => {
     for (const limit of [1, 2, 3]) {
       const seen = forecastQuota(three, kept(limit), 'production');
       assert.equal(seen.kind, 'evicts');
@@ -45,7 +45,7 @@ describe('Upsun: which backup goes for a further one', () => {
     }
   });
 
-  it('is more than one where the limit was lowered', () => {
+  it('is more than one if the limit was lowered', () => {
     const seen = forecastQuota(three, kept(2), 'production');
     assert.deepEqual(
       backupsAtRisk(seen).map(({ id }) => id),
@@ -56,7 +56,7 @@ describe('Upsun: which backup goes for a further one', () => {
     assert.match(line.detail ?? '', /backup b \(/);
   });
 
-  it('is none below it', () => {
+  it('is none below the limit', () => {
     const seen = forecastQuota(three, kept(4), 'production');
     assert.deepEqual(seen, { kind: 'fits', manual: 3, limit: 4 });
     assert.deepEqual(backupsAtRisk(seen), []);
@@ -64,7 +64,7 @@ describe('Upsun: which backup goes for a further one', () => {
     assert.match(quotaLine(seen, 'main').detail ?? '', /3 of 4/);
   });
 
-  it('is not worked out from a limit of 0 over all, whose meaning nobody says', () => {
+  it('is not derived from a total limit of 0, whose meaning is undocumented', () => {
     assert.deepEqual(forecastQuota(three, kept(4, 0), 'production'), {
       kind: 'fits',
       manual: 3,
@@ -72,7 +72,7 @@ describe('Upsun: which backup goes for a further one', () => {
     });
   });
 
-  it('is none of the schedule’s, and none that is going already', () => {
+  it('is neither an automated backup nor one that is already being deleted', () => {
     const others = [
       backup('auto', 1, { automated: true }),
       backup('going', 1, { status: 'DELETING' }),
@@ -82,7 +82,7 @@ describe('Upsun: which backup goes for a further one', () => {
     assert.equal(backupsAtRisk(forecastQuota(others, kept(3), 'production'))[0]?.id, 'a');
   });
 
-  it('is the oldest of all, whoever made it, where the limit of all backups is reached', () => {
+  it('is the oldest of all backups if the total limit is reached', () => {
     const automated = [1, 2, 3].map((day) =>
       backup(`auto${day}`, day, {
         automated: true,
@@ -106,7 +106,7 @@ describe('Upsun: which backup goes for a further one', () => {
     assert.equal(forecastQuota(all, kept(9, 7), 'production').kind, 'fits');
   });
 
-  it('both limits: what goes by the one makes room for the other', () => {
+  it('counts for both limits, so that one eviction makes room under the other', () => {
     const auto = backup('auto', 1, { automated: true, created_at: '2026-10-31T00:00:00+00:00' });
     const ids = (manual: number, all: number) =>
       backupsAtRisk(forecastQuota([...three, auto], kept(manual, all), 'production')).map(
@@ -122,7 +122,7 @@ describe('Upsun: which backup goes for a further one', () => {
     );
   });
 
-  it('is not known without a policy for that type: it says so, and names the first to go', () => {
+  it('is unknown without a policy for the type, and the plan names the likely one', () => {
     for (const settings of [
       kept(1),
       projectSettingsSchema.parse({ data_retention: null }),
@@ -142,7 +142,7 @@ describe('Upsun: which backup goes for a further one', () => {
     assert.equal(quotaLine(one, 'stage').severity, 'info');
   });
 
-  it('is none where none is there; a policy that keeps none is told', () => {
+  it('is none without backups, and a policy that keeps none causes a warning', () => {
     assert.equal(forecastQuota([], kept(2), 'production').kind, 'fits');
     const none = forecastQuota([], kept(0), 'production');
     assert.equal(none.kind, 'keepsNone');

@@ -24,8 +24,8 @@ const questions = (answers: Answers) =>
   lines(answers).flatMap(({ questions: asked = [] }) => asked.map(({ answer }) => answer));
 const codes = (answers: Answers) => lines(answers).map(({ code }) => code);
 
-describe('Upsun: what a restore asks for', () => {
-  it('says only what was chosen', () => {
+describe('Upsun: the request and questions of a restore', () => {
+  it('send only the options that were selected', () => {
     assert.deepEqual(body({}), { environment_name: 'main' });
     assert.deepEqual(body({ code: 'yes' }), { environment_name: 'main' });
     assert.deepEqual(body({ code: 'no' }), { environment_name: 'main', restore_code: false });
@@ -41,7 +41,7 @@ describe('Upsun: what a restore asks for', () => {
     }
   });
 
-  it('names a parent only for a new environment', () => {
+  it('name a parent only for a new environment', () => {
     assert.deepEqual(body({ target: 'feature/x', branchFrom: 'main' }), {
       environment_name: 'feature/x',
     });
@@ -51,14 +51,14 @@ describe('Upsun: what a restore asks for', () => {
     assert.deepEqual(body({ target: 'drill' }), { environment_name: 'drill' });
   });
 
-  it('asks for name and parent where they matter', () => {
+  it('ask for a name and a parent only if they are needed', () => {
     assert.deepEqual(questions({}), ['target']);
     assert.deepEqual(questions({ target: 'feature/x' }), ['target']);
     assert.deepEqual(questions({ target: ':new' }), ['target', 'name', 'branchFrom']);
     assert.deepEqual(questions({ target: 'drill' }), ['target', 'branchFrom']);
   });
 
-  it('refuses a name that is none, and a parent that is not there', () => {
+  it('refuse an invalid name, and a parent that does not exist', () => {
     assert.deepEqual(codes({ target: ':new' }), ['upsun.target', 'upsun.needsName']);
     assert.deepEqual(codes({ target: ':new', name: '' }), ['upsun.target', 'upsun.needsName']);
     for (const bad of ['a b', 'a..b', '-a', 'a/', '/a', 'a~1', 'x:y', 'a.lock', 'a\u0001']) {
@@ -75,7 +75,7 @@ describe('Upsun: what a restore asks for', () => {
     ]);
   });
 
-  it('says that Git does not change', () => {
+  it('say that Git does not change', () => {
     const backup = backupSchema.parse({ id: 'b', commit_id: 'abc123' });
     const [withCode] = codeLines(backup, {}, true);
     assert.match(withCode?.title ?? '', /commit abc123.*Git does not change/);
@@ -85,14 +85,14 @@ describe('Upsun: what a restore asks for', () => {
     assert.equal(without?.questions?.[0]?.value, 'no');
   });
 
-  it('asks about resources only where a project has such that can be set', () => {
+  it('ask about resources only if the project has configurable resources', () => {
     const backup = backupSchema.parse({ id: 'b' });
     const asked = (has: boolean) => codeLines(backup, {}, has).map(({ code }) => code);
     assert.deepEqual(asked(true), ['upsun.code', 'upsun.resources']);
     assert.deepEqual(asked(false), ['upsun.code']);
   });
 
-  it('takes no other answers', () => {
+  it('refuse unknown answers', () => {
     assert.deepEqual(invalidAnswerLines({ code: 'yes', resources: 'minimum' }), []);
     const found = invalidAnswerLines({ code: 'maybe', resources: 'more' });
     assert.deepEqual(

@@ -18,8 +18,8 @@ const calm = line('info', 'Nothing is stopped', 'From 3.2 on the containers keep
 const stops = line('warning', 'The containers of UCP stop on manager1');
 const blocks = line('blocker', 'Another backup runs', 'Wait for its end.');
 
-describe('Words before a backup', () => {
-  it('say what stops it, and nothing where nothing does', () => {
+describe('The texts before a backup', () => {
+  it('name the blocker, and are empty without one', () => {
     assert.equal(backupBlockedText('prod', [calm, stops]), undefined);
     assert.match(
       backupBlockedText('prod', [calm, blocks]) ?? '',
@@ -27,7 +27,7 @@ describe('Words before a backup', () => {
     );
   });
 
-  it('ask with the warnings first, and with the companion where there is one', () => {
+  it('list warnings first in the dialog, and offer the companion backup if there is one', () => {
     const asked = backupWarningDialog('Back Up prod', [calm, stops], 'Back Up the Swarm Too');
     assert.equal(asked.message, 'Back Up prod?');
     assert.equal(
@@ -38,7 +38,7 @@ describe('Words before a backup', () => {
     assert.deepEqual(backupWarningDialog('Back Up prod', [stops], undefined).buttons, ['Back Up']);
   });
 
-  it('are no question where nothing is warned of', () => {
+  it('need no dialog if there are no warnings', () => {
     assert.ok(!hasWarnings([calm]));
     assert.ok(hasWarnings([calm, stops]));
     assert.equal(
@@ -48,7 +48,7 @@ describe('Words before a backup', () => {
     assert.equal(initialProgressText([]), undefined);
   });
 
-  it('keep the end that a title has', () => {
+  it('keep the final punctuation of a title', () => {
     assert.equal(planLineText(line('info', 'Ready?', 'Yes.')), 'Ready? Yes.');
   });
 });

@@ -42,7 +42,7 @@ describe('the rows of a search in all backups', () => {
     assert.match(cancelled.summary(), /was cancelled\. The results are incomplete/);
   });
 
-  it('say above many matches that backups were left out', () => {
+  it('say in the summary that backups were left out', () => {
     const summaryWith = (error: Error) => {
       const results = resultsOf('done', {});
       results.addNotSearched(0, [unreadPart(toErrorInfo(error), ['TWO'])]);

@@ -5,7 +5,7 @@ const never = new AbortController().signal;
 const nobody = () => Promise.reject(new Error('ENOTFOUND'));
 
 describe('The address that is proposed for a new swarm', () => {
-  it('is the one at which the engine is reached, where others reach it too', async () => {
+  it('is the engine’s address, unless that is local or link-local', async () => {
     for (const [where, address] of [
       ['tcp://10.0.0.5:2376', '10.0.0.5'],
       ['tcp://[2001:db8::5]:2376', '2001:db8::5'],
@@ -19,14 +19,14 @@ describe('The address that is proposed for a new swarm', () => {
     }
   });
 
-  it('is looked up where the engine has a name, and not proposed where nobody knows the name', async () => {
+  it('is resolved from the engine’s host name, and is omitted if the name is unknown', async () => {
     const find = (name: string) => Promise.resolve(name === 'node1' ? '10.1.1.1' : '127.0.1.1');
     assert.equal(await resolveEngineAddress('ssh://ops@node1', never, find), '10.1.1.1');
     assert.equal(await resolveEngineAddress('tcp://here:2376', never, find), undefined);
     assert.equal(await resolveEngineAddress('ssh://only-in-ssh-config', never, nobody), undefined);
   });
 
-  it('is not waited for for long, and not at all once cancelled', async () => {
+  it('is waited for only briefly, and not at all after a cancel', async () => {
     const silent = () => new Promise<string>(() => undefined);
     const begin = performance.now();
     assert.equal(await resolveEngineAddress('ssh://node1', never, silent), undefined);

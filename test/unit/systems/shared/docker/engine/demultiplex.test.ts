@@ -22,7 +22,7 @@ async function take(chunks: Buffer[]): Promise<{ out: string; err: string }> {
   return { out, err };
 }
 
-describe('Taking the output of a container apart', () => {
+describe('Demultiplexing the output of a container', () => {
   const bytes = Buffer.concat([
     frame(1, 'archive '),
     frame(2, 'log\n'),
@@ -31,7 +31,7 @@ describe('Taking the output of a container apart', () => {
     frame(0, '!'),
   ]);
 
-  it('gives both outputs, however they are cut', async () => {
+  it('returns stdout and stderr, however the chunks are split', async () => {
     for (let size = 1; size <= bytes.length; size++) {
       const chunks: Buffer[] = [];
       for (let at = 0; at < bytes.length; at += size) chunks.push(bytes.subarray(at, at + size));
@@ -39,7 +39,7 @@ describe('Taking the output of a container apart', () => {
     }
   });
 
-  it('does not keep a piece that nothing follows', async () => {
+  it('passes on a frame even if nothing follows it', async () => {
     const demultiplexer = new Demultiplexer('here', () => undefined);
     demultiplexer.write(frame(1, 'so far'));
     const [piece] = (await once(demultiplexer, 'data')) as [Buffer];
@@ -47,7 +47,7 @@ describe('Taking the output of a container apart', () => {
     demultiplexer.destroy();
   });
 
-  it('holds its source back', () => {
+  it('applies backpressure to its source', () => {
     const demultiplexer = new Demultiplexer('here', () => undefined);
     let taken = 0;
     const chunk = frame(1, Buffer.alloc(64 * 1024));

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readCustomHeaders } from '../../../../../../src/systems/shared/docker/engine/dockerFiles';
 import { expectError } from '../../../../../support/expectError';
 
-describe('headers of the user for a Docker engine', () => {
+describe('custom headers for a Docker engine', () => {
   const of = (variable: string) => readCustomHeaders('/nowhere', variable);
 
   it('are read as the docker command reads them', async () => {
@@ -11,7 +11,7 @@ describe('headers of the user for a Docker engine', () => {
     assert.deepEqual(await of(''), {});
   });
 
-  it('are refused without their value where they are no headers', async () => {
+  it('are refused without showing their value if they are malformed', async () => {
     const error = await expectError(of('hush'), 'docker.badConnection');
     assert.ok(!error.message.includes('hush'));
   });

@@ -20,7 +20,7 @@ const text = (address: string): string => {
 };
 
 describe("an engine's address", () => {
-  it('is taken in every form that Docker knows, and said in one', () => {
+  it('is accepted in every form that Docker knows, and is normalised', () => {
     assert.equal(text('unix:///run/docker.sock'), 'unix:///run/docker.sock');
     assert.equal(text('/run/docker.sock'), 'unix:///run/docker.sock');
     assert.equal(text('npipe:////./pipe/docker_engine'), 'npipe:////./pipe/docker_engine');
@@ -36,7 +36,7 @@ describe("an engine's address", () => {
     );
   });
 
-  it('means TLS by its scheme, by port 2376 or where TLS is configured', () => {
+  it('uses TLS by its scheme, on port 2376, or if TLS files are configured', () => {
     const tls = (address: string, files = false): boolean => usesTls(parseHost(address), files);
     assert.deepEqual(
       [
@@ -50,7 +50,7 @@ describe("an engine's address", () => {
     assert.deepEqual([tls('https://a:1'), tls('unix:///s', true)], [true, false]);
   });
 
-  it('is refused with a reason where it is none, and a password in it is never shown', () => {
+  it('is refused with a reason if it is invalid, without showing a password', () => {
     for (const wrong of [
       'unix://relative',
       'ftp://a',
@@ -69,7 +69,7 @@ describe("an engine's address", () => {
     }
   });
 
-  it('lets nothing through that ssh or a shell would take for something else', () => {
+  it('is refused if ssh or a shell could read it as an option or a command', () => {
     for (const hostile of [
       'ssh://-oProxyCommand=id',
       'ssh://-oProxyCommand=id@node1',
@@ -107,7 +107,7 @@ describe("an engine's address", () => {
     ]);
   });
 
-  it('binds secrets to itself, and warns where it is spoken to in clear', () => {
+  it('has secrets bound to it, and causes a warning if it is unencrypted or unverified', () => {
     assert.equal(engineSecretBinding({ host: 'tcp://a', caFile: '/ca' }), 'tcp://a:2376');
     assert.equal(engineSecretBinding({ host: '/s' }), 'unix:///s');
     assert.equal(engineSecretBinding({ context: 'prod' }), 'context:prod');
@@ -121,7 +121,7 @@ describe("an engine's address", () => {
     assert.deepEqual(dockerConnectionWarnings({ host: 'ssh://a' }), []);
   });
 
-  it('passes on what ssh said, in one line without its ornaments', () => {
+  it('over ssh reports the message of ssh as one clean line', () => {
     const said =
       '@@@@@@@\r\n@ WARNING: HOST IDENTIFICATION HAS CHANGED! @\n\u001b[1mHost key verification failed.\n';
     assert.match(

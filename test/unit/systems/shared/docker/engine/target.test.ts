@@ -14,7 +14,7 @@ import { makeEngineCertificates } from '../../../../../programs/docker/certifica
 import { temporaryFolder } from '../../../../../programs/folders';
 import { noLog } from '../../../../../programs/log';
 
-describe('which engine is meant', () => {
+describe('the selection of an engine', () => {
   let home: string;
   let remove: () => Promise<void>;
   let certificates: Awaited<ReturnType<typeof makeEngineCertificates>>;
@@ -95,7 +95,7 @@ describe('which engine is meant', () => {
     assert.ok(asked.tls, 'DOCKER_TLS_VERIFY asks for TLS on any port');
   });
 
-  it('takes the certificates of a context, and refuses a context that is not there or names nothing', async () => {
+  it('uses the certificates of a context, and refuses a missing or empty context', async () => {
     await putContext('tls', 'tcp://tls:2376');
     const file = (name: string): string => `.docker/contexts/tls/${idOf('tls')}/docker/${name}`;
     await put(file('ca.pem'), 'no certificate');
@@ -123,7 +123,7 @@ describe('which engine is meant', () => {
     assert.match(await refusal({ clientBundle: join(home, 'none') }), /^docker.badBundle/);
   });
 
-  it('refuses an entry that contradicts itself', async () => {
+  it('refuses contradictory settings', async () => {
     assert.match(await refusal({ host: '/s', context: 'prod' }), /host and context/);
     assert.match(await refusal({ host: 'tcp://a', clientKey: '/k' }), /only one of/);
     assert.match(await refusal({ host: '/s', caFile: certificates.caFile }), /does not use TLS/);
@@ -133,7 +133,7 @@ describe('which engine is meant', () => {
     );
   });
 
-  it('prefers a socket that answers, and knows those of rootless engines and Docker Desktop', async () => {
+  it('prefers a socket that responds, and knows those of rootless engines and Docker Desktop', async () => {
     if (process.platform === 'win32') return;
     await put('left.sock', '');
     const left = join(home, 'left.sock');

@@ -20,7 +20,7 @@ QZ9sKxJs2243VNB9SReHcLbhSWn72tk7zpQ3xsJp04Cf
 `;
 
 describe('The key file of an autolocked manager', () => {
-  it('is opened with the unlock key as Docker writes it without autolock', async () => {
+  it('is decrypted with the unlock key into the format that Docker uses without autolock', async () => {
     const opened = await decryptManagerKey(LOCKED, UNLOCK_KEY);
     assert.equal(isLockedKey(LOCKED), true);
     assert.equal(isLockedKey(opened), false);
@@ -37,7 +37,7 @@ describe('The key file of an autolocked manager', () => {
     assert.equal(opened.trimEnd().split('\n').at(-1), '-----END PRIVATE KEY-----');
   });
 
-  it('stays closed to another key, and to what is none', async () => {
+  it('is not decrypted with a wrong or malformed unlock key', async () => {
     const other = `SWMKEY-1-${Buffer.alloc(32, 7).toString('base64').replace('=', '')}`;
     for (const key of [other, '', 'SWMKEY-1-', `${UNLOCK_KEY}x`, 'nonsense']) {
       await assert.rejects(decryptManagerKey(LOCKED, key), (error: Error & { code?: string }) => {
@@ -48,7 +48,7 @@ describe('The key file of an autolocked manager', () => {
     }
   });
 
-  it('is refused where it is damaged or of a kind that is not known', async () => {
+  it('is refused if it is damaged or of an unknown type', async () => {
     const damaged = [
       '',
       'no PEM at all',
@@ -66,7 +66,7 @@ describe('The key file of an autolocked manager', () => {
     }
   });
 
-  it('is told from one without autolock by its head alone', () => {
+  it('is distinguished from an unlocked key file by its header alone', () => {
     assert.equal(
       isLockedKey(
         '-----BEGIN EC PRIVATE KEY-----\nraft-dek: EiA=\n\nMHc=\n-----END EC PRIVATE KEY-----\n',

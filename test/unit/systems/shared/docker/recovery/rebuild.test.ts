@@ -3,7 +3,7 @@ import type { EngineRequest } from '../../../../../../src/systems/shared/docker/
 import { EngineStatusError } from '../../../../../../src/systems/shared/docker/engine/errors';
 import { rebuildSwarm } from '../../../../../../src/systems/shared/docker/recovery/rebuild';
 
-describe('An engine that is to make a new swarm of what it knows', () => {
+describe('The request to force a new swarm', () => {
   const at = { listen: '0.0.0.0:2377', address: '10.0.0.1' };
   const held = new EngineStatusError(500, 'failed to open WAL: fileutil: file already locked', '');
   const bound = new EngineStatusError(
@@ -23,7 +23,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     return { calls, json };
   }
 
-  it('is asked again while its former manager holds files or port, also after a cancel', async () => {
+  it('is retried while the old manager still uses its files or port, even after a cancel', async () => {
     const cancel = new AbortController();
     const slow = engine([held, bound]);
     setTimeout(() => cancel.abort(), 5);
@@ -34,7 +34,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     assert.ok(cancel.signal.aborted);
   });
 
-  it('is not asked again where it says anything else', async () => {
+  it('is not retried after any other error', async () => {
     const other = new EngineStatusError(500, 'context deadline exceeded', '');
     const refusing = engine([other]);
     await assert.rejects(
@@ -44,7 +44,7 @@ describe('An engine that is to make a new swarm of what it knows', () => {
     assert.equal(refusing.calls.length, 1);
   });
 
-  it('is told of with what to do by hand, where the files stay held', async () => {
+  it('fails with manual instructions if the files stay in use', async () => {
     const stuck = engine(new Array<Error>(1000).fill(held));
     const soon = { pause: 1, timeoutMs: 20 };
     await assert.rejects(rebuildSwarm(stuck, at, new AbortController().signal, soon), {

@@ -74,8 +74,8 @@ function step(walk: Recovery, id: string): RecoveryStep {
 
 const states = (walk: Recovery) => Object.fromEntries(walk.steps.map((s) => [s.id, s.state]));
 
-describe('The walk back from lost quorum, worked out from what was seen', () => {
-  it('has nothing to do where all is well', () => {
+describe('The plan for recovery from lost quorum', () => {
+  it('has nothing to do for a healthy swarm', () => {
     const nodes = [node(1, 'reachable'), node(2, 'reachable'), node(3, 'reachable')];
     const walk = planRecovery(
       survey([engine(1, { nodes }), engine(2, { nodes }), engine(3, { nodes })]),
@@ -87,7 +87,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     );
   });
 
-  it('offers to rebuild on the one that is left, and nothing that comes later', () => {
+  it('offers to rebuild on the remaining manager, and no later step yet', () => {
     const walk = planRecovery(survey([engine(1, { error: 'no leader' }), silent(2), silent(3)]));
     assert.equal(walk.state, 'lost');
     assert.deepEqual(states(walk), {
@@ -114,7 +114,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(rebuild.questions, undefined);
   });
 
-  it('does not take the word of a leader that has just lost the others', () => {
+  it('does not trust a leader that has just lost the other managers', () => {
     const nodes = [node(1, 'reachable'), node(2, 'unreachable'), node(3, 'unreachable')];
     assert.equal(hasQuorum({ nodes }), false);
     const walk = planRecovery(survey([engine(1, { nodes }), silent(2), silent(3)]));
@@ -125,7 +125,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(hasQuorum({ nodes: nodes.slice(0, 2) }), false);
   });
 
-  it('asks on which manager where several are left', () => {
+  it('asks which manager to use if several remain', () => {
     const walk = planRecovery(survey([engine(1), engine(2), silent(3), silent(3)]));
     const [question] = step(walk, 'forceNewCluster').questions ?? [];
     assert.deepEqual(
@@ -134,7 +134,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     );
   });
 
-  it('refuses a rebuild while a manager that is not the first has a quorum', () => {
+  it('refuses a rebuild while any manager has a quorum', () => {
     const nodes = [node(1, 'unreachable'), node(2, 'reachable'), node(3, 'reachable')];
     const walk = planRecovery(survey([engine(1), engine(2, { nodes }), engine(3, { nodes })]));
     assert.equal(step(walk, 'forceNewCluster').state, 'done');
@@ -142,7 +142,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(step(walk, 'removeOld').state, 'optional');
   });
 
-  it('has locked managers unlocked before anything is rebuilt', () => {
+  it('unlocks locked managers before anything is rebuilt', () => {
     const locked = { state: 'locked', manager: false, nodeId: undefined } as const;
     const engines = [1, 2].map((n) => {
       const { nodeId: _id, ...rest } = { ...engine(n), ...locked };
@@ -160,7 +160,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     );
   });
 
-  it('keeps the entry of an old manager that lives until it has joined, and removes the dead', () => {
+  it('keeps the node of a running old manager until it has rejoined, and removes dead ones', () => {
     const nodes = [node(1, 'reachable'), node(2, undefined), node(3, undefined)];
     const walk = planRecovery(survey([engine(1, { nodes }), engine(2), silent(3)]));
     assert.equal(walk.state, 'degraded');
@@ -175,7 +175,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.match(join.consequence ?? '', /containers/);
   });
 
-  it('demotes a member that is away before it removes it, and only if asked', () => {
+  it('demotes an unreachable manager before it removes it, and only on request', () => {
     const nodes = [node(1, 'reachable'), node(2, 'reachable'), node(3, 'unreachable')];
     const walk = planRecovery(survey([engine(1, { nodes }), engine(2, { nodes }), silent(3)]));
     assert.equal(step(walk, 'removeOld').state, 'optional');
@@ -186,7 +186,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.equal(step(walk, 'healthy').state, 'next');
   });
 
-  it('tells of the way out of the trap and of the cold way where no manager is left', () => {
+  it('explains the manual cold recovery if no manager is left', () => {
     const idle = engine(1, { state: 'inactive', manager: false, remoteManagers: [] });
     const walk = planRecovery(survey([idle, silent(2)]));
     const cold = step(walk, 'cold');
@@ -201,7 +201,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     );
   });
 
-  it('can only look where nobody answers', () => {
+  it('offers only to check again if no engine responds', () => {
     const walk = planRecovery(survey([silent(1), silent(2)]));
     assert.equal(step(walk, 'look').state, 'next');
     assert.deepEqual(
@@ -210,7 +210,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     );
   });
 
-  it('never waits for jobs, and names the services that are short', () => {
+  it('never waits for jobs, and names services with too few tasks', () => {
     const nodes = [node(1, 'reachable')];
     const services = [
       { name: 'once', job: true, running: 0, desired: 1 },
@@ -221,7 +221,7 @@ describe('The walk back from lost quorum, worked out from what was seen', () => 
     assert.deepEqual(step(walk, 'healthy').facts?.at(-1), ['api', '1 of 2 tasks']);
   });
 
-  it('writes names and folders into commands as words of a shell', () => {
+  it('quotes names and folders in its commands for the shell', () => {
     const odd = engine(1, {
       rootDir: '/mnt/big disk',
       name: "it's; reboot\nhalt",

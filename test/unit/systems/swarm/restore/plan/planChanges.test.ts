@@ -41,7 +41,7 @@ const images = new Map<string, 'found' | 'missing'>();
 const key = { 'secret/key': base64('hush') };
 
 describe('the plan of a swarm restore', () => {
-  it('creates all of it in the order of what needs what, onto an empty cluster', () => {
+  it('creates everything in dependency order on an empty cluster', () => {
     const changes = planObjects({
       source: sourceWith(shop),
       target: targetWith({}),
@@ -67,7 +67,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(changes[4]?.bytes, 2048);
   });
 
-  it('leaves everything onto the same cluster, whatever the definitions are', () => {
+  it('changes nothing on the same cluster, whatever the definitions are', () => {
     const name = fc.stringMatching(/^[a-z][a-z0-9]{0,8}$/);
     const names = fc.uniqueArray(name, { maxLength: 5 });
     const clusters = fc
@@ -101,7 +101,7 @@ describe('the plan of a swarm restore', () => {
     );
   });
 
-  describe('of something that is there and differs', () => {
+  describe('for an object that exists and differs', () => {
     const live = targetWith({
       networks: [network('front', '10.0.5.0/24', { Labels: { other: 'yes' } })],
       secrets: [secret('key')],
@@ -111,7 +111,7 @@ describe('the plan of a swarm restore', () => {
     });
     const facts = { images, contents: new Map([['volume/node1/data', 'differs' as const]]) };
 
-    it('skips it when nothing is said', () => {
+    it('skips it by default', () => {
       const plan = planOf(sourceWith(shop), live, {}, { facts });
       for (const id of ['network/front', 'config/app', 'volume/node1/data', 'service/web']) {
         assert.equal(plan[id]?.action, 'conflict', id);
@@ -133,7 +133,7 @@ describe('the plan of a swarm restore', () => {
       assert.ok(plan['service/web'].differences?.includes('TaskTemplate.ContainerSpec.Image'));
     });
 
-    it('gives it another name that is free, and once only', () => {
+    it('restores it under a free new name if renaming is selected', () => {
       const source = sourceWith(shop);
       const choices = { conflict: 'rename' } as const;
       const plan = planOf(source, live, choices, { facts, payloads: key });
@@ -144,7 +144,7 @@ describe('the plan of a swarm restore', () => {
       assert.equal(plan['network/front'].code, 'subnetTaken');
     });
 
-    it('takes the next name where somebody else has the first', () => {
+    it('uses the next free name if a different object has the first', () => {
       const taken = targetWith({
         services: [service('web', { image: 'b' }), service('web-restored')],
       });
@@ -162,14 +162,14 @@ describe('the plan of a swarm restore', () => {
       assert.equal(next['service/web']?.target, 'web-restored-2');
     });
 
-    it('follows the policy of one change before that of all', () => {
+    it('prefers the conflict policy of the object to the default policy', () => {
       const choices = { conflict: 'replace', conflicts: { 'service/web': 'skip' } } as const;
       const plan = planOf(sourceWith(shop), live, choices, { facts });
       assert.equal(plan['service/web']?.action, 'conflict');
       assert.equal(plan['config/app']?.action, 'create');
     });
 
-    it('takes the name that the person gave', () => {
+    it('uses the name that the user entered', () => {
       const choices = { rename: { 'service/web': 'shop-web' } };
       const plan = planOf(sourceWith({ services: [service('web')] }), live, choices);
       assert.equal(plan['service/web']?.action, 'create');
@@ -181,7 +181,7 @@ describe('the plan of a swarm restore', () => {
     });
   });
 
-  describe('of volumes of one name on several nodes', () => {
+  describe('for volumes with the same name on several nodes', () => {
     const two = { nodes: [node('node1'), node('node2')] };
     const mounting = (name: string) => ({
       definitions: [
@@ -194,7 +194,7 @@ describe('the plan of a swarm restore', () => {
     const web = (name: string, rename: Record<string, string>, accept: string[] = []) =>
       planOf(source(name), targetWith(two), { rename, accept })['service/web'];
 
-    it('says so when they get several names, as a mount has one', () => {
+    it('blocks their service if they would get different names', () => {
       assert.equal(web('data', {})?.action, 'create');
       const one = { 'volume/node1/data': 'other' };
       const plan = web('data', one);
@@ -208,7 +208,7 @@ describe('the plan of a swarm restore', () => {
       assert.deepEqual([web('data', both)?.action, web('data', both)?.code], ['create', undefined]);
     });
 
-    it('says so when a name for each task would lead elsewhere', () => {
+    it('blocks their service if a per-task name template would no longer match', () => {
       assert.equal(web('data-{{.Task.Slot}}', {})?.action, 'create');
       assert.equal(web('data-{{.Task.Slot}}', { 'volume/node1/data': 'x' })?.action, 'create');
       const plan = web('data-{{.Task.Slot}}', { 'volume/node1/data-1': 'other' });
@@ -217,7 +217,7 @@ describe('the plan of a swarm restore', () => {
     });
   });
 
-  describe('of what uses a network or a volume', () => {
+  describe('for networks and volumes in use', () => {
     const target = targetWith(
       {
         networks: [network('front', '10.0.5.0/24', { Attachable: true })],
@@ -238,7 +238,7 @@ describe('the plan of a swarm restore', () => {
       assert.match(plan['network/front'].reason ?? '', /service a, service b/);
     });
 
-    it('puts content into a volume in use only when told so', () => {
+    it('writes into a volume in use only if that is accepted', () => {
       const plan = planOf(source, target, { conflict: 'replace' }, { facts });
       assert.equal(plan['volume/node1/data']?.action, 'cannot');
       assert.equal(plan['volume/node1/data'].acceptable, true);
@@ -295,7 +295,7 @@ describe('the plan of a swarm restore', () => {
       assert.equal(apart['volume/old2/data']?.action, 'create');
     });
 
-    it('makes a volume anew that an earlier run left half, and fills an empty one', () => {
+    it('recreates a volume that an earlier run left half-restored, and fills an empty one', () => {
       const free = targetWith({ volumes: [volume('data')] });
       const on = (state: VolumeState) =>
         planOf(
@@ -313,7 +313,7 @@ describe('the plan of a swarm restore', () => {
     });
   });
 
-  it('says which secrets are missing, and what hangs on them', () => {
+  it('reports missing secret values, and the services that depend on them', () => {
     const source = sourceWith(shop);
     const plan = planOf(source, targetWith({}));
     assert.equal(plan['secret/key']?.code, 'payloadMissing');
@@ -326,7 +326,7 @@ describe('the plan of a swarm restore', () => {
     assert.ok(!JSON.stringify(given).includes(key['secret/key']));
   });
 
-  it('refuses a payload that no engine takes', () => {
+  it('refuses a secret value that no engine accepts', () => {
     const source = sourceWith({ secrets: [secret('key')] });
     for (const [payload, why] of [
       ['%%%%', /not base64/],
@@ -338,7 +338,7 @@ describe('the plan of a swarm restore', () => {
     }
   });
 
-  it('takes a stack, an object, a volume of a node, and leaves out what is excepted', () => {
+  it('selects a stack, an object or the volume of a node, and honours exceptions', () => {
     const source = sourceWith(shop);
     const chosen = (choices: Parameters<typeof planOf>[2]) =>
       Object.values(planOf(source, targetWith({}), choices))
@@ -352,7 +352,7 @@ describe('the plan of a swarm restore', () => {
     assert.ok(!chosen({ except: ['service/web'] }).includes('service/web'));
   });
 
-  it('cannot create a service whose network was not chosen and is not there', () => {
+  it('cannot create a service whose network is neither selected nor present', () => {
     const only = [{ kind: 'service', name: 'web' }];
     const source = sourceWith({
       networks: shop.networks,
@@ -366,7 +366,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(planOf(source, there, { only })['service/web']?.action, 'create');
   });
 
-  it('sees labels that no node has, after those that come back', () => {
+  it('reports node labels that no node has, unless they are restored too', () => {
     const services = [service('web', { constraints: ['node.labels.disk == ssd'] })];
     const back = sourceWith({ nodes: shop.nodes, services });
     assert.equal(planOf(back, targetWith({}))['service/web']?.action, 'create');
@@ -378,7 +378,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(accepted['service/web']?.action, 'create');
   });
 
-  it('takes an image for missing only where it was looked for, and lets it be accepted', () => {
+  it('reports a missing image, which can be accepted', () => {
     const source = sourceWith({ services: [service('web', { image: 'shop:1@sha256:aa' })] });
     const facts = { images: new Map([['shop:1@sha256:aa', 'missing' as const]]), contents: same };
     const plan = planOf(source, targetWith({}), {}, { facts });
@@ -395,7 +395,7 @@ describe('the plan of a swarm restore', () => {
     );
   });
 
-  it('sees a subnet that another network has, and gives other addresses when that is accepted', () => {
+  it('reports a subnet that another network uses, and creates the network if that is accepted', () => {
     const source = sourceWith({ networks: [network('front', '10.0.5.0/24')] });
     const target = targetWith({ networks: [network('other', '10.0.4.0/22')] });
     const plan = planOf(source, target);
@@ -405,7 +405,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(accepted['network/front']?.action, 'create');
   });
 
-  it('sees a port that another service publishes', () => {
+  it('reports a port that another service publishes', () => {
     const ports = [
       { Protocol: 'tcp', TargetPort: 80, PublishedPort: 8080, PublishMode: 'ingress' },
     ];
@@ -414,7 +414,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(planOf(source, target)['service/web']?.code, 'portTaken');
   });
 
-  it('puts another node in the place of one that is gone: the only one, or the one that was said', () => {
+  it('replaces a missing node with the only other node, or with the selected one', () => {
     const source = sourceWith({ nodes: [node('node1')], volumes: [volume('data')] });
     const one = targetWith({ nodes: [node('fresh')] });
     assert.equal(planOf(source, one)['volume/node1/data']?.action, 'create');
@@ -425,7 +425,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(planOf(source, two, { answers })['volume/node1/data']?.action, 'create');
   });
 
-  it('never takes a node that is there for one that had left before the backup', () => {
+  it('never maps a node that left before the backup to an existing node', () => {
     const constrained = (constraint: string) =>
       sourceWith({
         nodes: [node('node1')],
@@ -464,7 +464,7 @@ describe('the plan of a swarm restore', () => {
     assert.equal(replaced?.destructive, true);
   });
 
-  it('asks for an address before it makes a swarm, and takes its settings only when chosen by name', () => {
+  it('needs an address to create a swarm, and restores swarm settings only if selected', () => {
     const own = {
       swarm: {
         ID: 's',

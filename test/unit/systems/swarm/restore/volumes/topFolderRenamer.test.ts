@@ -31,7 +31,7 @@ function moved(tar: Buffer, size: number): Buffer {
 const long = 'x'.repeat(120);
 
 describe('moving a tar from ./ to v/', () => {
-  it('changes names and hard links, and neither contents nor where symbolic links lead', async () => {
+  it('changes names and hard links, but not contents or the targets of symbolic links', async () => {
     const tar = await tarWith([
       { name: './', type: 'directory' },
       { name: './a', content: './a is not a name here' },
@@ -70,7 +70,7 @@ describe('moving a tar from ./ to v/', () => {
     reader.finish();
   });
 
-  it('does the same however the bytes are cut', async () => {
+  it('does the same however the bytes are split', async () => {
     const tar = await tarWith([
       { name: './', type: 'directory' },
       { name: `./${long}`, content: Buffer.alloc(3000, 7) },

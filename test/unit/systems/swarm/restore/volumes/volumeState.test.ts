@@ -5,7 +5,7 @@ import { pack } from 'tar-stream';
 import { compareVolumeTar } from '../../../../../../src/systems/swarm/restore/volumes/volumeState';
 import { expectError } from '../../../../../support/expectError';
 
-describe('What a volume holds that is there already', () => {
+describe('The state of an existing volume', () => {
   const content = { folder: 'volumes/node1/data', sha256: 'other', bytes: 1 << 20 };
   const look = (tar: Buffer) =>
     compareVolumeTar(Readable.from([tar]), 'data', content, () => undefined);
@@ -18,7 +18,7 @@ describe('What a volume holds that is there already', () => {
     return buffer(tar);
   }
 
-  it('is nothing only where its tar came whole: what an engine cut may hold anything', async () => {
+  it('is empty only if its complete tar is empty, and a truncated tar is an error', async () => {
     assert.equal(await look(await tarOf()), 'empty');
     const full = await tarOf('./file');
     assert.equal(await look(full), 'differs');
