@@ -43,16 +43,16 @@ function inHost([file] = []) {
   };
 }
 
-/** Vault tests that need only files and processes. */
+/** Backup folder tests that need only files and processes. */
 const ofFilesAlone = ['crash', 'fullDisk', 'processes', 'together'].map(
-  (name) => `integration/vault/${name}`,
+  (name) => `integration/backupFolder/${name}`,
 );
 
 /** Unit tests that depend on files, paths, processes or clocks. The others behave the same on every system. */
 const ofTheSystem = [
   'cli',
   'app',
-  'vault',
+  'backupFolder',
   'vscode',
   'core/agent',
   'core/config',
@@ -61,7 +61,7 @@ const ofTheSystem = [
 
 /** Tests with many small files or threads. They are slow under Wine, and show nothing there that others don't. */
 const slowUnderWine = [
-  'vault/manyBackups',
+  'backupFolder/manyBackups',
   'core/agent/clockChanges',
   'app/workers/threadedFormat',
   'sheets/prune',
@@ -76,7 +76,7 @@ const waiting = [
   'agent/deadMachine',
   'agent/blockedWork',
   'agent/realAgent',
-  'agent/unresponsiveVault',
+  'agent/unresponsiveBackupFolder',
   'agent/threadPool',
   'agent/twoAgents',
   'consul/restoredState',
@@ -104,7 +104,7 @@ const onNewest = ['cli', 'swarm', 'ucp'];
 const newest = { CLUSTER_BACKUP_TEST_ENGINE: 'newest' };
 
 /** These folders start hundreds of Node.js processes, and download nothing with npm. */
-const withoutNpm = ['agent', 'cli', 'dcos', 'limits', 'operations', 'swarm', 'ucp', 'vault'];
+const withoutNpm = ['agent', 'cli', 'dcos', 'limits', 'operations', 'swarm', 'ucp', 'backupFolder'];
 /** Parsing a machine's extra certificates triples the time that Node.js needs to start. */
 const noCertificates = { NODE_EXTRA_CA_CERTS: undefined };
 
@@ -167,7 +167,7 @@ const longest = [
   'limits',
   'older',
   'docker',
-  'vault',
+  'backupFolder',
   'journeys',
   'operations',
   'webview',
@@ -216,7 +216,7 @@ export const rest = [
     },
     {
       name: 'windowsUnit',
-      title: 'Unit and vault tests with Node.js for Windows',
+      title: 'Unit and backup folder tests with Node.js for Windows',
       ...tests(
         onWindows(
           mocha([...ofTheSystem, ...ofFilesAlone], { without: slowUnderWine, seconds: 60 }),

@@ -1,4 +1,4 @@
-import type { SourceRef } from './createClusterParts';
+import type { SourceRef } from './createClusterDependencies';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
 import type { Backup, ClusterStatus } from '../core/model';
@@ -19,14 +19,14 @@ export interface ClusterEntry {
   health: Health;
   /** Newest first. */
   backups: Backup[];
-  /** The location that `backups` were listed from, if the vault is unreadable or empty. */
+  /** The location that `backups` were listed from, if the backup folder is unreadable or empty. */
   copiesAt?: string;
-  /** The vault was read, so an empty list really means that there are no backups. */
+  /** The backup folder was read, so an empty list really means that there are no backups. */
   listed?: boolean;
-  /** Why the vault can't be read. */
-  vaultError?: ErrorInfo;
+  /** Why the backup folder can't be read. */
+  backupFolderError?: ErrorInfo;
   /** Backups whose manifest is unusable. They must not silently disappear. */
-  vaultProblems: ErrorInfo[];
+  backupFolderProblems: ErrorInfo[];
   warnings: string[];
 }
 
@@ -50,20 +50,20 @@ export function createClusterEntry(
     config,
     definition,
     health: same ? old.health : { state: 'unknown' },
-    ...(old?.config.vault === config.vault
+    ...(old?.config.backupFolder === config.backupFolder
       ? { backups: old.backups, listed: old.listed === true }
       : { backups: [] }),
-    vaultProblems: [],
+    backupFolderProblems: [],
     warnings: definition.warnings(config.connection),
   };
 }
 
-/** Returns a reference to a backup in the cluster's vault, or to the copy that is used instead. */
+/** Returns a reference to a backup in the cluster's backup folder, or to the copy that is used instead. */
 export function backupSourceOf(
   { config, copiesAt }: Pick<ClusterEntry, 'config' | 'copiesAt'>,
   id: string,
 ): SourceRef {
-  return { kind: 'backup', vault: copiesAt ?? config.vault, id };
+  return { kind: 'backup', backupFolder: copiesAt ?? config.backupFolder, id };
 }
 
 /** Whether both entries are the same cluster with the same configuration. */

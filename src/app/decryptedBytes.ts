@@ -10,9 +10,9 @@ import type {
   EncryptedTempFile,
 } from '../core/ports';
 import { snapshotErrors } from '../systems/shared/snapshotErrors';
-import { open } from '../vault/fs/retryingFs';
-import { loadEncryptor } from './createClusterParts';
-import type { SourceRef } from './createClusterParts';
+import { open } from '../backupFolder/fs/retryingFs';
+import { loadEncryptor } from './createClusterDependencies';
+import type { SourceRef } from './createClusterDependencies';
 import { STDIN } from './stdinSource';
 
 /**
@@ -33,7 +33,7 @@ export function createPlainBytesReader(
   // A remote copy or standard input has no local file to seek in.
   const isFile =
     source.kind === 'backup'
-      ? stored.copy === undefined && !isRemote(source.vault)
+      ? stored.copy === undefined && !isRemote(source.backupFolder)
       : path !== STDIN;
   const quiet = { ...context, progress: () => undefined };
   let requestCount = 0;

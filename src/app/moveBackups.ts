@@ -2,39 +2,39 @@ import { copyFile, link, lstat, mkdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Backup } from '../core/model';
 import type { Log } from '../core/ports';
-import { errnoOf } from '../vault/errors';
-import { FOLDER_MODE } from '../vault/fs/files';
-import { openFolderVault } from '../vault/folderVault';
-import type { FolderVault } from '../vault/folderVault';
-import { PARTIAL_SUFFIX } from '../vault/names';
-import { rename } from '../vault/fs/retryingFs';
+import { errnoOf } from '../backupFolder/errors';
+import { FOLDER_MODE } from '../backupFolder/fs/files';
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import type { LocalBackupFolder } from '../backupFolder/backupFolder';
+import { PARTIAL_SUFFIX } from '../backupFolder/names';
+import { rename } from '../backupFolder/fs/retryingFs';
 
 /**
- * Moves backups with their manifests to another vault. Each backup is complete in at least one vault at all times, and
- * several processes may do this at once.
+ * Moves backups with their manifests to another backup folder. Each backup is complete in at least one backup folder at
+ * all times, and several processes may do this at once.
  *
- * @param from the old vault's folder
+ * @param from the old backup folder
  * @param cluster moves only this cluster's backups
  */
 export async function moveBackups(
   from: string,
-  vault: FolderVault,
+  backupFolder: LocalBackupFolder,
   log: Log,
   cluster?: string,
 ): Promise<void> {
-  const to = vault.location;
-  const old = openFolderVault({ folder: from, clock: { now: () => new Date() } });
+  const to = backupFolder.location;
+  const old = openBackupFolder({ folder: from, clock: { now: () => new Date() } });
   const backups = (await old.list(cluster)).filter(({ state }) => state === 'present');
   for (const { error } of old.problems()) {
     log.warn(`A backup could not be moved to ${to}. ${error.message} ${error.next}`);
   }
   if (backups.length === 0) return;
-  const existingIds = new Set((await vault.list()).map(({ manifest }) => manifest.id));
+  const existingIds = new Set((await backupFolder.list()).map(({ manifest }) => manifest.id));
   for (const backup of backups) {
     const { id } = backup.manifest;
     try {
       // An update of a snap copies its data: each revision may contain the same backup.
-      if (!existingIds.has(id)) await addToVault(backup, vault);
+      if (!existingIds.has(id)) await addToBackupFolder(backup, backupFolder);
       await old.remove(id);
     } catch (error) {
       // Another process has already moved this backup, or is moving it.
@@ -45,10 +45,16 @@ export async function moveBackups(
   log.info(`Moved the backups in ${from} to ${to}.`);
 }
 
-/** Adds a backup to another vault. If this is interrupted, the backup is still complete in the old vault. */
-async function addToVault({ manifest, path }: Backup, vault: FolderVault): Promise<void> {
+/**
+ * Adds a backup to another backup folder. If this is interrupted, the backup is still complete in the old backup
+ * folder.
+ */
+async function addToBackupFolder(
+  { manifest, path }: Backup,
+  backupFolder: LocalBackupFolder,
+): Promise<void> {
   const { file, ...rest } = manifest;
-  const folder = join(vault.location, manifest.cluster);
+  const folder = join(backupFolder.location, manifest.cluster);
   await mkdir(folder, { recursive: true, mode: FOLDER_MODE });
   let target = join(folder, file);
   if (!(await linkOrCopy(path, target))) {
@@ -56,7 +62,7 @@ async function addToVault({ manifest, path }: Backup, vault: FolderVault): Promi
     target = join(folder, `${manifest.id.slice(-6).toLowerCase()}-${file}`);
     await linkOrCopy(path, target);
   }
-  await vault.importFile(target, rest).catch((error: unknown) => {
+  await backupFolder.importFile(target, rest).catch((error: unknown) => {
     // An interrupted run or another process has already added the file.
     if (errnoOf(error) !== 'vault.exists') throw error;
   });

@@ -3,13 +3,13 @@ import { throwIfCancelled } from '../core/errors';
 import type { HostedRef } from '../core/model';
 import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
 import type { BackupOptions } from '../core/operations/backup/backup';
-import { hostedAction } from '../core/operations/clusterParts';
+import { hostedAction } from '../core/operations/clusterDependencies';
 import { recordCopy } from '../core/operations/copy/copyRecords';
 import type { CopyRecord } from '../core/operations/copy/copyRecords';
 import type { RestoreOptions } from '../core/operations/restore/itemisedRestore';
 import { planRestore } from '../core/operations/restore/planRestore';
 import type { PlanOptions } from '../core/operations/restore/planRestore';
-import { isInVault, deleteBackup } from '../core/operations/prune/deleteBackup';
+import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
 import { verifyBackup } from '../core/operations/verify/verifyBackup';
 import { verifySource } from '../core/operations/verify/verifySource';
@@ -17,8 +17,8 @@ import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hostedPolicy';
 import type { DecryptionSecrets, RunContext } from '../core/ports';
-import { openFolderVault } from '../vault/folderVault';
-import { openVault } from './openVault';
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import { openFolderOrCopies } from './openFolderOrCopies';
 import { createClusterOperations } from './operations/clusterOperations';
 import { createContentsOperations } from './operations/contentsOperations';
 import { createIndexOperations } from './operations/indexOperations';
@@ -27,8 +27,13 @@ import { verifyAndIndex } from './index/verifyAndIndex';
 import { createCopyOperations } from './operations/copyOperations';
 import { inspectOperations } from './operations/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
-import { loadEncryptor, formatOfSource, openSource, withClusterParts } from './createClusterParts';
-import type { SourceRef } from './createClusterParts';
+import {
+  loadEncryptor,
+  formatOfSource,
+  openSource,
+  withClusterDependencies,
+} from './createClusterDependencies';
+import type { SourceRef } from './createClusterDependencies';
 import { createPassphraseOperations } from './operations/passphraseOperations';
 import { planWithDifferences } from './operations/planWithDifferences';
 import { createPolicyOperations } from './operations/policyOperations';
@@ -38,8 +43,8 @@ import { createRuntime } from './operations/runtime';
 import type { ActivityParams } from './operations/runtime';
 import { createUndoOperations } from './operations/undoOperations';
 import { createSearchOperations } from './operations/searchOperations';
-import { createVaultOperations } from './operations/vaultOperations';
-import { vaultOptions } from './vaultOptions';
+import { createBackupFolderOperations } from './operations/backupFolderOperations';
+import { backupFolderOptions } from './backupFolderOptions';
 
 export type { ActivityParams } from './operations/runtime';
 export type { OperationsOptions } from './messages/workerMessages';
@@ -49,7 +54,7 @@ export type Operations = ReturnType<typeof createOperations>;
 
 interface BackupParams extends BackupOptions {
   cluster: ResolvedCluster;
-  /** The answer to `vault.notMounted`: start a vault in this folder, or accept the one that is there. */
+  /** The answer to `vault.notMounted`: start a backup folder in this folder, or accept the one that is there. */
   newVault?: boolean | undefined;
 }
 
@@ -73,18 +78,18 @@ interface RemoveParams extends ActivityParams {
   /** For backups on a platform. */
   cluster?: ResolvedCluster | undefined;
   /** For all others. */
-  vault: string;
-  /** Disposes of a vault file, for example into the trash. By default, it is deleted permanently. */
+  backupFolder: string;
+  /** Disposes of a backup folder file, for example into the trash. By default, it is deleted permanently. */
   discard?: ((path: string) => Promise<void>) | undefined;
 }
 
-/** Puts adapters, formats, encryption and vaults together behind one table of operations. */
+/** Puts adapters, formats, encryption and backup folders together behind one table of operations. */
 export function createOperations(options: OperationsOptions) {
   const runtime = createRuntime(options);
   const { record, onCluster, asActivity, threaded } = runtime;
   return {
     ...createClusterOperations(runtime),
-    ...createVaultOperations(runtime),
+    ...createBackupFolderOperations(runtime),
     ...inspectOperations,
     ...createContentsOperations(runtime),
     ...createIndexOperations(runtime),
@@ -98,42 +103,44 @@ export function createOperations(options: OperationsOptions) {
     /** Returns what a backup would do to the cluster, if its system has anything to report. */
     planBackup: onCluster(planBackup),
 
-    /** Backs up into the vault, or on the platform if the mode is `hosted`. */
+    /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
     backup: asActivity(
-      async (parts, { cluster, newVault, ...of }: BackupParams, c) => {
-        if (newVault && !isHostedMode(parts, of.mode))
-          await openFolderVault(vaultOptions(cluster.vault, c.log)).begin();
-        return backUp(threaded(parts), of, c);
+      async (deps, { cluster, newVault, ...of }: BackupParams, c) => {
+        if (newVault && !isHostedMode(deps, of.mode))
+          await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
+        return backUp(threaded(deps), of, c);
       },
       ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
       ({ backup }) => backup?.manifest.id,
     ),
 
-    /** Downloads a backup from the platform to the vault. */
+    /** Downloads a backup from the platform to the backup folder. */
     fetchHosted: asActivity(
-      (parts, { id, label, decryption }: DownloadParams, c) =>
-        downloadHosted(threaded(parts, decryption), { id, label }, c),
+      (deps, { id, label, decryption }: DownloadParams, c) =>
+        downloadHosted(threaded(deps, decryption), { id, label }, c),
       ({ id }) => ({ kind: 'fetch', subject: id }),
       ({ manifest }) => manifest.id,
     ),
 
     /** Plans the deletion of a backup on the platform. */
-    planHostedRemove: onCluster((parts, p: { ref: HostedRef }, c) =>
-      hostedAction(parts, 'remove').plan(parts.adapter.connections, p.ref, c),
+    planHostedRemove: onCluster((deps, p: { ref: HostedRef }, c) =>
+      hostedAction(deps, 'remove').plan(deps.adapter.connections, p.ref, c),
     ),
 
     async verify({ activityId, source, decryption }: VerifyParams, context: RunContext) {
       const stored = await openSource(source, context.log);
       const format = await formatOfSource(stored);
-      const parts = threaded({ encryptor: await loadEncryptor(), decryption, format });
+      const deps = threaded({ encryptor: await loadEncryptor(), decryption, format });
       const { backup, copy } = stored;
-      if (source.kind !== 'backup' || backup === undefined || isRemote(source.vault)) {
-        return verifySource(stored, parts, context);
+      if (source.kind !== 'backup' || backup === undefined || isRemote(source.backupFolder)) {
+        return verifySource(stored, deps, context);
       }
       if (copy !== undefined) {
-        // Only the copy is verified, so the recorded result for the vault's own file stays.
-        const found = await verifySource(stored, parts, context);
-        const vault = openFolderVault(vaultOptions(source.vault, context.log));
+        // Only the copy is verified, so the recorded result for the backup folder's own file stays.
+        const found = await verifySource(stored, deps, context);
+        const backupFolder = openBackupFolder(
+          backupFolderOptions(source.backupFolder, context.log),
+        );
         if (found.error === undefined) {
           const checked = (
             now: string,
@@ -142,7 +149,7 @@ export function createOperations(options: OperationsOptions) {
             ...before,
             checked: now,
           });
-          await recordCopy(vault, source.id, copy, checked, context);
+          await recordCopy(backupFolder, source.id, copy, checked, context);
         }
         return found;
       }
@@ -150,8 +157,8 @@ export function createOperations(options: OperationsOptions) {
         { kind: 'verify', id: activityId, cluster: backup.manifest.cluster, subject: stored.name },
         context,
         (c) => {
-          const vault = openFolderVault(vaultOptions(source.vault, c.log));
-          return verifyAndIndex(backup, { ...parts, vault }, c.log, (indexing) =>
+          const backupFolder = openBackupFolder(backupFolderOptions(source.backupFolder, c.log));
+          return verifyAndIndex(backup, { ...deps, backupFolder }, c.log, (indexing) =>
             verifyBackup({ ...stored, backup }, indexing, c),
           );
         },
@@ -160,19 +167,19 @@ export function createOperations(options: OperationsOptions) {
       );
     },
 
-    /** Plans the restore of a backup in the vault, of a file, or of a backup on the platform. */
+    /** Plans the restore of a backup in the backup folder, of a file, or of a backup on the platform. */
     async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
       const { source, cluster, decryption = cluster.decryption, known, ...planOptions } = params;
       if (source.kind === 'hosted') {
         const { kind: _, ...ref } = source;
-        return withClusterParts(cluster, options, context.log, (parts) =>
-          planRestore(ref, parts, planOptions, context),
+        return withClusterDependencies(cluster, options, context.log, (deps) =>
+          planRestore(ref, deps, planOptions, context),
         );
       }
       const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
       const stored = await openSource(source, context.log);
-      return withClusterParts(cluster, options, context.log, (parts) =>
-        planWithDifferences(stored, threaded(parts, decryption), plan, context),
+      return withClusterDependencies(cluster, options, context.log, (deps) =>
+        planWithDifferences(stored, threaded(deps, decryption), plan, context),
       );
     },
 
@@ -180,49 +187,56 @@ export function createOperations(options: OperationsOptions) {
      * Deletes the planned backups one by one. Each deletion is an activity, and `activityId` is the ID of the first.
      */
     async remove(params: RemoveParams, context: RunContext) {
-      const { plans, cluster, vault: location, discard } = params;
-      const vault = await openVault(location, context.log);
+      const { plans, cluster, backupFolder: location, discard } = params;
+      const backupFolder = await openFolderOrCopies(location, context.log);
       for (const [done, plan] of plans.entries()) {
         throwIfCancelled(context.signal);
         context.progress({ phase: 'Deleting', done, total: plans.length });
         const { backup } = plan;
-        const [of, subject, backupId] = isInVault(backup)
+        const [of, subject, backupId] = isInBackupFolder(backup)
           ? [backup.manifest.cluster, backup.manifest.file, backup.manifest.id]
           : [cluster, backup.name];
         if (of === undefined) throw new Error(`Whose platform keeps ${subject}?`);
         const run = (c: RunContext) =>
           typeof of === 'string'
-            ? deleteBackup({ vault, cluster: of }, plan, c, discard)
-            : withClusterParts(of, options, c.log, (platform) =>
-                deleteBackup({ vault: platform.vault, cluster: platform.name, platform }, plan, c),
+            ? deleteBackup({ backupFolder, cluster: of }, plan, c, discard)
+            : withClusterDependencies(of, options, c.log, (platform) =>
+                deleteBackup(
+                  { backupFolder: platform.backupFolder, cluster: platform.name, platform },
+                  plan,
+                  c,
+                ),
               );
         const id = done === 0 ? params.activityId : undefined;
         await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }
       const names = plans.flatMap(({ backup }) =>
-        isInVault(backup) ? backup.manifest.cluster : [],
+        isInBackupFolder(backup) ? backup.manifest.cluster : [],
       );
-      const parts = { vault, encryptor: await loadEncryptor(), decryption: {} };
-      for (const name of new Set(names))
-        await forgetDeletedBackups({ ...parts, name }, context.log);
+      const deps = { backupFolder, encryptor: await loadEncryptor(), decryption: {} };
+      for (const name of new Set(names)) await forgetDeletedBackups({ ...deps, name }, context.log);
     },
 
     async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {
       const { plan } = restoreOptions;
       const from = isHostedPlan(plan) ? plan.backup : await openSource(source, context.log);
-      const isInLocalVault = 'open' in from && source.kind === 'backup' && !isRemote(source.vault);
+      const isInLocalBackupFolder =
+        'open' in from && source.kind === 'backup' && !isRemote(source.backupFolder);
       const isRehearsal = isHostedPlan(plan) && plan.rehearsedIn !== undefined;
       const run = asActivity(
-        (parts, _, c) => {
-          const vault = isInLocalVault
-            ? openFolderVault(vaultOptions(source.vault, c.log))
-            : parts.vault;
-          return withRestoreRecorded(isInLocalVault ? from.backup : undefined, vault, c, () =>
-            restore(from, threaded(parts, decryption), restoreOptions, c),
+        (deps, _, c) => {
+          const backupFolder = isInLocalBackupFolder
+            ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
+            : deps.backupFolder;
+          return withRestoreRecorded(
+            isInLocalBackupFolder ? from.backup : undefined,
+            backupFolder,
+            c,
+            () => restore(from, threaded(deps, decryption), restoreOptions, c),
           );
         },
         () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject: from.name }),
-        // The activity log links only to backups in a vault.
+        // The activity log links only to backups in a backup folder.
         ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
       );
       return run(restoreOptions, context);

@@ -6,7 +6,7 @@ import type { PlainSource, StoredSource } from '../core/operations/storedSource'
 import { assertMatchesManifest } from '../core/operations/verify/verifySource';
 import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
 import { VERSION } from '../core/version';
-import { loadEncryptor } from './createClusterParts';
+import { loadEncryptor } from './createClusterDependencies';
 
 /** The result of reading a backup to its end. */
 export interface ReadToEndResult {

@@ -4,7 +4,7 @@ import type { StoredSource } from '../core/operations/storedSource';
 import type { EncryptedTempFile } from '../core/ports';
 import { openEncryptedTempFile } from './state/encryptedTempFile';
 import { userFolders } from './environment/userFolders';
-import { enforceMinimumRate } from '../vault/reader';
+import { enforceMinimumRate } from '../backupFolder/reader';
 
 /** The file name that means standard input, on the command line and in a `SourceRef`. */
 export const STDIN = '-';

@@ -16,9 +16,9 @@ export interface GlobalOptions {
   verbose?: boolean;
 }
 
-/** A backup in a vault, or on the platform of a cluster. */
+/** A backup in a backup folder, or on the platform of a cluster. */
 export type ChosenBackup =
-  { vault: string; backup: Backup } | { cluster: string; hosted: HostedBackup };
+  { backupFolder: string; backup: Backup } | { cluster: string; hosted: HostedBackup };
 
 /** Everything that one invocation of the command line works with. */
 export interface Cli {

@@ -23,8 +23,8 @@ export interface Configuration {
   hint: string;
 }
 
-/** A configured vault, and the clusters that store their backups in it. */
-export interface ConfiguredVault {
+/** A configured backup folder, and the clusters that store their backups in it. */
+export interface ConfiguredBackupFolder {
   folder: string;
   clusters: readonly ClusterConfig[];
 }
@@ -43,7 +43,8 @@ export async function configurationFile(
  * Reads the configuration: `--config`, else `CLUSTER_BACKUP_CONFIG`, else the user's own file. A file in the current
  * folder is never read automatically, because the author of a repository must not choose where tokens are sent.
  *
- * @throws `cli.noConfiguration`; `config.invalid` if the file as a whole is invalid, because its defaults (vault,
+ * @throws `cli.noConfiguration`; `config.invalid` if the file as a whole is invalid, because its defaults (backup
+ * folder,
  *   encryption) would differ from the intended ones
  */
 export async function loadConfiguration(
@@ -80,12 +81,12 @@ export function requireCluster(configuration: Configuration, name: string): Clus
   });
 }
 
-/** Returns the vaults of all clusters, without duplicates. */
-export function configuredVaults(configuration: Configuration): ConfiguredVault[] {
-  const folders = new Set(configuration.clusters.map((c) => c.vault));
+/** Returns the backup folders of all clusters, without duplicates. */
+export function configuredBackupFolders(configuration: Configuration): ConfiguredBackupFolder[] {
+  const folders = new Set(configuration.clusters.map((c) => c.backupFolder));
   return [...folders].map((folder) => ({
     folder,
-    clusters: configuration.clusters.filter((c) => c.vault === folder),
+    clusters: configuration.clusters.filter((c) => c.backupFolder === folder),
   }));
 }
 

@@ -98,11 +98,11 @@ async function describeKeptBackup(
   backup: NewBackup,
 ): Promise<{ text: string; isCopied: boolean }> {
   const { config, id, isHosted } = backup;
-  const text = `The backup ${id} of "${config.name}" is kept ${isHosted ? 'on the platform' : 'in the vault'}`;
+  const text = `The backup ${id} of "${config.name}" is kept ${isHosted ? 'on the platform' : 'in the backup folder'}`;
   const targets = copyTargetsOf(backup).map(({ to }) => to);
   if (targets.length === 0) return { text: `${text}.`, isCopied: true };
-  const vault = await cli.services.openVault(config.vault, cli.context.log);
-  const backups = await vault.list(config.name).catch(() => []);
+  const backupFolder = await cli.services.openFolderOrCopies(config.backupFolder, cli.context.log);
+  const backups = await backupFolder.list(config.name).catch(() => []);
   const copies = backups.find(({ manifest }) => manifest.id === id)?.manifest.copies ?? [];
   const isDone = (to: string) => copies.some(({ at }) => at === to);
   const done = targets.filter(isDone).map(locationText);

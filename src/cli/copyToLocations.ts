@@ -76,14 +76,14 @@ export function copyBusyText(cluster: string, to: string): string {
 /** Never throws. */
 async function copyToLocation(
   operations: Operations,
-  { config: { name, vault, policy }, targets }: CopyJob,
+  { config: { name, backupFolder, policy }, targets }: CopyJob,
   target: CopyTarget,
   context: RunContext,
 ): Promise<CopyReport | undefined> {
   try {
     const reports = await operations.copyBackups(
       {
-        vault,
+        backupFolder,
         cluster: name,
         targets: [target],
         // Backups are copied only once to a location given with --to: no policy deletes them there.

@@ -180,13 +180,17 @@ async function askEncryptionPassphrase(cli: Cli, need: SecretNeed): Promise<stri
  */
 export async function warnAboutWeakPassphrase(
   cli: Cli,
-  { encryption, vault, connected }: ResolvedCluster,
+  { encryption, backupFolder, connected }: ResolvedCluster,
 ): Promise<void> {
   if (encryption.kind !== 'passphrase') return;
   const { passphrase } = encryption;
   const problem = newPassphraseProblem(passphrase);
   if (problem === undefined) return;
-  const newest = await tryOnNewestBackup(cli, { vault, cluster: connected.name }, passphrase);
+  const newest = await tryOnNewestBackup(
+    cli,
+    { backupFolder, cluster: connected.name },
+    passphrase,
+  );
   if (newest?.opens === 'present') return;
   cli.out.warn(`Choose another passphrase for "${connected.name}". ${problem}`);
 }

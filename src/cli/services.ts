@@ -1,8 +1,8 @@
 import { dirname } from 'node:path';
-import { open } from '../vault/fs/retryingFs';
+import { open } from '../backupFolder/fs/retryingFs';
 import type { Operations } from '../app/operations';
 import type { ActivityStore } from '../core/operations/activity';
-import type { Clock, Log, SystemDefinition, Vault } from '../core/ports';
+import type { Clock, Log, SystemDefinition, BackupFolder } from '../core/ports';
 import type { UserFolders } from '../app/environment/userFolders';
 import type { ParsedConfig } from '../core/config/parse';
 import type { Terminal } from './terminal/terminal';
@@ -20,7 +20,7 @@ export interface Services {
   /**
    * Returns undefined if the file does not exist.
    *
-   * @param log receives problems with the default vault
+   * @param log receives problems with the default backup folder
    */
   readConfig(file: string, log: Log): Promise<ParsedConfig | undefined>;
   /**
@@ -29,7 +29,7 @@ export interface Services {
    */
   operations(runner: Runner, file: string): Promise<Operations>;
   /** @param location a folder, or the address of copies */
-  openVault(location: string, log: Log): Promise<Vault>;
+  openFolderOrCopies(location: string, log: Log): Promise<BackupFolder>;
   activities(): Promise<ActivityStore>;
   /** Detects a file's encryption from its first bytes. */
   detectEncryption(path: string): Promise<EncryptionKind>;
@@ -62,7 +62,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     async readConfig(file, log) {
       const { readConfigFile } = await import('../app/config/configFiles');
       await (await import('../app/environment/snapMigration')).migrateFromSnap(terminal.env, log);
-      return readConfigFile(file, await systems(), (await folders()).vault);
+      return readConfigFile(file, await systems(), (await folders()).backupFolder);
     },
     async operations(runner, file) {
       const { createOperations } = await import('../app/operations');
@@ -70,7 +70,8 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       const [by, from] = [await owner(runner), dirname(file)];
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
-    openVault: async (folder, log) => (await import('../app/openVault')).openVault(folder, log),
+    openFolderOrCopies: async (folder, log) =>
+      (await import('../app/openFolderOrCopies')).openFolderOrCopies(folder, log),
     async activities() {
       const { openActivityFolder } = await import('../app/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });
@@ -80,7 +81,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       return () => (hangUp.listener = undefined);
     },
     async detectEncryption(path) {
-      const { loadEncryptor } = await import('../app/createClusterParts');
+      const { loadEncryptor } = await import('../app/createClusterDependencies');
       const file = await open(path, 'r');
       try {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);

@@ -109,7 +109,7 @@ export const coreErrors = errorTable('core', {
     category: 'usage',
     next: 'Change the label, or leave it out.',
   },
-  /** No vault contains a backup with that name, or it was deleted in the meantime. */
+  /** No backup folder contains a backup with that name, or it was deleted in the meantime. */
   unknownBackup: { category: 'usage', next: 'List the backups and choose one of them.' },
   /** The configuration file has no cluster of that name. */
   unknownCluster: {

@@ -113,7 +113,7 @@ export const manifestSchema = z.object({
       }),
     )
     .optional(),
-  /** In a copy's manifest: the ID of the source vault. */
+  /** In a copy's manifest: the ID of the source backup folder. */
   vault: z.string().optional(),
   /** A pinned backup is never pruned. */
   pin: z.boolean().optional(),

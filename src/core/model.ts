@@ -3,12 +3,12 @@ import type { Manifest } from './manifest';
 
 const MAX_LABEL_LENGTH = 200;
 
-/** Cluster names become folder names in a vault, so they must be valid on every file system. */
+/** Cluster names become folder names in a backup folder, so they must be valid on every file system. */
 export const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
 
 export type { Manifest, Rehearsal, Verification } from './manifest';
 
-/** A backup in a vault. */
+/** A backup in a backup folder. */
 export interface Backup {
   manifest: Manifest;
   /** The absolute path of the backup's file. */
@@ -179,13 +179,13 @@ export interface HostedBackup {
   where?: string;
   /** The platform's error message. */
   error?: string;
-  /** True if the backup can be downloaded to the vault now, or else the reason. */
+  /** True if the backup can be downloaded to the backup folder now, or else the reason. */
   fetch?: true | string;
   /** All other details that the platform reports. */
   facts: [name: string, value: string][];
 }
 
-/** A backup that was just made: in the vault, or on the platform. */
+/** A backup that was just made: in the backup folder, or on the platform. */
 export type MadeBackup =
   { backup: Backup; hosted?: undefined } | { hosted: HostedBackup; backup?: undefined };
 

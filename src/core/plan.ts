@@ -137,7 +137,7 @@ interface PlannedRestore {
   fingerprint: string;
 }
 
-/** What a restore of a file or a backup of a vault would do, before it is done. */
+/** What a restore of a file or a backup of a backup folder would do, before it is done. */
 export interface RestorePlan extends PlannedRestore {
   /** The backup's id, or undefined when a file was chosen. */
   backupId?: string;
@@ -184,7 +184,7 @@ export interface HostedRestorePlan extends PlannedRestore {
   asksForSecret?: undefined;
 }
 
-/** The plan for deleting a backup in a vault or on the platform. */
+/** The plan for deleting a backup in a backup folder or on the platform. */
 export interface RemovePlan<B extends Backup | HostedBackup = Backup | HostedBackup> {
   backup: B;
   items: PlanLine[];

@@ -1,4 +1,4 @@
-/** The interfaces between the core and its adapters, snapshot formats, encryption and vaults. */
+/** The interfaces between the core and its adapters, snapshot formats, encryption and backup folders. */
 export * from './ports/run';
 export * from './ports/system';
 export * from './ports/capabilities';
@@ -11,6 +11,6 @@ export * from './ports/contents';
 export * from './ports/format';
 export * from './ports/inspect';
 export * from './ports/encryption';
-export * from './ports/vault';
+export * from './ports/backupFolder';
 export * from './ports/copies';
 export * from './ports/undo';

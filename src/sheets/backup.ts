@@ -23,7 +23,7 @@ export interface BackupContext {
   time?: (iso: string) => string;
   /** Shows the addresses of copies with their options. */
   fullAddresses?: boolean;
-  vault?: string;
+  backupFolder?: string;
   system?: SystemDefinition | undefined;
   policy?: Partial<PolicyFacts> | undefined;
   /** The changes since the previous backup. */
@@ -59,7 +59,7 @@ export function backupDisplayName(
   return origin.kind === 'adopted' ? file : time(created);
 }
 
-/** Builds the sheet of a backup in a vault from its manifest. */
+/** Builds the sheet of a backup in a backup folder from its manifest. */
 export function backupSheet(
   backup: Backup,
   context: BackupContext = {},
@@ -133,10 +133,10 @@ function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
 }
 
 /** The facts that are too long for a tooltip. */
-function storageSection({ manifest }: Backup, { vault }: BackupContext): Section {
+function storageSection({ manifest }: Backup, { backupFolder }: BackupContext): Section {
   const { finished, sha256, incomplete = [], readLive = [] } = manifest;
   const facts: Fact[] = [
-    ['Vault', vault, { as: 'code' }],
+    ['Backup folder', backupFolder, { as: 'code' }],
     ['Finished', finished, { as: 'time' }],
     ['SHA-256', sha256.stored, { as: 'code' }],
     ['SHA-256 of content', sha256.content !== sha256.stored && sha256.content, { as: 'code' }],

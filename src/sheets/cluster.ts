@@ -12,7 +12,7 @@ import { BACKUP_PROBLEM_LABELS, nextBackupText } from './clusterState';
 import type { ClusterState } from './clusterState';
 import { newestRestorableTime } from './hosted';
 import type { RowSheet } from './row';
-import { backupCountText, isBackupCountUnknown, vaultLabels } from './vault';
+import { backupCountText, isBackupCountUnknown, backupFolderLabels } from './backupFolder';
 
 export const HEALTH_DISPLAY = {
   healthy: { word: 'healthy', icon: 'server-environment', tone: 'good' },
@@ -83,7 +83,7 @@ export function clusterSheet(
   const worstSeverity = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
   const warnings = clusterWarnings(cluster);
   const newest = newestBackupText(cluster, hosted, now);
-  const vault = vaultLabels(definition);
+  const backupFolder = backupFolderLabels(definition);
   const error = health.state === 'unreachable' ? health.error : undefined;
   const encryptionLabel =
     encryption !== 'none' && ('passphrase' in encryption ? 'passphrase' : 'OpenPGP keys');
@@ -112,9 +112,9 @@ export function clusterSheet(
       ['What to do', error?.next],
       ...(health.state === 'known' ? statusFacts(health.status, health.at) : []),
       ['Newest backup', newest ?? 'not loaded yet'],
-      vault && [vault.plural, backupCountText(cluster)],
-      vault && ['Vault', config.vault],
-      vault && ['Encryption', encryptionLabel || 'none'],
+      backupFolder && [backupFolder.plural, backupCountText(cluster)],
+      backupFolder && ['Backup folder', config.backupFolder],
+      backupFolder && ['Encryption', encryptionLabel || 'none'],
       ['Policy', policy && policySummary(policy)],
       ['Next backup', state?.next !== undefined && nextBackupText(state.next, now)],
       rehearsalFact(cluster, now),
@@ -147,7 +147,8 @@ function statusFacts(
 }
 
 /**
- * Returns undefined if unknown: a platform is only queried when its backups are shown, and a vault may be unreachable.
+ * Returns undefined if unknown: a platform is only queried when its backups are shown, and a backup folder may be
+ * unreachable.
  */
 function newestBackupText(
   cluster: ClusterEntry,
@@ -175,7 +176,7 @@ function policySummary({ schedules = [], manualCount, maxBackups }: PolicyConfig
   return parts.join('; ') || 'keeps every backup';
 }
 
-function rehearsalFact({ definition, backups, ...vault }: ClusterEntry, now: Date): Fact {
+function rehearsalFact({ definition, backups, ...backupFolder }: ClusterEntry, now: Date): Fact {
   const name = 'Rehearsal';
   const [last] = backups
     .flatMap(({ manifest }) => manifest.drill ?? [])
@@ -190,6 +191,6 @@ function rehearsalFact({ definition, backups, ...vault }: ClusterEntry, now: Dat
     return [name, 'runs on the platform, see the Activity view for results'];
   }
   if (!definition.loadRehearsal) return [name, "this cluster type can't be rehearsed here"];
-  const isKnown = vault.listed && !vault.vaultError;
-  return [name, isKnown ? 'none yet' : 'not known, because the vault was not read'];
+  const isKnown = backupFolder.listed && !backupFolder.backupFolderError;
+  return [name, isKnown ? 'none yet' : 'not known, because the backup folder was not read'];
 }

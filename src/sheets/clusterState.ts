@@ -4,7 +4,7 @@ import type { Activity } from '../core/operations/activity';
 import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus';
 import { applicableEntries } from '../core/sheet';
 import { localTimeText, shortTimeText } from '../text/localTime';
-import { vaultErrorLabel } from './vault';
+import { backupFolderErrorLabel } from './backupFolder';
 import type { ClusterEntry } from '../app/clusterEntry';
 
 /** A problem of a cluster that needs the user's attention. */
@@ -24,7 +24,10 @@ export interface ClusterState extends Pick<PolicyStatus, 'newest' | 'next'> {
 const SEVERITY_RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 
 /** The fields of a store entry that the state is computed from. */
-export type ClusterStateInput = Pick<ClusterEntry, 'health' | 'vaultError' | 'vaultProblems'>;
+export type ClusterStateInput = Pick<
+  ClusterEntry,
+  'health' | 'backupFolderError' | 'backupFolderProblems'
+>;
 
 /** The labels for the problems of a single backup. */
 export const BACKUP_PROBLEM_LABELS: Record<string, string> = {
@@ -54,18 +57,24 @@ export interface IdleSchedules {
  * @param idle undefined if the schedules are running, or there are none
  */
 export function clusterState(
-  { health, vaultError, vaultProblems }: ClusterStateInput,
+  { health, backupFolderError, backupFolderProblems }: ClusterStateInput,
   policyStatus: PolicyStatus | undefined,
   idle?: IdleSchedules,
 ): ClusterState {
-  const [problem] = vaultProblems;
+  const [problem] = backupFolderProblems;
   const error = health.state === 'unreachable' ? health.error : undefined;
   const status = health.state === 'known' ? health.status : undefined;
   const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
   // The cause comes before its effects.
   const lines = applicableEntries([
     idle && idleSchedulesProblem(idle),
-    vaultError && problemFromError('bad', 'vault', vaultErrorLabel(vaultError), vaultError),
+    backupFolderError &&
+      problemFromError(
+        'bad',
+        'backupFolder',
+        backupFolderErrorLabel(backupFolderError),
+        backupFolderError,
+      ),
     // If a manifest can't be read, a backup may exist.
     ...(policyStatus?.lines ?? [])
       .filter(({ code }) => code !== 'noBackup' || !problem)

@@ -2,7 +2,7 @@ import { locationText } from '../core/copies/copyAddress';
 import type { Backup } from '../core/model';
 import { listText } from '../text/figures';
 
-/** Whether a backup is in the vault and not encrypted. */
+/** Whether a backup is in the backup folder and not encrypted. */
 export function isUnencrypted({ manifest, state }: Backup): boolean {
   return manifest.encryption.kind === 'none' && state === 'present';
 }

@@ -215,7 +215,7 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
       },
       platform?.download && {
         id: 'fetch',
-        title: 'Download to Vault…',
+        title: 'Download to Backup Folder…',
         icon: 'desktop-download',
         disabled: gone || hosted.fetch !== true,
       },

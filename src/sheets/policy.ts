@@ -128,9 +128,9 @@ function fileSettingsTable(settings: readonly FileSetting[]): Table {
   };
 }
 
-/** Returns the vault, the encryption and the hooks of a cluster, without their secrets. */
+/** Returns the backup folder, the encryption and the hooks of a cluster, without their secrets. */
 export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): FileSetting[] {
-  const { own, inherited, vault, encryption } = written;
+  const { own, inherited, backupFolder, encryption } = written;
   const hooks = (name: 'before' | 'after' | 'notices', title: string): FileSetting => ({
     field: `policy.${name}`,
     title,
@@ -138,7 +138,12 @@ export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): F
     setIn: own?.[name] ? 'cluster' : inherited?.[name] ? 'file' : 'nobody',
   });
   return [
-    { field: 'backupFolder', title: 'Vault', values: [config.vault], setIn: vault },
+    {
+      field: 'backupFolder',
+      title: 'Backup folder',
+      values: [config.backupFolder],
+      setIn: backupFolder,
+    },
     {
       field: 'encryption',
       title: 'Encryption',
@@ -158,7 +163,8 @@ function hookText(hook: Hook): string {
   return new URL(hook.webhook).origin;
 }
 
-const NOT_ENCRYPTED = 'Not encrypted: anyone who can read the vault can read the secrets in it';
+const NOT_ENCRYPTED =
+  'Not encrypted: anyone who can read the backup folder can read the secrets in it';
 
 function encryptionSummary({ encryption }: ClusterConfig): string {
   if (encryption === 'none') return NOT_ENCRYPTED;

@@ -3,7 +3,7 @@ import type { EditedPolicy } from '../core/config/editPolicy';
 import { locationText } from '../core/copies/copyAddress';
 import { forecastCopies } from '../core/policy/copyForecast';
 import { prunableNow } from '../core/policy/effectivePolicy';
-import { forecastVault, storageDuringPeriod } from '../core/retention/forecastVault';
+import { forecastBackupFolder, storageDuringPeriod } from '../core/retention/forecastBackupFolder';
 import { backupDueOf } from '../core/schedule/backupDue';
 import { applicableEntries } from '../core/sheet';
 import type { Cell, Fact, Section, Table } from '../core/sheet';
@@ -39,7 +39,9 @@ function forecastStorage(
   policy: EditedPolicy,
   range: { from: Date; until: Date; name: string },
 ) {
-  const { backups: all, size } = forecastVault(policy, backups, range.from, range.until, { key });
+  const { backups: all, size } = forecastBackupFolder(policy, backups, range.from, range.until, {
+    key,
+  });
   const { now, highest } = storageDuringPeriod(all, range);
   const peak =
     highest.bytes <= now

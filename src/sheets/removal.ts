@@ -1,4 +1,4 @@
-import { isInVault } from '../core/operations/prune/deleteBackup';
+import { isInBackupFolder } from '../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../core/plan';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Sheet } from '../core/sheet';
@@ -12,7 +12,7 @@ export type NamedRemoval = RemovePlan & { name: string; cluster: string };
 
 /** The context for a terminal, which has room for all facts about a backup, and has no trash. */
 interface TerminalContext {
-  vault: string;
+  backupFolder: string;
   /** The platform's term for its groups. */
   group?: string | undefined;
   now: Date;
@@ -24,7 +24,7 @@ export function removalSheet(
   terminal?: TerminalContext,
 ): Sheet & { verdict: Notice } {
   const singlePlan = plans.length === 1 ? plans[0] : undefined;
-  const stored = plans.map(({ backup }) => backup).filter(isInVault);
+  const stored = plans.map(({ backup }) => backup).filter(isInBackupFolder);
   const hostedCount = plans.length - stored.length;
   const size = bytesText(stored.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
@@ -56,11 +56,13 @@ function backupDetails(
 ): Partial<Sheet> {
   if (terminal === undefined) {
     return {
-      facts: isInVault(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup),
+      facts: isInBackupFolder(backup) ? [['File', backup.manifest.file]] : mainHostedFacts(backup),
     };
   }
-  if (isInVault(backup)) {
-    const { facts, sections, notices, verdict } = backupSheet(backup, { vault: terminal.vault });
+  if (isInBackupFolder(backup)) {
+    const { facts, sections, notices, verdict } = backupSheet(backup, {
+      backupFolder: terminal.backupFolder,
+    });
     return { facts, sections, notices: [...applicableEntries(notices), verdict] };
   }
   // The title is not a question, because this is also the result of a dry run.

@@ -72,8 +72,9 @@ export function newHostedSheet(title: string, backup: HostedBackup, context: Hos
   const download = downloads ? backup.fetch : undefined;
   const remarks = applicableEntries([
     covers && `Covers: ${covers}`,
-    'The backup is stored on the platform, not in the vault.',
-    typeof download === 'string' && `The backup can't be downloaded to the vault: ${download}`,
+    'The backup is stored on the platform, not in the backup folder.',
+    typeof download === 'string' &&
+      `The backup can't be downloaded to the backup folder: ${download}`,
   ]);
   return {
     title,
@@ -93,7 +94,7 @@ export function newHostedSheet(title: string, backup: HostedBackup, context: Hos
     actions: [
       download === true && {
         id: 'download',
-        title: 'Download to Vault',
+        title: 'Download to Backup Folder',
         command: `cluster-backup hosted download ${cluster} ${id}`,
       },
     ],

@@ -26,7 +26,7 @@ export function notSearchedText(part: NotSearched): string {
     case 'notBrowsable':
       return "backups that can't be browsed";
     case 'noBackups':
-      return 'no backups in the vault';
+      return 'no backups in the backup folder';
   }
 }
 

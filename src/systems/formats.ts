@@ -1,5 +1,5 @@
 import type { FileKind, FormatInfo, Packing, SnapshotFormat } from '../core/ports';
-import { open } from '../vault/fs/retryingFs';
+import { open } from '../backupFolder/fs/retryingFs';
 import { systems } from './registry';
 import { snapshotErrors } from './shared/snapshotErrors';
 import { isTar } from './shared/tar/tarHeaders';

@@ -87,8 +87,8 @@ export function skippedFilesText({ binary, large }: { binary: number; large: num
 export function copiesText({ place, own, count, bytes, most }: CopyFigures, span: string): string {
   const now = `${counted(count, 'copy', 'copies')} expected now, ${bytesText(bytes)}`;
   const rule = own
-    ? 'This location has its own “keep” setting. Copies of backups that are no longer in the vault are not counted.'
-    : 'Copies are kept as long as the backups in the vault.';
+    ? 'This location has its own “keep” setting. Copies of backups that are no longer in the backup folder are not counted.'
+    : 'Copies are kept as long as the backups in the backup folder.';
   return `${place}: ${now}; up to ${bytesText(most)} within the ${span}. ${rule}`;
 }
 

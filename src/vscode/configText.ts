@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { writeFileAtomic } from '../vault/fs/retryingFs';
+import { writeFileAtomic } from '../backupFolder/fs/retryingFs';
 import { readConfigText as readStoredText } from '../app/config/configFiles';
 import { configErrors } from '../core/config/configErrors';
 import { encodeText } from '../core/config/textFile';

@@ -3,7 +3,7 @@ import type { CopyTarget } from '../core/config/policy';
 import { noCopiesReason } from '../core/policy/hostedPolicy';
 import { listText } from '../text/figures';
 import type { ClusterEntry } from './store/clusterStore';
-import { vaultLabels } from '../sheets/vault';
+import { backupFolderLabels } from '../sheets/backupFolder';
 
 type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition'>;
 
@@ -12,23 +12,23 @@ type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition'>;
  * configuration names locations for all clusters.
  */
 export function copyTargets({ config, definition }: ClusterInfo): readonly CopyTarget[] {
-  return vaultLabels(definition) === undefined ? [] : (config.policy?.copies ?? []);
+  return backupFolderLabels(definition) === undefined ? [] : (config.policy?.copies ?? []);
 }
 
 /**
  * Describes what was copied, and what can't be copied.
  *
- * @param locations the addresses that the whole vault was copied to
+ * @param locations the addresses that the whole backup folder was copied to
  */
 export function copiedText(
   { config, definition, backups }: ClusterInfo & Pick<ClusterEntry, 'backups'>,
   locations: readonly string[],
 ): string {
-  const noun = vaultLabels(definition)?.plural.toLowerCase() ?? 'backups';
+  const noun = backupFolderLabels(definition)?.plural.toLowerCase() ?? 'backups';
   const done =
     backups.length === 0
-      ? `Nothing was copied: there are no ${noun} of ${config.name} in the vault.`
-      : `The ${noun} of ${config.name} in the vault are also stored at ${listText(locations.map(locationText))}.`;
+      ? `Nothing was copied: there are no ${noun} of ${config.name} in the backup folder.`
+      : `The ${noun} of ${config.name} in the backup folder are also stored at ${listText(locations.map(locationText))}.`;
   const onPlatform = noCopiesReason(definition, config.policy?.mode);
   return onPlatform === undefined ? done : `${done} ${onPlatform}`;
 }

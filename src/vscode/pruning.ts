@@ -8,7 +8,7 @@ import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 
 type ClusterInfo = Pick<ClusterEntry, 'definition' | 'config'>;
 
-/** Whether a cluster's policy applies to backups on the platform instead of the vault. */
+/** Whether a cluster's policy applies to backups on the platform instead of the backup folder. */
 export function prunesOnPlatform({ definition, config }: ClusterInfo): boolean {
   return isHostedMode({ definition }, config.policy?.mode);
 }
@@ -20,7 +20,7 @@ export function canPrune({ definition, config }: ClusterInfo): boolean {
 }
 
 /**
- * Returns where the policy's backups are. A platform may need secrets for this; a vault does not.
+ * Returns where the policy's backups are. A platform may need secrets for this; a backup folder does not.
  *
  * @throws `config.secretMissing`
  */
@@ -29,8 +29,8 @@ export async function resolvePruneTarget(
   entry: ClusterEntry,
   lookup: SecretLookup,
 ): Promise<PolicyLocation> {
-  const { name, vault, policy } = entry.config;
-  if (!prunesOnPlatform(entry)) return { vault, cluster: name };
+  const { name, backupFolder, policy } = entry.config;
+  if (!prunesOnPlatform(entry)) return { backupFolder, cluster: name };
   return { cluster: await store.resolve(entry, lookup), mode: policy?.mode };
 }
 

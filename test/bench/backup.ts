@@ -35,11 +35,11 @@ async function curlAndGpg(address: string, folder: string): Promise<void> {
   await rm(home, { recursive: true });
 }
 
-/** Runs the complete backup pipeline: hash, verify, encrypt, vault, manifest. */
+/** Runs the complete backup pipeline: hash, verify, encrypt, backup folder, manifest. */
 async function ours(address: string, folder: string): Promise<void> {
   const place = {
     folder,
-    vault: join(folder, `vault-${process.pid}`),
+    backupFolder: join(folder, `vault-${process.pid}`),
     activities: join(folder, 'activities'),
     remove: () => Promise.resolve(),
   };
@@ -52,7 +52,7 @@ async function ours(address: string, folder: string): Promise<void> {
     silentLog,
   );
   await operations.call('backup', { cluster, origin: { kind: 'manual' } }, { own: true });
-  await rm(place.vault, { recursive: true });
+  await rm(place.backupFolder, { recursive: true });
 }
 
 /** Compares a backup with curl and gpg, on the same real Consul with 200,000 keys. */

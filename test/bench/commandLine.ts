@@ -24,8 +24,8 @@ export async function bench(): Promise<BenchRow[]> {
     const file = join(home.path, 'cluster-backup.jsonc');
     const prod = { system: 'consul', address: `unix://${home.path}/unused.sock` };
     await writeFile(file, JSON.stringify({ clusters: { prod } }));
-    const vault = join(repositoryRoot, 'test/support/stored/version1/vault');
-    await cp(vault, join(home.path, 'vault'), { recursive: true });
+    const backupFolder = join(repositoryRoot, 'test/support/stored/version1/vault');
+    await cp(backupFolder, join(home.path, 'vault'), { recursive: true });
     const rows: BenchRow[] = [];
     for (const line of [...WITH_TARGET, ...WITHOUT_TARGET]) {
       const args = line.split(' ').map((word) => (word === 'FILE' ? file : word));

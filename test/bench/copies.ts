@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensureDebianPackage } from '../programs/debian';
 import { startS3 } from '../programs/storage/s3Server';
-import { openCopies } from '../../src/vault/copies/openCopies';
+import { openCopies } from '../../src/backupFolder/copies/openCopies';
 import { runMeasuredTask, measure, sideBySide } from './measure';
 import type { BenchRow } from './measure';
 

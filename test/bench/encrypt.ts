@@ -11,7 +11,7 @@ import { ulid } from 'ulid';
 import { ensureGpg } from '../programs/tools/gpg';
 import { ensureNewerGpg } from '../programs/tools/newerGpg';
 import { createEncryptor } from '../../src/openpgp/encryptor';
-import { openFolderVault } from '../../src/vault/folderVault';
+import { openBackupFolder } from '../../src/backupFolder/backupFolder';
 import { runMeasuredTask, benchFolder, measure, sideBySide, type BenchRow } from './measure';
 
 const READ_BYTES = 256 * 1024;
@@ -19,7 +19,7 @@ const MEGABYTES = 112;
 const passphrase = 'bench';
 const run = promisify(execFile);
 
-/** Compares encrypting into a vault, and decrypting, with gpg without compression. */
+/** Compares encrypting into a backup folder, and decrypting, with gpg without compression. */
 export async function bench(): Promise<BenchRow[]> {
   const gpg = await ensureGpg();
   const plain = await randomFile();
@@ -53,7 +53,7 @@ export async function bench(): Promise<BenchRow[]> {
       unit: 'ms',
     });
     return [
-      against('encrypt into a vault', encrypt),
+      against('encrypt into a backup folder', encrypt),
       against('decrypt', decrypt),
       {
         ...against('decrypt what gpg 2.4 writes (OCB)', decryptOcb),
@@ -89,9 +89,9 @@ async function encryptToFile(plain: string, target: string): Promise<void> {
 
 /** Encrypts as a backup does, including the checksum and the sync. */
 async function encrypt(plain: string, folder: string): Promise<void> {
-  const vault = openFolderVault({ folder, clock: { now: () => new Date() } });
+  const backupFolder = openBackupFolder({ folder, clock: { now: () => new Date() } });
   const [id, created] = [ulid(), new Date()];
-  const writer = await vault.create({ id, cluster: 'bench', created, ending: '.snap.gpg' });
+  const writer = await backupFolder.create({ id, cluster: 'bench', created, ending: '.snap.gpg' });
   const request = { kind: 'passphrase' as const, passphrase };
   const { stream } = await createEncryptor().encrypt(read(plain), request);
   for await (const chunk of stream) await writer.write(chunk as Buffer);
@@ -107,7 +107,7 @@ async function encrypt(plain: string, folder: string): Promise<void> {
     sha256: {},
     encryption: { kind: 'passphrase' },
   });
-  await vault.remove(id);
+  await backupFolder.remove(id);
 }
 
 async function decrypt(path: string): Promise<void> {

@@ -4,10 +4,10 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { withClusterParts } from '../../src/app/createClusterParts';
+import { withClusterDependencies } from '../../src/app/createClusterDependencies';
 import type { Backup } from '../../src/core/model';
 import { backUp } from '../../src/core/operations/backup/backup';
-import { INDEX_FILE } from '../../src/vault/names';
+import { INDEX_FILE } from '../../src/backupFolder/names';
 import { clusterAt, silentLog } from '../integration/operations/support';
 import { startConsul } from '../programs/consul/server';
 import { repositoryRoot } from '../programs/folders';
@@ -30,14 +30,14 @@ const keyName = (i: number) =>
 async function makeBackup(address: string, folder: string): Promise<Backup> {
   const state = join(folder, 'state');
   const remove = () => Promise.resolve();
-  const place = { folder, vault: join(folder, 'vault'), activities: state, remove };
+  const place = { folder, backupFolder: join(folder, 'vault'), activities: state, remove };
   const fields = { encryption: { passphrase: { secret: 'x' } } };
   const cluster = await clusterAt(place, address, fields, { 'encryption.passphrase': PASSPHRASE });
   const { signal } = new AbortController();
   const clock = { now: () => new Date() };
   const context = { signal, clock, log: silentLog, progress: () => undefined };
-  const { backup } = await withClusterParts(cluster, { env: {}, state }, silentLog, (parts) =>
-    backUp(parts, {}, context),
+  const { backup } = await withClusterDependencies(cluster, { env: {}, state }, silentLog, (deps) =>
+    backUp(deps, {}, context),
   );
   if (backup === undefined) throw new Error('No backup was made.');
   return backup;

@@ -1,9 +1,9 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
-import type { VaultRetention } from '../../src/core/config/policy';
+import type { FolderRetention } from '../../src/core/config/policy';
 import { planPrune } from '../../src/core/operations/prune/prune';
-import { openFolderVault } from '../../src/vault/folderVault';
+import { openBackupFolder } from '../../src/backupFolder/backupFolder';
 import { benchFolder, measure, runMeasuredTask } from './measure';
 import type { BenchRow } from './measure';
 
@@ -11,7 +11,7 @@ const BACKUPS = 10_000;
 const LIMIT_MS = 2_000;
 const NOW = new Date('2026-11-22T12:00:00Z');
 
-const POLICY: VaultRetention = {
+const POLICY: FolderRetention = {
   timeZone: 'Europe/Berlin',
   schedules: [
     { interval: '1h', count: 24 },
@@ -28,7 +28,7 @@ const POLICY: VaultRetention = {
 export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(await benchFolder(), 'vault-'));
   try {
-    await fillVault(folder);
+    await fillBackupFolder(folder);
     const { ms } = await measure(__filename, 'plan', folder);
     const what = `Planning a prune of ${BACKUPS.toLocaleString('en')} backups`;
     return [{ what, floor: 'the limit', floorValue: LIMIT_MS, ours: ms, unit: 'ms', atMost: 1 }];
@@ -42,15 +42,15 @@ async function plan(folder = ''): Promise<void> {
   const ignore = () => undefined;
   const log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
   const { items } = await planPrune(
-    { vault: openFolderVault({ folder, clock }), cluster: 'prod', policy: POLICY },
+    { backupFolder: openBackupFolder({ folder, clock }), cluster: 'prod', policy: POLICY },
     { clock, log, progress: ignore, signal: new AbortController().signal },
   );
   if (items.length !== BACKUPS) throw new Error(`The plan has ${items.length} backups.`);
 }
 
-/** Fills a vault with hourly backups and realistic manifests. */
-async function fillVault(vault: string): Promise<void> {
-  const folder = join(vault, 'prod');
+/** Fills a backup folder with hourly backups and realistic manifests. */
+async function fillBackupFolder(backupFolder: string): Promise<void> {
+  const folder = join(backupFolder, 'prod');
   await mkdir(folder, { recursive: true });
   for (let at = 0; at < BACKUPS; at++) {
     const created = new Date(NOW.getTime() - at * 3_600_000).toISOString();

@@ -11,7 +11,7 @@ import type {
   WholeAdapter,
 } from '../../src/core/ports';
 
-/** An adapter whose backups are stored in a vault and restored from it. */
+/** An adapter whose backups are stored in a backup folder and restored from it. */
 type Adapter = WholeAdapter | ItemisedAdapter;
 
 /** A running cluster to test the adapter contract against. */

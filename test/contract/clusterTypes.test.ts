@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync, readdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
-import { isItemised, restoresFromVault } from '../../src/core/ports';
-import { restoresFromVault as offersRestore } from '../../src/sheets/vault';
+import { isItemised, restoresFromBackupFolder } from '../../src/core/ports';
+import { restoresFromBackupFolder as offersRestore } from '../../src/sheets/backupFolder';
 import { systems } from '../../src/systems/registry';
 
 const source = join(__dirname, '../../../src');
@@ -78,14 +78,14 @@ describe('The cluster types', () => {
       const cluster = { name: 'prod', system: id, connection: CONNECTION, secrets: {} };
       const adapter = create(cluster, {}, { state: join(tmpdir(), 'unused') });
       await adapter.close();
-      const hasVaultMode = capabilities.modes.some(({ hosted }) => hosted !== true);
+      const hasBackupFolderMode = capabilities.modes.some(({ hosted }) => hosted !== true);
       const hasHostedMode = capabilities.modes.some(({ hosted }) => hosted === true);
-      assert.equal(hasVaultMode, adapter.backup !== undefined);
-      assert.equal(hasVaultMode, format !== undefined);
+      assert.equal(hasBackupFolderMode, adapter.backup !== undefined);
+      assert.equal(hasBackupFolderMode, format !== undefined);
       assert.equal(hasHostedMode, capabilities.hosted !== undefined);
       const walker = (await format?.load())?.walker;
       assert.equal(capabilities.inside !== undefined, walker !== undefined);
-      assert.equal(offersRestore(definition), restoresFromVault(adapter));
+      assert.equal(offersRestore(definition), restoresFromBackupFolder(adapter));
       assert.equal(capabilities.inside?.restores === true, isItemised(adapter, { only: [] }));
     });
   }
@@ -95,7 +95,7 @@ describe('The cluster types', () => {
     assert.deepEqual(packings.sort(), ['any', 'gzip', 'tar']);
   });
 
-  it('name only their own modes for the vault as fallbacks of a safety backup', () => {
+  it('name only their own modes for the backup folder as fallbacks of a safety backup', () => {
     for (const { modes } of systems.map(({ capabilities }) => capabilities)) {
       for (const fallback of modes.flatMap(({ safetyFallback }) => safetyFallback ?? [])) {
         assert.ok(

@@ -87,7 +87,7 @@ describe('A person with DC/OS Enterprise', function () {
 
   it('exports the Marathon groups to the backup folder, and opens the export as text', async () => {
     const list = workbench.quickPickItem('Export Now');
-    await workbench.contextMenu(VIEW, /^Exports in the Vault/, 'Back Up Now…', list);
+    await workbench.contextMenu(VIEW, /^Exports in the Backup Folder/, 'Back Up Now…', list);
     await workbench.pick('Label');
     await workbench.answer('friday', { expect: 'Export prod' });
     await workbench.pick('Export Now');
@@ -95,7 +95,7 @@ describe('A person with DC/OS Enterprise', function () {
     const files = await readdir(join(workbench.folder, 'home'), { recursive: true });
     assert.equal(files.filter((file) => /\.marathon\.json\.gpg$/.test(file)).length, 1);
     await workbench.hideNotifications();
-    await workbench.expand(VIEW, /^Exports in the Vault/);
+    await workbench.expand(VIEW, /^Exports in the Backup Folder/);
     await (await workbench.row(VIEW, /^friday/)).click();
     await workbench.page.getByText('/monitoring/prometheus').first().waitFor();
     await workbench.page.locator('.tab', { hasText: /^Export of prod .*not a backup/ }).waitFor();

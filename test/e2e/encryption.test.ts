@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { waitFor } from '../programs/wait';
-import { writeSampleBackup } from '../support/editor/vaultBackups';
-import { keysContent, writeBackupOfDay } from '../support/snapshots/inVault';
+import { writeSampleBackup } from '../support/editor/folderBackups';
+import { keysContent, writeBackupOfDay } from '../support/snapshots/inBackupFolder';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
@@ -17,7 +17,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   before(async () => {
     // Nothing here needs the cluster.
     const prod = { system: 'consul', address: 'unix:///nobody/consul.sock' };
-    const config = JSON.stringify({ vault: 'vault', clusters: { prod } }, null, 2);
+    const config = JSON.stringify({ backupFolder: 'vault', clusters: { prod } }, null, 2);
     workbench = await openWorkbench({ files: { 'cluster-backup.jsonc': config } });
     for (const hours of [1, 2]) {
       const created = new Date(Date.now() - hours * 3_600_000);
@@ -102,13 +102,13 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   });
 
   it('searches all backups for a password, and sees what was not searched', async () => {
-    const vault = join(workbench.workspace, 'vault');
+    const backupFolder = join(workbench.workspace, 'vault');
     for (const [day, password] of ['hunter2', 'hunter2', 'other', 'hunter2'].entries()) {
       const content = await keysContent({
         'app/dsn': `me:${password}@db`,
         'db/password': day < 2 ? password : 'new',
       });
-      await writeBackupOfDay([vault, 'prod'], day + 1, content, { passphrase: SECOND });
+      await writeBackupOfDay([backupFolder, 'prod'], day + 1, content, { passphrase: SECOND });
     }
     await workbench.page.keyboard.press('Escape');
     await workbench.runCommand('Cluster Backup: Search All Backups…');
@@ -137,10 +137,10 @@ describe('A person who encrypts the backups of an existing cluster', function ()
 
   it('opens the cluster at a time in a window without a folder', async () => {
     const { page, folder, server } = workbench;
-    const vault = join(folder, 'other-vault');
-    await writeBackupOfDay([vault, 'prod'], 2, await keysContent({ limits: 'burst=50' }));
+    const backupFolder = join(folder, 'other-vault');
+    await writeBackupOfDay([backupFolder, 'prod'], 2, await keysContent({ limits: 'burst=50' }));
     const address = `unix://${join(folder, 'none.sock')}`;
-    const clusters = { prod: { system: 'consul', address, vault } };
+    const clusters = { prod: { system: 'consul', address, backupFolder } };
     const own = join(folder, 'home', '.config', 'cluster-backup');
     await mkdir(own, { recursive: true });
     await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));

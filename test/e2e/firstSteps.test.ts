@@ -124,8 +124,8 @@ describe('A new user with a Consul cluster', function () {
       timeoutMs: 30_000,
     });
     await tab.dragTo(await workbench.row(VIEW, /^prod/));
-    await workbench.pick('Import into Vault');
-    await workbench.notification('in the vault of prod');
+    await workbench.pick('Import into Backup Folder');
+    await workbench.notification('in the backup folder of prod');
     await workbench.hideNotifications();
   });
 
@@ -139,8 +139,8 @@ describe('A new user with a Consul cluster', function () {
       timeoutMs: 30_000,
     });
     await tab.dragTo(await workbench.row(VIEW, /^prod/));
-    await workbench.pick('Import into Vault');
-    const told = await workbench.notification(`can't be used as a file name in a vault`);
+    await workbench.pick('Import into Backup Folder');
+    const told = await workbench.notification(`can't be used as a file name in a backup folder`);
     assert.match(await told.innerText(), /\[friend\]\u200b\(command:workbench\.action\.quit\)/);
     assert.equal(await told.locator('.notification-list-item-message a').count(), 0);
     await workbench.hideNotifications();

@@ -21,7 +21,7 @@ describe('A person with Docker UCP', function () {
     const encryption = { passphrase: { env: 'PASSPHRASE' } };
     workbench = await openWorkbench({
       files: {
-        'cluster-backup.jsonc': JSON.stringify({ vault: './vault', encryption, clusters }),
+        'cluster-backup.jsonc': JSON.stringify({ backupFolder: './vault', encryption, clusters }),
       },
       env: { PASSPHRASE: 'correct horse battery' },
       // Only in this network are the controllers reachable at their swarm addresses.

@@ -87,7 +87,7 @@ describe('A person with a project on Upsun', function () {
     site.upsun.hold(false);
     const told = await workbench.notification('Backed up shop');
     const made = site.backups('main')[0]?.id ?? '';
-    assert.match(await told.innerText(), new RegExp(`as ${made}.*not in the vault`, 's'));
+    assert.match(await told.innerText(), new RegExp(`as ${made}.*not in the backup folder`, 's'));
     await workbench.row(VIEW, new RegExp(`ready · .* · manual · consistent · ${made}$`));
     await workbench.row(VIEW, /^main4/);
     assert.ok(!(await workbench.hasRow(VIEW, going)));

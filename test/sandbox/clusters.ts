@@ -71,7 +71,7 @@ export async function startClusters(
 
 function configurationText(clusters: readonly SampleCluster[]): string {
   const entries = Object.fromEntries(clusters.map(({ name, entry }) => [name, entry]));
-  const configuration = { vault: './backups', copies: ['./copies'], clusters: entries };
+  const configuration = { backupFolder: './backups', copies: ['./copies'], clusters: entries };
   const text = JSON.stringify(configuration, null, 2);
   return text.replace('{', '{\n  // This folder is deleted when the sandbox stops.');
 }

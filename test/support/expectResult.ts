@@ -3,10 +3,10 @@ import type { Backup, HostedBackup, MadeBackup } from '../../src/core/model';
 import { isHostedPlan } from '../../src/core/plan';
 import type { AnyPlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
 
-/** Asserts that the backup is in the vault, and returns it. */
+/** Asserts that the backup is in the backup folder, and returns it. */
 export async function expectStored(made: Promise<MadeBackup>): Promise<Backup> {
   const { backup } = await made;
-  assert.ok(backup, 'it came into the vault');
+  assert.ok(backup, 'it came into the backup folder');
   return backup;
 }
 

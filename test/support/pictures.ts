@@ -7,7 +7,7 @@ import { startEngine } from '../programs/docker/engine';
 import { repositoryRoot } from '../programs/folders';
 import { seed } from '../sandbox/seed';
 import { startDcosMockCluster, startUpsunMockCluster } from '../sandbox/mockClusters';
-import { openFolderVault } from '../../src/vault/folderVault';
+import { openBackupFolder } from '../../src/backupFolder/backupFolder';
 import { clusterAt, createTestFolders, silentLog } from '../integration/operations/support';
 import type { TestFolders } from '../integration/operations/support';
 import { installUcp } from '../mocks/ucp/image';
@@ -26,7 +26,7 @@ type TakeScreenshot = (window: Workbench, name: string) => Promise<void>;
 
 /** Creates a few weeks of history, with labeled and scheduled backups. */
 async function createEarlierBackups(place: TestFolders, address: string): Promise<void> {
-  const { activities, folder, vault } = place;
+  const { activities, folder, backupFolder } = place;
   const operations = createOperations({ activities, state: folder, by: 'pictures', env: {} });
   const cluster = await clusterAt(place, address, {}, {}, 'production');
   const [signal, clock] = [new AbortController().signal, { now: () => new Date() }];
@@ -36,7 +36,7 @@ async function createEarlierBackups(place: TestFolders, address: string): Promis
     const origin = label === undefined ? made : ({ kind: 'manual' } as const);
     const { manifest } = await expectStored(operations.backup({ cluster, origin, label }, context));
     const created = new Date(Date.now() - days * DAY).toISOString();
-    await openFolderVault({ folder: vault, clock }).update(manifest.id, (was) => ({
+    await openBackupFolder({ folder: backupFolder, clock }).update(manifest.id, (was) => ({
       ...was,
       created,
       ...change,
@@ -62,7 +62,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
   ];
   const clusters = { production: { system: 'consul', address, policy: { schedules } } };
   const window = await openWorkbench({
-    files: { [CONFIG]: JSON.stringify({ vault: place.vault, clusters }) },
+    files: { [CONFIG]: JSON.stringify({ backupFolder: place.backupFolder, clusters }) },
     settings: { 'clusterBackup.schedules.run': true },
   });
   const page = window.customEditorFrame();
@@ -105,7 +105,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     await shoot(window, 'policy');
 
     await window.runCommand('View: Close All Editors');
-    const folder = join(place.vault, 'production');
+    const folder = join(place.backupFolder, 'production');
     const damaged =
       (await readdir(folder)).find((name) => /release-4\.2.*\.snap$/.test(name)) ?? '';
     const file = await open(join(folder, damaged), 'r+');

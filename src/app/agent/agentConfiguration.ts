@@ -20,8 +20,8 @@ import { readConfigFile, readConfigText } from '../config/configFiles';
 export interface AgentConfigurationOptions {
   /** Returns the absolute paths of the current configuration files. */
   files: () => readonly string[] | Promise<readonly string[]>;
-  /** The absolute vault folder for files that name no vault. */
-  defaultVault: string;
+  /** The absolute backup folder for files that name no backup folder. */
+  defaultBackupFolder: string;
   log: Log;
 }
 
@@ -40,8 +40,8 @@ export interface AgentConfiguration {
    * `AgentCluster`
    */
   find(key: string): ClusterConfig | undefined;
-  /** Returns all clusters in the vaults that a cluster with a policy uses, by vault folder. */
-  vaults(): Map<string, { name: string; system: string }[]>;
+  /** Returns all clusters in the backup folders that a cluster with a policy uses, by backup folder. */
+  backupFolders(): Map<string, { name: string; system: string }[]>;
   /**
    * Returns the environment variables that contain secrets: those named in the files, and those that systems read
    * directly.
@@ -57,7 +57,7 @@ interface LoadedFile {
 }
 
 export function createAgentConfiguration(options: AgentConfigurationOptions): AgentConfiguration {
-  const { defaultVault, log } = options;
+  const { defaultBackupFolder, log } = options;
   let loadedFiles = new Map<string, LoadedFile>();
   const all = () => [...loadedFiles.values()].flatMap(({ clusters }) => clusters);
   const withPolicy = () => all().filter(({ policy }) => policy !== undefined);
@@ -66,7 +66,7 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
     const stamp = await fileStamp(file);
     const before = loadedFiles.get(file);
     if (before?.stamp === stamp) return before;
-    const parsed = await readConfigFile(file, systems, defaultVault);
+    const parsed = await readConfigFile(file, systems, defaultBackupFolder);
     if (parsed === undefined) {
       throw configErrors.unreadable({ message: `There is no configuration file ${file}.` });
     }
@@ -97,7 +97,8 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
       const previous = wasValid
         ? before?.clusters.find((config) => config.name === name)
         : undefined;
-      const config = previous ?? (await readInvalidEntry(file, name, { systems, defaultVault }));
+      const config =
+        previous ?? (await readInvalidEntry(file, name, { systems, defaultBackupFolder }));
       if (config?.policy === undefined) {
         log.warn(problemText);
         continue;
@@ -130,13 +131,13 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
       }));
     },
     find: (key) => all().find((config) => policyKey(config) === key),
-    vaults() {
-      const folders = new Set(withPolicy().map(({ vault }) => vault));
+    backupFolders() {
+      const folders = new Set(withPolicy().map(({ backupFolder }) => backupFolder));
       return new Map(
         [...folders].map((folder) => [
           folder,
           all()
-            .filter(({ vault, system }) => vault === folder && system !== '')
+            .filter(({ backupFolder, system }) => backupFolder === folder && system !== '')
             .map(({ name, system }) => ({ name, system })),
         ]),
       );
@@ -202,29 +203,32 @@ const fileShape = z.object({
 });
 
 /**
- * Reads the vault and the policy of an invalid cluster entry, so that its status can still be reported to the right
- * recipients. Never run an operation with the result.
+ * Reads the backup folder and the policy of an invalid cluster entry, so that its status can still be reported to the
+ * right recipients. Never run an operation with the result.
  *
  * @returns undefined if the entry has no policy
  */
 export async function readInvalidEntry(
   file: string,
   name: string,
-  options: { systems: readonly SystemDefinition[]; defaultVault: string },
+  options: { systems: readonly SystemDefinition[]; defaultBackupFolder: string },
 ): Promise<ClusterConfig | undefined> {
   const text = (await readConfigText(file))?.text ?? '';
   const read: unknown = parse(text, [], { allowTrailingComma: true });
   const { clusters, ...defaults } = fileShape.parse(read);
   const entry = clusters[name] ?? {};
   if (entry.policy === undefined && defaults.policy === undefined) return undefined;
-  const vault = writtenBackupFolder(entry) ?? writtenBackupFolder(defaults);
+  const backupFolder = writtenBackupFolder(entry) ?? writtenBackupFolder(defaults);
   const system = options.systems.find(({ id }) => id === entry.system);
   return {
     name,
     // Empty if the cluster type is unknown.
     system: system?.id ?? '',
     file,
-    vault: vault === undefined ? options.defaultVault : resolveConfigPath(file, vault),
+    backupFolder:
+      backupFolder === undefined
+        ? options.defaultBackupFolder
+        : resolveConfigPath(file, backupFolder),
     encryption: 'none',
     policy: validPolicyOrNotices({ ...defaults.policy, ...entry.policy }, system),
     connection: {},

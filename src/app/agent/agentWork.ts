@@ -9,15 +9,15 @@ import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '..
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
 import { isHostedMode } from '../../core/policy/hostedPolicy';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { vaultErrors } from '../../vault/errors';
+import { backupFolderErrors } from '../../backupFolder/errors';
 import type { Operations } from '../operations';
-import type { PolicyLocation, VaultLocation } from '../operations/policyOperations';
+import type { PolicyLocation, BackupFolderLocation } from '../operations/policyOperations';
 import { resolveCluster } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { AgentConfiguration } from './agentConfiguration';
 import { ListingGuard } from './listingGuard';
-import type { RunnerKind } from '../../vault/runners';
-import { recordRunner } from '../../vault/runners';
+import type { RunnerKind } from '../../backupFolder/runners';
+import { recordRunner } from '../../backupFolder/runners';
 
 /** The operations that the agent calls. In the editor, they run in separate processes. */
 export type AgentOperations = Pick<
@@ -27,7 +27,7 @@ export type AgentOperations = Pick<
   | 'scheduledCheck'
   | 'copyBackups'
   | 'rehearse'
-  | 'cleanUpVault'
+  | 'cleanUpBackupFolder'
   | 'policyBackups'
   | 'resume'
 >;
@@ -40,7 +40,7 @@ export interface AgentWorkOptions {
   clock: Clock;
   log: Log;
   listings?: ListingGuard;
-  /** Recorded in the vault, for `doctor`. */
+  /** Recorded in the backup folder, for `doctor`. */
   runner?: RunnerKind;
 }
 
@@ -50,7 +50,7 @@ const DEFAULT_VERIFY_MB_PER_SECOND = 50;
 /** Implements the agent's work with the operations. Secrets are looked up for each run and not kept afterwards. */
 export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const { configuration, operations, lookup, clock, log, listings = new ListingGuard() } = options;
-  /** The keys of clusters that have had backups in their vault. */
+  /** The keys of clusters that have had backups in their backup folder. */
   const clustersWithBackups = new Set<string>();
   const recordRunnerIfDue = options.runner && createRunnerRecorder(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
@@ -74,7 +74,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const policyLocationOf = async (config: ClusterConfig): Promise<PolicyLocation> =>
     isHosted(config)
       ? { cluster: await resolveWithSecrets(config), mode: config.policy?.mode }
-      : { vault: config.vault, cluster: config.name };
+      : { backupFolder: config.backupFolder, cluster: config.name };
 
   return {
     async clusters() {
@@ -89,18 +89,18 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       });
     },
 
-    watch: (changed) => listings.watch(() => configuration.vaults().keys(), changed),
+    watch: (changed) => listings.watch(() => configuration.backupFolders().keys(), changed),
 
     async backups(cluster) {
       if (cluster.unread) return backupsOfInvalidEntry(cluster);
       const config = configOf(cluster);
       const location = await policyLocationOf(config);
-      if ('vault' in location) await listings.probe(location.vault);
+      if ('backupFolder' in location) await listings.probe(location.backupFolder);
       const backups = await listings.listWithTimeout(locationNameOf(config), (signal) =>
         operations.policyBackups(location, context(signal)),
       );
       recordRunnerIfDue?.(config);
-      if (!('vault' in location)) return backups;
+      if (!('backupFolder' in location)) return backups;
       if (backups.length > 0) clustersWithBackups.add(cluster.key);
       else if (clustersWithBackups.has(cluster.key)) await assertClusterFolderExists(location);
       return backups;
@@ -137,7 +137,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       listings.assertResponsive(locationNameOf(config));
       return operations.scheduledCheck(
         {
-          vault: config.vault,
+          backupFolder: config.backupFolder,
           cluster: config.name,
           id,
           decryption: await decryptionOf(config),
@@ -149,15 +149,16 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     },
 
     async copy(cluster, to, signal, reportProgress) {
-      const { vault, name, policy } = configOf(cluster);
-      listings.assertResponsive(vault);
+      const { backupFolder, name, policy } = configOf(cluster);
+      listings.assertResponsive(backupFolder);
       const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
       const reports = await operations.copyBackups(
-        { vault, cluster: name, targets, policy, scheduled: true },
+        { backupFolder, cluster: name, targets, policy, scheduled: true },
         context(signal, reportProgress),
       );
       const error = reports?.find((report) => report.error !== undefined)?.error;
-      // Another process or vault is copying to this location. That is no failure: the copy is tried again later.
+      // Another process or backup folder is copying to this location. That is no failure: the copy is tried again
+      // later.
       if (reports === undefined || error?.code === 'vault.locked') return false;
       if (error !== undefined) throw fromErrorInfo(error);
       return true;
@@ -165,8 +166,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
 
     async rehearse(cluster, id, signal, reportProgress) {
       const config = configOf(cluster);
-      listings.assertResponsive(config.vault);
-      const source = { kind: 'backup', vault: config.vault, id } as const;
+      listings.assertResponsive(config.backupFolder);
+      const source = { kind: 'backup', backupFolder: config.backupFolder, id } as const;
       const decryption = await decryptionOf(config);
       const found = await operations.rehearse(
         { source, decryption, cluster: config, scheduled: true },
@@ -179,25 +180,26 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     },
 
     async cleanUp(signal) {
-      await Promise.all([cleanUpVaults(signal), resumeAll(signal)]);
+      await Promise.all([cleanUpBackupFolders(signal), resumeAll(signal)]);
     },
   };
 
-  async function cleanUpVaults(signal: AbortSignal): Promise<void> {
-    for (const [vault, clusters] of configuration.vaults()) {
+  async function cleanUpBackupFolders(signal: AbortSignal): Promise<void> {
+    for (const [backupFolder, clusters] of configuration.backupFolders()) {
       try {
-        await listings.probe(vault);
-        const { adopted, removed } = await operations.cleanUpVault(
-          { vault, clusters },
+        await listings.probe(backupFolder);
+        const { adopted, removed } = await operations.cleanUpBackupFolder(
+          { backupFolder, clusters },
           context(signal),
         );
         for (const file of removed) log.info(`Cleaned up after a crash: ${file}.`);
-        for (const id of adopted) log.info(`Imported a backup file in the vault ${vault}: ${id}.`);
+        for (const id of adopted)
+          log.info(`Imported a backup file in the backup folder ${backupFolder}: ${id}.`);
       } catch (error) {
-        // One unreachable vault must not block the others.
+        // One unreachable backup folder must not block the others.
         if (signal.aborted) throw error;
         const { code, message } = toErrorInfo(error);
-        log.warn(`The vault ${vault} could not be cleaned up: ${message} [${code}]`);
+        log.warn(`The backup folder ${backupFolder} could not be cleaned up: ${message} [${code}]`);
       }
     }
   }
@@ -211,7 +213,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     const resume = async (cluster: AgentCluster): Promise<void> => {
       try {
         const config = configOf(cluster);
-        if (!isHosted(config)) await listings.probe(config.vault);
+        if (!isHosted(config)) await listings.probe(config.backupFolder);
         await operations.resume({ cluster: await resolveWithSecrets(config) }, context(signal));
       } catch (error) {
         if (signal.aborted) throw error;
@@ -226,13 +228,13 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     await Promise.all(clusters.filter(({ unread }) => unread !== true).map(resume));
   }
 
-  /** Lists the vault only, because listing a platform needs a valid connection. */
+  /** Lists the backup folder only, because listing a platform needs a valid connection. */
   async function backupsOfInvalidEntry({ key, name }: AgentCluster): Promise<PolicyBackup[]> {
-    const vault = configuration.find(key)?.vault;
-    if (vault === undefined) return [];
-    await listings.probe(vault);
-    return listings.listWithTimeout(vault, (signal) =>
-      operations.policyBackups({ vault, cluster: name }, context(signal)),
+    const backupFolder = configuration.find(key)?.backupFolder;
+    if (backupFolder === undefined) return [];
+    await listings.probe(backupFolder);
+    return listings.listWithTimeout(backupFolder, (signal) =>
+      operations.policyBackups({ backupFolder, cluster: name }, context(signal)),
     );
   }
 
@@ -249,20 +251,23 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
 }
 
 /**
- * Detects an unmounted vault, which looks like an empty one: a cluster's folder remains even after its last backup is
- * deleted.
+ * Detects an unmounted backup folder, which looks like an empty one: a cluster's folder remains even after its last
+ * backup is deleted.
  *
  * @throws `vault.notMounted`
  */
-async function assertClusterFolderExists({ vault, cluster }: VaultLocation): Promise<void> {
-  const exists = await stat(join(vault, cluster)).then(
+async function assertClusterFolderExists({
+  backupFolder,
+  cluster,
+}: BackupFolderLocation): Promise<void> {
+  const exists = await stat(join(backupFolder, cluster)).then(
     () => true,
     () => false,
   );
   if (exists) return;
-  throw vaultErrors.notMounted({
+  throw backupFolderErrors.notMounted({
     next: 'Mount the disk or share. The agent then continues automatically.',
-    message: `The backups of "${cluster}" in ${vault} are missing, and their folder too.`,
+    message: `The backups of "${cluster}" in ${backupFolder} are missing, and their folder too.`,
   });
 }
 
@@ -282,7 +287,7 @@ function connectionWithoutSecrets(config: ClusterConfig): Record<string, unknown
 
 /** Names the location of a policy's backups, for messages and as a key. */
 function locationNameOf(config: ClusterConfig): string {
-  return isHosted(config) ? `the platform of "${config.name}"` : config.vault;
+  return isHosted(config) ? `the platform of "${config.name}"` : config.backupFolder;
 }
 
 /** Whether the policy's backups stay on the platform. */
@@ -295,19 +300,19 @@ const RUNNER_RENEW_MS = 50_000;
 /** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
 function createRunnerRecorder(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
   const recordedAt = new Map<string, number>();
-  // One write at a time for each vault, so that an unresponsive share blocks only one thread.
+  // One write at a time for each backup folder, so that an unresponsive share blocks only one thread.
   const queues = new Map<string, Promise<unknown>>();
-  return ({ vault, name, policy }) => {
-    const folder = join(vault, name);
+  return ({ backupFolder, name, policy }) => {
+    const folder = join(backupFolder, name);
     const age = performance.now() - (recordedAt.get(folder) ?? -Infinity);
     if (policy?.schedules === undefined || age < RUNNER_RENEW_MS) return;
     recordedAt.set(folder, Infinity);
-    const written = Promise.resolve(queues.get(vault))
+    const written = Promise.resolve(queues.get(backupFolder))
       .then(() => recordRunner(folder, kind, clock.now()))
       .then(
         () => recordedAt.set(folder, performance.now()),
         () => recordedAt.delete(folder),
       );
-    queues.set(vault, written);
+    queues.set(backupFolder, written);
   };
 }

@@ -159,7 +159,7 @@ function hooksOf({ policy }: AgentCluster, list: HookList): [number, Hook][] {
 }
 
 function hookTimeoutMs(timeout: string | undefined): number {
-  const interval = timeout === undefined ? undefined : parseInterval(timeout, 'vault');
+  const interval = timeout === undefined ? undefined : parseInterval(timeout, 'backupFolder');
   if (interval === undefined) return DEFAULT_TIMEOUT_MS;
   return Math.min(addInterval(new Date(0), interval).getTime(), MAX_TIMER_MS);
 }

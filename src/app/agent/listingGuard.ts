@@ -3,7 +3,7 @@ import { agentErrors } from '../../core/agent/clusterProblem';
 import type { Failure } from '../../core/agent/clusterNotifier';
 import { failureOf } from '../../core/agent/runs';
 
-/** How long a vault on a share or a platform may take to list its backups. */
+/** How long a backup folder on a share or a platform may take to list its backups. */
 const LISTING_TIMEOUT_MS = 60_000;
 
 /** A location that does not respond: its error, and the number of calls that have not returned. */
@@ -14,23 +14,25 @@ interface HangingLocation {
 
 /**
  * Lists backups with a timeout. A call to an unresponsive share can't even be cancelled, so it is abandoned, and no
- * other call to that location starts until it returns. A vault is probed before it is listed, so that only one small
- * call hangs instead of one for each cluster. `watch` probes continuously.
+ * other call to that location starts until it returns. A backup folder is probed before it is listed, so that only one
+ * small call hangs instead of one for each cluster. `watch` probes continuously.
  */
 export class ListingGuard {
   private readonly hanging = new Map<string, HangingLocation>();
-  /** The running probes, by vault. */
+  /** The running probes, by backup folder. */
   private readonly probes = new Map<string, Promise<unknown>>();
   private changed = (): void => undefined;
 
-  /** @param probeServer must reach the vault's server: NFS answers most calls from its cache, but not `statfs` */
+  /**
+   * @param probeServer must reach the backup folder's server: NFS answers most calls from its cache, but not `statfs`
+   */
   constructor(
     private readonly timeoutMs = LISTING_TIMEOUT_MS,
-    private readonly probeServer: (vault: string) => Promise<unknown> = statfs,
+    private readonly probeServer: (backupFolder: string) => Promise<unknown> = statfs,
   ) {}
 
   /**
-   * @param location the vault's folder, or a name that identifies a platform
+   * @param location the backup folder, or a name that identifies a platform
    * @throws `agent.vaultSilent`, or what the listing throws
    */
   async listWithTimeout<T>(
@@ -42,33 +44,36 @@ export class ListingGuard {
   }
 
   /**
-   * Resolves when the vault responds, even with an error.
+   * Resolves when the backup folder responds, even with an error.
    *
    * @throws `agent.vaultSilent`
    */
-  async probe(vault: string): Promise<void> {
-    this.assertResponsive(vault);
-    let probing = this.probes.get(vault);
+  async probe(backupFolder: string): Promise<void> {
+    this.assertResponsive(backupFolder);
+    let probing = this.probes.get(backupFolder);
     if (probing === undefined) {
-      const ask = () => this.probeServer(vault).catch(() => undefined);
-      probing = this.runWithTimeout(vault, this.timeoutMs / 2, 'did not respond', ask).finally(() =>
-        this.probes.delete(vault),
-      );
-      this.probes.set(vault, probing);
+      const ask = () => this.probeServer(backupFolder).catch(() => undefined);
+      probing = this.runWithTimeout(
+        backupFolder,
+        this.timeoutMs / 2,
+        'did not respond',
+        ask,
+      ).finally(() => this.probes.delete(backupFolder));
+      this.probes.set(backupFolder, probing);
     }
     await probing;
   }
 
   /**
-   * Probes the vaults repeatedly. An unresponsive vault is detected within two thirds of the timeout.
+   * Probes the backup folders repeatedly. An unresponsive backup folder is detected within two thirds of the timeout.
    *
-   * @param changed called when a vault stops responding, and when it responds again
+   * @param changed called when a backup folder stops responding, and when it responds again
    * @returns a function that stops the probing
    */
-  watch(vaults: () => Iterable<string>, changed: () => void): () => void {
+  watch(backupFolders: () => Iterable<string>, changed: () => void): () => void {
     this.changed = changed;
     const timer = setInterval(() => {
-      for (const vault of vaults()) this.probe(vault).catch(() => undefined);
+      for (const backupFolder of backupFolders()) this.probe(backupFolder).catch(() => undefined);
     }, this.timeoutMs / 6);
     timer.unref();
     return () => {

@@ -4,7 +4,11 @@ import { parseConfig } from '../../core/config/parse';
 import type { ParsedConfig } from '../../core/config/parse';
 import type { DecodedText } from '../../core/config/textFile';
 import type { SystemDefinition } from '../../core/ports';
-import { FileLimitError, readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
+import {
+  FileLimitError,
+  readSmallFile,
+  unreadableReasonText,
+} from '../../backupFolder/fs/smallFile';
 
 /**
  * Reads one configuration file. Returns undefined if it does not exist.
@@ -14,10 +18,10 @@ import { FileLimitError, readSmallFile, unreadableReasonText } from '../../vault
 export async function readConfigFile(
   file: string,
   systems: readonly SystemDefinition[],
-  defaultVault: string,
+  defaultBackupFolder: string,
 ): Promise<ParsedConfig | undefined> {
   const decoded = await readConfigText(file);
-  return decoded && parseConfig(decoded.text, file, { systems, defaultVault });
+  return decoded && parseConfig(decoded.text, file, { systems, defaultBackupFolder });
 }
 
 /**

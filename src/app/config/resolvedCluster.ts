@@ -10,13 +10,13 @@ import type {
   KeyFile,
   SystemDefinition,
 } from '../../core/ports';
-import { readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../backupFolder/fs/smallFile';
 
 /** A cluster with its secrets looked up, as operations need it. It is plain data, and is never stored or logged. */
 export interface ResolvedCluster {
   connected: ConnectedCluster;
   /** Absolute folder. */
-  vault: string;
+  backupFolder: string;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
 }
@@ -53,7 +53,7 @@ export async function resolveCluster(
       connection: config.connection,
       secrets,
     },
-    vault: config.vault,
+    backupFolder: config.backupFolder,
     ...(await resolveEncryption(config, secrets, previous)),
   };
 }

@@ -3,15 +3,15 @@ import { join } from 'node:path';
 import { toErrorInfo } from '../../core/errors';
 import { homeFolder } from '../../core/util/home';
 import type { Log } from '../../core/ports';
-import { FOLDER_MODE } from '../../vault/fs/files';
-import { rename } from '../../vault/fs/retryingFs';
-import { openFolderVault } from '../../vault/folderVault';
+import { FOLDER_MODE } from '../../backupFolder/fs/files';
+import { rename } from '../../backupFolder/fs/retryingFs';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { moveBackups } from '../moveBackups';
 import { userFolders } from './userFolders';
 import type { Environment } from './userFolders';
-import { vaultOptions } from '../vaultOptions';
+import { backupFolderOptions } from '../backupFolderOptions';
 
-/** State that is useless in the new folder: temporary files, and vault IDs stored by path. */
+/** State that is useless in the new folder: temporary files, and backup folder IDs stored by path. */
 const UNMOVED_STATE = ['scratch', 'vaults'];
 
 /**
@@ -25,15 +25,15 @@ export async function migrateFromSnap(
 ): Promise<void> {
   if (process.platform !== 'linux' || Boolean(env.CLUSTER_BACKUP_HOME)) return;
   const to = userFolders(env);
-  const vault = openFolderVault(vaultOptions(to.vault, log, to));
+  const backupFolder = openBackupFolder(backupFolderOptions(to.backupFolder, log, to));
   for (const { folder, isCurrent } of await findSnapFolders(home)) {
     try {
-      await moveBackups(join(folder, 'vault'), vault, log);
+      await moveBackups(join(folder, 'vault'), backupFolder, log);
       // Other revisions have outdated copies: work that was interrupted then has since been completed.
       if (isCurrent) await moveState(join(folder, 'state'), to.state);
     } catch (error) {
       const { message } = toErrorInfo(error);
-      log.warn(`The backups in ${folder} could not be moved to ${to.vault}: ${message}`);
+      log.warn(`The backups in ${folder} could not be moved to ${to.backupFolder}: ${message}`);
     }
   }
 }

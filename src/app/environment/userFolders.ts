@@ -9,8 +9,8 @@ export const CONFIG_FILE = 'cluster-backup.jsonc';
 export interface UserFolders {
   /** The user's own `cluster-backup.jsonc`. */
   configFile: string;
-  /** Default vault. */
-  vault: string;
+  /** Default backup folder. */
+  backupFolder: string;
   /** The activity log. */
   activities: string;
   /** State that must survive a crash. */
@@ -29,7 +29,7 @@ export function userFolders(env: Environment): UserFolders {
   if (home !== undefined && home !== '') {
     return {
       configFile: join(home, CONFIG_FILE),
-      vault: join(home, 'vault'),
+      backupFolder: join(home, 'vault'),
       activities: join(home, 'activities'),
       state: join(home, 'state'),
     };
@@ -38,7 +38,7 @@ export function userFolders(env: Environment): UserFolders {
   const data = process.platform === 'linux' ? linuxDataFolder(env, homeFolder()) : paths.data;
   return {
     configFile: join(paths.config, CONFIG_FILE),
-    vault: join(data, 'vault'),
+    backupFolder: join(data, 'vault'),
     activities: join(paths.log, 'activities'),
     state: join(data, 'state'),
   };
@@ -49,8 +49,8 @@ const SNAP_FOLDER = /\/(snap|\.snap\/data)\/[^/]+\/(x?\d+|common|current)(\/|$)/
 
 /**
  * The VS Code snap sets `XDG_DATA_HOME` to a folder of its revision, and keeps the user's value in another variable
- * (microsoft/vscode, resources/linux/snap/electron-launch). The vault must outlive the snap, and terminals must find
- * the same vault.
+ * (microsoft/vscode, resources/linux/snap/electron-launch). The backup folder must outlive the snap, and terminals must
+ * find the same backup folder.
  *
  * @param home absolute
  */

@@ -10,16 +10,16 @@ import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
-import { formatOfSource, loadEncryptor, openSource } from '../createClusterParts';
-import { openVault } from '../openVault';
+import { formatOfSource, loadEncryptor, openSource } from '../createClusterDependencies';
+import { openFolderOrCopies } from '../openFolderOrCopies';
 import { readToEnd } from '../readToEnd';
 
 /** While many backups are read, the index is saved this often, so that a crash loses little. */
 const SAVE_INTERVAL_MS = 10_000;
 
 export interface IndexLocation {
-  vault: string;
-  /** The name of the cluster's folder in the vault. */
+  backupFolder: string;
+  /** The name of the cluster's subfolder of the backup folder. */
   cluster: string;
   decryption: DecryptionSecrets;
 }
@@ -30,15 +30,15 @@ export interface UnreadBackup {
   error: ErrorInfo;
 }
 
-/** @throws if the vault can't be listed */
+/** @throws if the backup folder can't be listed */
 export async function openClusterIndex(
   location: IndexLocation,
   context: RunContext,
 ): Promise<ClusterIndex> {
   const { cluster: name, decryption } = location;
-  const vault = await openVault(location.vault, context.log);
-  const parts = { vault, name, decryption, encryptor: await loadEncryptor() };
-  return new ClusterIndex(await StoredIndex.open(parts, context.log), location, context);
+  const backupFolder = await openFolderOrCopies(location.backupFolder, context.log);
+  const deps = { backupFolder, name, decryption, encryptor: await loadEncryptor() };
+  return new ClusterIndex(await StoredIndex.open(deps, context.log), location, context);
 }
 
 /** The index of a cluster, and the means to add the backups that it lacks. */
@@ -81,7 +81,7 @@ export class ClusterIndex {
         const reading = isOne ? context : { ...context, progress: () => undefined };
         try {
           const stored = await openSource(
-            { kind: 'backup', vault: location.vault, id },
+            { kind: 'backup', backupFolder: location.backupFolder, id },
             context.log,
           );
           await this.add(backup, await readListing(stored, location.decryption, reading));

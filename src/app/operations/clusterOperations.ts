@@ -1,6 +1,6 @@
 import { coreErrors } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
-import { listHosted } from '../../core/operations/clusterParts';
+import { listHosted } from '../../core/operations/clusterDependencies';
 import { resumeInterrupted } from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
@@ -20,12 +20,12 @@ interface StatusParams {
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
   const resume = asActivity(
-    (parts, _, c) => resumeInterrupted(parts, c),
+    (deps, _, c) => resumeInterrupted(deps, c),
     () => ({ kind: 'resume' }),
   );
   return {
-    status: onCluster(async (parts, p: StatusParams, c): Promise<ClusterStatus> => {
-      const { adapter, encryptor, encryption } = parts;
+    status: onCluster(async (deps, p: StatusParams, c): Promise<ClusterStatus> => {
+      const { adapter, encryptor, encryption } = deps;
       const status = await adapter.status(c);
       // Without a leader, a cluster can't look up permissions.
       if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
@@ -57,12 +57,12 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     }),
 
     recover: asActivity(
-      async (parts, p: { step: string; answers: Record<string, string> }, c) => {
-        const { recovery } = parts.definition.capabilities;
-        const runStep = recovery?.runStep?.bind(recovery, parts.adapter.connections);
-        if (runStep === undefined) throw noRecoveryError(parts.definition.title);
+      async (deps, p: { step: string; answers: Record<string, string> }, c) => {
+        const { recovery } = deps.definition.capabilities;
+        const runStep = recovery?.runStep?.bind(recovery, deps.adapter.connections);
+        if (runStep === undefined) throw noRecoveryError(deps.definition.title);
         // The lock keeps backups and restores of this cluster from running meanwhile.
-        const lock = await lockIfPossible(parts.vault, parts.name, 'recover', c.log);
+        const lock = await lockIfPossible(deps.backupFolder, deps.name, 'recover', c.log);
         return runWithLock(lock, c, (locked) => runStep(p.step, p.answers, locked));
       },
       ({ step }) => ({ kind: 'recover', subject: step }),
@@ -75,17 +75,17 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     ),
 
     /** Backups on the platform, newest first. */
-    listHosted: onCluster((parts, _, c) => listHosted(parts, c)),
+    listHosted: onCluster((deps, _, c) => listHosted(deps, c)),
 
     /** How long the platform keeps its backups. */
-    retention: onCluster(async (parts, _, c) => (await hostedRetentionOf(parts)).read(c)),
+    retention: onCluster(async (deps, _, c) => (await hostedRetentionOf(deps)).read(c)),
 
-    planRetention: onCluster(async (parts, p: { change: RetentionChange }, c) =>
-      (await hostedRetentionOf(parts)).plan(p.change, c),
+    planRetention: onCluster(async (deps, p: { change: RetentionChange }, c) =>
+      (await hostedRetentionOf(deps)).plan(p.change, c),
     ),
 
     writeRetention: asActivity(
-      (parts, p: { plan: RetentionPlan }, c) => writeRetention(parts, p.plan, c),
+      (deps, p: { plan: RetentionPlan }, c) => writeRetention(deps, p.plan, c),
       ({ plan }) => ({ kind: 'retention', subject: plan.change.kind }),
     ),
   };

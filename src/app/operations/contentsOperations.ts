@@ -15,7 +15,7 @@ import type {
   DecryptionSecrets,
   RunContext,
 } from '../../core/ports';
-import type { SourceRef } from '../createClusterParts';
+import type { SourceRef } from '../createClusterDependencies';
 import { openBackupContents, withTempFiles } from './openContents';
 import type { OpenContents } from './openContents';
 import type { Runtime } from './runtime';
@@ -65,10 +65,10 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       registerSession(await openBackupContents(source, decryption, options, context, { damaged })),
 
     /** Opens a session for the current contents of a cluster. */
-    contentsOpenLive: onCluster(async (parts, _, context) =>
+    contentsOpenLive: onCluster(async (deps, _, context) =>
       registerSession(
         await withTempFiles(options, async (openTempFile) => ({
-          contents: await readLiveContents(parts, openTempFile, context),
+          contents: await readLiveContents(deps, openTempFile, context),
         })),
       ),
     ),

@@ -1,19 +1,22 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
-import type { CopyParts } from '../../core/operations/copy/updateLocation';
+import type { CopyDependencies } from '../../core/operations/copy/updateLocation';
 import type { RunContext } from '../../core/ports';
-import { listCopies } from '../../vault/copies/copyVault';
-import { copyErrors } from '../../vault/copies/errors';
-import { withCopyTimeouts } from '../../vault/copies/timeouts';
-import { openFolderVault } from '../../vault/folderVault';
-import { openCopyLocation, openVault } from '../openVault';
+import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
+import { copyErrors } from '../../backupFolder/copies/errors';
+import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { openCopyLocation, openFolderOrCopies } from '../openFolderOrCopies';
 import type { Runtime, ActivityParams } from './runtime';
-import type { VaultLocation } from './policyOperations';
-import { vaultOptions } from '../vaultOptions';
+import type { BackupFolderLocation } from './policyOperations';
+import { backupFolderOptions } from '../backupFolderOptions';
 
 interface CopyParams
-  extends ActivityParams, VaultLocation, Pick<CopyParts, 'targets' | 'policy' | 'onReport'> {
+  extends
+    ActivityParams,
+    BackupFolderLocation,
+    Pick<CopyDependencies, 'targets' | 'policy' | 'onReport'> {
   /** A policy started the operation. */
   scheduled?: boolean | undefined;
 }
@@ -21,20 +24,23 @@ interface CopyParams
 export function createCopyOperations({ record }: Runtime) {
   return {
     /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
-    copyBackups: ({ activityId, vault, scheduled, ...parts }: CopyParams, context: RunContext) =>
+    copyBackups: (
+      { activityId, backupFolder, scheduled, ...parts }: CopyParams,
+      context: RunContext,
+    ) =>
       record(
         { kind: 'copy', id: activityId, cluster: parts.cluster, scheduled },
         context,
         (c) =>
           copyBackups(
             {
-              vault: openFolderVault(vaultOptions(vault, c.log)),
+              backupFolder: openBackupFolder(backupFolderOptions(backupFolder, c.log)),
               ...parts,
               open: async (to) => {
-                if (to !== vault)
+                if (to !== backupFolder)
                   return withCopyTimeouts(await openCopyLocation(to), locationText(to));
                 throw copyErrors.badAddress({
-                  message: `${to} is the vault itself. Use another location for copies.`,
+                  message: `${to} is the backup folder itself. Use another location for copies.`,
                 });
               },
               list: (store, { to: address, folders }, { signal }) =>
@@ -47,7 +53,7 @@ export function createCopyOperations({ record }: Runtime) {
       ),
 
     /**
-     * Lists a cluster's backups at the first readable location, for when the vault is lost.
+     * Lists a cluster's backups at the first readable location, for when the backup folder is lost.
      *
      * @returns undefined if no location can be read; the reasons are logged
      */
@@ -58,7 +64,7 @@ export function createCopyOperations({ record }: Runtime) {
       let empty;
       for (const at of locations) {
         try {
-          const found = { at, backups: await (await openVault(at, log)).list(cluster) };
+          const found = { at, backups: await (await openFolderOrCopies(at, log)).list(cluster) };
           if (found.backups.length > 0) return found;
           empty ??= found;
         } catch (error) {

@@ -11,8 +11,8 @@ import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import type { ResolvedCluster } from '../config/resolvedCluster';
-import { openSource, withClusterParts } from '../createClusterParts';
-import type { SourceRef } from '../createClusterParts';
+import { openSource, withClusterDependencies } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
 import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
@@ -29,11 +29,16 @@ interface StoredSide {
 /** A backup or a file, or a cluster as it is now. */
 export type ComparedSide = StoredSide | { cluster: ResolvedCluster };
 
-/** Questions that need no values. For backups in a vault, the index answers them, after missing backups were added. */
+/**
+ * Questions that need no values. For backups in a backup folder, the index answers them, after missing backups were
+ * added.
+ */
 export function createIndexOperations({ options }: Runtime) {
-  /** Returns a table with all sides, and their IDs in it. The first side in a vault decides whose index is used. */
+  /**
+   * Returns a table with all sides, and their IDs in it. The first side in a backup folder decides whose index is used.
+   */
   async function tableOf(sides: readonly ComparedSide[], context: RunContext) {
-    let own: { index: ClusterIndex; vault: string } | undefined;
+    let own: { index: ClusterIndex; backupFolder: string } | undefined;
     const listings = new Map<string, Listing>();
     const ids: string[] = [];
     for (const side of sides) {
@@ -43,23 +48,23 @@ export function createIndexOperations({ options }: Runtime) {
       };
       if ('cluster' in side) {
         other(
-          await withClusterParts(side.cluster, options, context.log, (parts) =>
-            readLiveListing(parts, context),
+          await withClusterDependencies(side.cluster, options, context.log, (deps) =>
+            readLiveListing(deps, context),
           ),
         );
         continue;
       }
       const { source, decryption } = side;
       const stored = await openSource(source, context.log);
-      const vault = source.kind === 'backup' ? source.vault : undefined;
+      const backupFolder = source.kind === 'backup' ? source.backupFolder : undefined;
       const { id, cluster } = stored.backup?.manifest ?? {};
-      if (vault !== undefined && cluster !== undefined) {
+      if (backupFolder !== undefined && cluster !== undefined) {
         own ??= {
-          vault,
-          index: await openClusterIndex({ vault, cluster, decryption }, context),
+          backupFolder,
+          index: await openClusterIndex({ backupFolder, cluster, decryption }, context),
         };
       }
-      const index = own?.vault === vault ? own?.index : undefined;
+      const index = own?.backupFolder === backupFolder ? own?.index : undefined;
       const backup = index?.backups.find(({ manifest }) => manifest.id === id);
       if (index === undefined || backup === undefined) {
         other(await readListing(stored, decryption, context));
@@ -78,7 +83,7 @@ export function createIndexOperations({ options }: Runtime) {
 
   /** Adds the content of each version. A backup that can't be read now is added to `unread`. */
   async function readContents(
-    { vault, decryption, path }: IndexLocation & { path: string },
+    { backupFolder, decryption, path }: IndexLocation & { path: string },
     versions: readonly ObjectVersion[],
     unread: UnreadBackup[],
     context: RunContext,
@@ -89,7 +94,7 @@ export function createIndexOperations({ options }: Runtime) {
       const { id } = version;
       context.progress({ phase: 'Reading the versions', done, total: shown.length });
       try {
-        const source = { kind: 'backup', vault, id } as const;
+        const source = { kind: 'backup', backupFolder, id } as const;
         const { contents, close } = await openBackupContents(source, decryption, options, quiet);
         const content = await Promise.resolve(contents.find(path)?.content(false)).finally(close);
         if (content !== undefined) version.content = content;
@@ -115,7 +120,7 @@ export function createIndexOperations({ options }: Runtime) {
     },
 
     /**
-     * Returns the versions of one object across all backups of a cluster in a vault, oldest first.
+     * Returns the versions of one object across all backups of a cluster in a backup folder, oldest first.
      *
      * @param p.texts includes the content of each version, for which one backup each is read
      * @returns `unread`: the IDs of backups that could not be read, with their errors

@@ -17,8 +17,8 @@ import type {
 import { FileKindChecker } from '../../systems/formatDetection';
 import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
 import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
-import { loadEncryptor, openSourceWithManifest } from '../createClusterParts';
-import type { SourceRef } from '../createClusterParts';
+import { loadEncryptor, openSourceWithManifest } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
 import { readToEnd } from '../readToEnd';
 
 interface ReadRequest {

@@ -8,8 +8,8 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import { formatOfSource, openSource } from '../createClusterParts';
-import type { SourceRef } from '../createClusterParts';
+import { formatOfSource, openSource } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
 import { createPlainBytesReader } from '../decryptedBytes';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { readToEnd } from '../readToEnd';

@@ -8,7 +8,7 @@ import {
   assertPassphraseOpensNewest,
 } from '../../core/operations/backup/passphraseCheck';
 import { reencryptBackup } from '../../core/operations/backup/reencrypt';
-import type { ReencryptParts } from '../../core/operations/backup/reencrypt';
+import type { ReencryptDependencies } from '../../core/operations/backup/reencrypt';
 import { cleanUpKilledBackup } from '../../core/operations/interruptedRuns';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import type {
@@ -17,16 +17,16 @@ import type {
   Encryptor,
   KeySource,
   RunContext,
-  Vault,
+  BackupFolder,
 } from '../../core/ports';
 import { isUnencrypted } from '../../sheets/encryption';
 import { systemById } from '../../systems/registry';
-import { openFolderVault } from '../../vault/folderVault';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { canDecryptHead } from '../previousPassphrases';
-import { loadEncryptor } from '../createClusterParts';
-import type { VaultLocation } from './policyOperations';
+import { loadEncryptor } from '../createClusterDependencies';
+import type { BackupFolderLocation } from './policyOperations';
 import type { ResolvedCluster } from '../config/resolvedCluster';
-import { vaultOptions } from '../vaultOptions';
+import { backupFolderOptions } from '../backupFolderOptions';
 
 /** A backup with a passphrase, and which passphrase decrypts it. */
 export interface PassphraseTestResult {
@@ -64,18 +64,18 @@ export function createPassphraseOperations() {
      * @param params.newest tries only the newest backup
      */
     async tryPassphrases(
-      params: VaultLocation & { decryption: DecryptionSecrets; newest?: boolean },
+      params: BackupFolderLocation & { decryption: DecryptionSecrets; newest?: boolean },
       context: RunContext,
     ) {
-      const { vault: folder, cluster, decryption, newest } = params;
-      const vault = openFolderVault(vaultOptions(folder, context.log));
+      const { backupFolder: folder, cluster, decryption, newest } = params;
+      const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const decryptor = await loadEncryptor();
-      const encrypted = (await vault.list(cluster)).filter(hasPassphrase);
+      const encrypted = (await backupFolder.list(cluster)).filter(hasPassphrase);
       const tried: PassphraseTestResult[] = [];
       for (const backup of newest ? encrypted.slice(0, 1) : encrypted) {
         throwIfCancelled(context.signal);
         const { id, file, created } = backup.manifest;
-        const opens = await whichPassphraseOpens(vault, backup, decryptor, decryption);
+        const opens = await whichPassphraseOpens(backupFolder, backup, decryptor, decryption);
         tried.push({ id, file, created, opens });
         const done = (100 * tried.length) / (newest ? 1 : encrypted.length);
         context.progress({ phase: 'Testing the passphrase', done, unit: 'percent' });
@@ -85,14 +85,18 @@ export function createPassphraseOperations() {
 
     /** Whether a passphrase or key opens a backup. Only its first bytes are read. */
     async canDecrypt(
-      params: VaultLocation & { id: string; decryption: DecryptionSecrets },
+      params: BackupFolderLocation & { id: string; decryption: DecryptionSecrets },
       { log }: RunContext,
     ) {
-      const vault = openFolderVault(vaultOptions(params.vault, log));
-      const backup = (await vault.list(params.cluster)).find((b) => b.manifest.id === params.id);
+      const backupFolder = openBackupFolder(backupFolderOptions(params.backupFolder, log));
+      const backup = (await backupFolder.list(params.cluster)).find(
+        (b) => b.manifest.id === params.id,
+      );
       if (backup === undefined)
-        throw coreErrors.unknownBackup({ message: `Backup ${params.id} is not in the vault.` });
-      const head = await readBackupHead(vault, backup);
+        throw coreErrors.unknownBackup({
+          message: `Backup ${params.id} is not in the backup folder.`,
+        });
+      const head = await readBackupHead(backupFolder, backup);
       return canDecryptHead(await loadEncryptor(), head, params.decryption);
     },
 
@@ -100,11 +104,11 @@ export function createPassphraseOperations() {
      * Re-encrypts the backups that the current passphrase does not decrypt, with the cluster's configured encryption.
      */
     encryptAgain: ({ cluster }: { cluster: ResolvedCluster }, context: RunContext) =>
-      replaceBackups(cluster, context, async (parts, backups) => {
+      replaceBackups(cluster, context, async (deps, backups) => {
         const old: Backup[] = [];
         for (const backup of backups.filter(hasPassphrase)) {
           throwIfCancelled(context.signal);
-          if (!(await hasCurrentEncryption(parts, backup))) old.push(backup);
+          if (!(await hasCurrentEncryption(deps, backup))) old.push(backup);
         }
         return old;
       }),
@@ -119,21 +123,21 @@ export function createPassphraseOperations() {
       { cluster, knownPassphrase }: { cluster: ResolvedCluster; knownPassphrase?: boolean },
       context: RunContext,
     ) =>
-      replaceBackups(cluster, context, async (parts, backups) => {
-        await assertPassphraseFollowsRule(parts);
-        if (!knownPassphrase) await assertPassphraseOpensNewest(parts, 'Nothing was encrypted.');
+      replaceBackups(cluster, context, async (deps, backups) => {
+        await assertPassphraseFollowsRule(deps);
+        if (!knownPassphrase) await assertPassphraseOpensNewest(deps, 'Nothing was encrypted.');
         return backups.filter(isUnencrypted);
       }),
   };
 }
 
-type Parts = Omit<ReencryptParts, 'ending'> & { name: string };
+type Dependencies = Omit<ReencryptDependencies, 'ending'> & { name: string };
 
 /** Replaces the selected backups one by one, under the cluster's lock. A backup that fails is kept unchanged. */
 async function replaceBackups(
-  { encryption, decryption, connected: { name }, vault: folder }: ResolvedCluster,
+  { encryption, decryption, connected: { name }, backupFolder: folder }: ResolvedCluster,
   context: RunContext,
-  select: (parts: Parts, backups: Backup[]) => Promise<Backup[]>,
+  select: (deps: Dependencies, backups: Backup[]) => Promise<Backup[]>,
 ): Promise<ReencryptResult> {
   if (encryption.kind === 'none') {
     throw coreErrors.unsupported({
@@ -141,19 +145,19 @@ async function replaceBackups(
       next: `Turn encryption on: cluster-backup passphrase ${name} --turn-on`,
     });
   }
-  const vault = openFolderVault(vaultOptions(folder, context.log));
-  const parts = { name, vault, encryptor: await loadEncryptor(), decryption, encryption };
-  return runWithLock(await vault.lock(name, 'encrypting'), context, async (locked) => {
-    await cleanUpKilledBackup(parts, locked);
-    const backups = await vault.list(name);
-    const selected = await select(parts, backups);
+  const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
+  const deps = { name, backupFolder, encryptor: await loadEncryptor(), decryption, encryption };
+  return runWithLock(await backupFolder.lock(name, 'encrypting'), context, async (locked) => {
+    await cleanUpKilledBackup(deps, locked);
+    const backups = await backupFolder.list(name);
+    const selected = await select(deps, backups);
     const result: ReencryptResult = { done: [], left: [] };
     for (const [at, backup] of selected.entries()) {
       throwIfCancelled(locked.signal);
       const { file } = backup.manifest;
       const phase = `Backup ${at + 1} of ${selected.length}`;
       try {
-        await replaceBackup(parts, backup, backups, {
+        await replaceBackup(deps, backup, backups, {
           ...locked,
           progress: (update) => locked.progress({ ...update, phase }),
         });
@@ -170,33 +174,38 @@ async function replaceBackups(
   });
 }
 
-async function replaceBackup(parts: Parts, backup: Backup, all: Backup[], context: RunContext) {
+async function replaceBackup(
+  deps: Dependencies,
+  backup: Backup,
+  all: Backup[],
+  context: RunContext,
+) {
   const { id, system } = backup.manifest;
   for (const other of all.filter((one) => isDuplicate(one, backup))) {
-    if ((await hasCurrentEncryption(parts, other)) && (await isIntact(parts, other, context))) {
+    if ((await hasCurrentEncryption(deps, other)) && (await isIntact(deps, other, context))) {
       // An earlier run was interrupted after it wrote the new file and before it deleted the old one.
-      await parts.vault.remove(id);
+      await deps.backupFolder.remove(id);
       return;
     }
   }
   const ending = `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`;
-  await reencryptBackup(backup, { ...parts, ending }, context);
+  await reencryptBackup(backup, { ...deps, ending }, context);
 }
 
 async function hasCurrentEncryption(
-  { vault, encryptor, encryption, decryption }: Parts,
+  { backupFolder, encryptor, encryption, decryption }: Dependencies,
   backup: Backup,
 ): Promise<boolean> {
   const { state, manifest } = backup;
   if (state !== 'present' || manifest.encryption.kind !== encryption.kind) return false;
   if (encryption.kind === 'openpgp') return true;
-  return (await whichPassphraseOpens(vault, backup, encryptor, decryption)) === 'present';
+  return (await whichPassphraseOpens(backupFolder, backup, encryptor, decryption)) === 'present';
 }
 
 /** Compares the stored file with its checksum, which needs no private key. */
-async function isIntact({ vault }: Parts, backup: Backup, { signal }: RunContext) {
+async function isIntact({ backupFolder }: Dependencies, backup: Backup, { signal }: RunContext) {
   const hash = createHash('sha256');
-  for await (const chunk of (await vault.read(backup)) as AsyncIterable<Uint8Array>) {
+  for await (const chunk of (await backupFolder.read(backup)) as AsyncIterable<Uint8Array>) {
     throwIfCancelled(signal);
     hash.update(chunk);
   }
@@ -219,12 +228,12 @@ function isDuplicate({ manifest: a }: Backup, { manifest: b }: Backup): boolean 
 }
 
 async function whichPassphraseOpens(
-  vault: Vault,
+  backupFolder: BackupFolder,
   backup: Backup,
   decryptor: Encryptor,
   { previousPassphrases = [], ...present }: DecryptionSecrets,
 ): Promise<PassphraseTestResult['opens']> {
-  const head = await readBackupHead(vault, backup);
+  const head = await readBackupHead(backupFolder, backup);
   if (await canDecryptHead(decryptor, head, present)) return 'present';
   for (const passphrase of previousPassphrases) {
     if (await canDecryptHead(decryptor, head, { passphrase })) return 'former';
@@ -232,8 +241,8 @@ async function whichPassphraseOpens(
   return 'neither';
 }
 
-async function readBackupHead(vault: Vault, backup: Backup): Promise<Buffer> {
-  const stream = await vault.read(backup);
+async function readBackupHead(backupFolder: BackupFolder, backup: Backup): Promise<Buffer> {
+  const stream = await backupFolder.read(backup);
   try {
     const chunks: Uint8Array[] = [];
     let bytes = 0;

@@ -5,7 +5,7 @@ import type { Backup } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
-import type { ClusterParts } from '../../core/operations/clusterParts';
+import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import type { PlanOptions } from '../../core/operations/restore/planRestore';
 import type { StoredSource } from '../../core/operations/storedSource';
@@ -27,14 +27,14 @@ const MAX_COMPARED_BYTES = 1e9;
  */
 export async function planWithDifferences(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: PlanOptions,
   context: RunContext,
 ): Promise<RestorePlan> {
-  const { adapter, format, vault, name, decryption } = parts;
+  const { adapter, format, backupFolder, name, decryption } = deps;
   const { choices, known } = options;
   if (known !== undefined || isItemised(adapter, choices) || format.walker === undefined) {
-    const plan = await planRestore(source, parts, options, context);
+    const plan = await planRestore(source, deps, options, context);
     const { differences, differingPaths, comparedWith } = known ?? {};
     return {
       ...plan,
@@ -43,18 +43,18 @@ export async function planWithDifferences(
       ...(comparedWith && { comparedWith }),
     };
   }
-  const location = { vault: vault.location, cluster: name, decryption };
-  // The vault may be lost.
+  const location = { backupFolder: backupFolder.location, cluster: name, decryption };
+  // The backup folder may be lost.
   const index = await openClusterIndex(location, context).catch(() => undefined);
   const isIndexed = index?.table.has(source.backup?.manifest.id ?? '') === true;
   const lister = isIndexed ? undefined : new Lister(format, { limit: MAX_OBJECTS_ON_THE_WAY });
-  const reading = lister ? { ...parts, format: { ...format, checker: () => lister } } : parts;
+  const reading = lister ? { ...deps, format: { ...format, checker: () => lister } } : deps;
   const plan = await planRestore(source, reading, options, context).finally(() =>
     lister?.destroy(),
   );
   if (plan.items.some(({ code }) => isDamageCode(code))) return plan;
   try {
-    return { ...plan, ...(await compareWithCluster(source, lister, index, parts, context)) };
+    return { ...plan, ...(await compareWithCluster(source, lister, index, deps, context)) };
   } catch (error) {
     throwIfCancelled(context.signal);
     // The plan is valid without the comparison, for example for a cluster that has lost its leader.
@@ -68,11 +68,11 @@ async function compareWithCluster(
   source: StoredSource,
   lister: Lister | undefined,
   index: ClusterIndex | undefined,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   context: RunContext,
 ): Promise<Pick<RestorePlan, 'differences' | 'differingPaths' | 'comparedWith'>> {
   const own = index?.backups.find(({ manifest }) => manifest.id === source.backup?.manifest.id);
-  const isLive = parts.definition.capabilities.inside?.live !== undefined;
+  const isLive = deps.definition.capabilities.inside?.live !== undefined;
   const newest = isLive || index === undefined ? undefined : newestVerified(index);
   if (!isLive && (newest === undefined || newest === own)) return {};
   context.progress({ phase: 'Comparing the cluster with the backup' });
@@ -81,7 +81,7 @@ async function compareWithCluster(
   if (failed !== undefined) throw fromErrorInfo(failed.error);
   let table = index?.table ?? new IndexTable();
   if (!own && lister) table = table.withTemporary('source', lister.listing());
-  if (isLive) table = table.withTemporary('now', await readLiveListing(parts, context));
+  if (isLive) table = table.withTemporary('now', await readLiveListing(deps, context));
   const [before, after] = [newest?.manifest.id ?? 'now', own?.manifest.id ?? 'source'];
   const { differences } = await table.compare(before, after, context.signal);
   const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };

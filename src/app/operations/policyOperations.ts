@@ -1,9 +1,9 @@
-import type { VaultRetention } from '../../core/config/policy';
+import type { FolderRetention } from '../../core/config/policy';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
-import { backupStorageOf } from '../../core/operations/clusterParts';
-import type { BackupStorage } from '../../core/operations/clusterParts';
+import { backupStorageOf } from '../../core/operations/clusterDependencies';
+import type { BackupStorage } from '../../core/operations/clusterDependencies';
 import {
   isStoppedByGuard,
   planPrune,
@@ -23,37 +23,42 @@ import type { CheckResult } from '../../core/operations/verify/verifyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { RetentionStop } from '../../core/retention/guards';
 import { formatIntervalText } from '../../core/retention/interval';
-import { openFolderVault } from '../../vault/folderVault';
-import { loadEncryptor, formatOfSource, openSource, withClusterParts } from '../createClusterParts';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import {
+  loadEncryptor,
+  formatOfSource,
+  openSource,
+  withClusterDependencies,
+} from '../createClusterDependencies';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 import { verifyAndIndex } from '../index/verifyAndIndex';
-import { vaultOptions } from '../vaultOptions';
+import { backupFolderOptions } from '../backupFolderOptions';
 
-/** A cluster's folder in a vault. Using it needs no connection and no secret. */
-export interface VaultLocation {
-  /** Absolute folder of the vault. */
-  vault: string;
+/** A cluster's subfolder of a backup folder. Using it needs no connection and no secret. */
+export interface BackupFolderLocation {
+  /** Absolute path of the backup folder. */
+  backupFolder: string;
   /** The cluster's name. */
   cluster: string;
 }
 
 /**
- * Where a policy's backups are: a cluster's folder in a vault, or wherever the policy's mode stores them, which may
- * need a connection to the cluster.
+ * Where a policy's backups are: a cluster's subfolder of a backup folder, or wherever the policy's mode stores them,
+ * which may need a connection to the cluster.
  */
 export type PolicyLocation =
-  VaultLocation | { cluster: ResolvedCluster; mode?: string | undefined };
+  BackupFolderLocation | { cluster: ResolvedCluster; mode?: string | undefined };
 
 type PruneParams = ActivityParams &
   PolicyLocation & {
-    policy: VaultRetention;
+    policy: FolderRetention;
     plan?: PrunePlan | undefined;
     known?: RetentionStop['code'] | undefined;
   };
 
 interface CheckParams
-  extends ActivityParams, VaultLocation, Pick<VerificationRun, 'id' | 'schedule'> {
+  extends ActivityParams, BackupFolderLocation, Pick<VerificationRun, 'id' | 'schedule'> {
   decryption: DecryptionSecrets;
   /** Bytes per second. */
   rate?: number | undefined;
@@ -61,22 +66,24 @@ interface CheckParams
 
 /** Operations that apply a policy, for a user or for the agent. */
 export function createPolicyOperations({ options, record, onCluster, threaded }: Runtime) {
-  const vaultOf = ({ vault }: Pick<VaultLocation, 'vault'>, { log }: RunContext) =>
-    openFolderVault(vaultOptions(vault, log));
+  const backupFolderOf = (
+    { backupFolder }: Pick<BackupFolderLocation, 'backupFolder'>,
+    { log }: RunContext,
+  ) => openBackupFolder(backupFolderOptions(backupFolder, log));
 
   function onSide<T>(
     location: PolicyLocation,
     context: RunContext,
     run: (side: BackupStorage) => Promise<T>,
   ) {
-    if ('vault' in location)
-      return run({ vault: vaultOf(location, context), cluster: location.cluster });
-    return withClusterParts(location.cluster, options, context.log, (parts) =>
-      run(backupStorageOf(parts, location.mode)),
+    if ('backupFolder' in location)
+      return run({ backupFolder: backupFolderOf(location, context), cluster: location.cluster });
+    return withClusterDependencies(location.cluster, options, context.log, (deps) =>
+      run(backupStorageOf(deps, location.mode)),
     );
   }
 
-  const plan = (p: PolicyLocation & { policy: VaultRetention }, context: RunContext) =>
+  const plan = (p: PolicyLocation & { policy: FolderRetention }, context: RunContext) =>
     onSide(p, context, (side) => planPrune({ ...side, policy: p.policy }, context));
 
   return {
@@ -114,28 +121,28 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
     },
 
     /** Pins or unpins a backup. */
-    pin: (p: VaultLocation & { id: string; pin: boolean }, context: RunContext) =>
-      vaultOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
+    pin: (p: BackupFolderLocation & { id: string; pin: boolean }, context: RunContext) =>
+      backupFolderOf(p, context).update(p.id, ({ pin: _, ...manifest }) =>
         p.pin ? { ...manifest, pin: true } : manifest,
       ),
 
     /**
-     * Makes a scheduled backup, into the vault or on the platform, and returns its ID. If it finds under the cluster's
-     * lock that one was started in the meantime, it returns undefined and records no activity.
+     * Makes a scheduled backup, into the backup folder or on the platform, and returns its ID. If it finds under the
+     * cluster's lock that one was started in the meantime, it returns undefined and records no activity.
      */
     scheduledBackup: onCluster(
-      (parts, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
+      (deps, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
         const { activityId: id, cluster } = run;
         const subject = formatIntervalText(run.schedule);
         const about = { kind: 'backup', id, cluster, subject, scheduled: true } as const;
         const recorded: RecordRun = (c, make) => record(about, c, make, (made) => made.id);
-        return scheduledBackup(threaded(parts), run, recorded, context);
+        return scheduledBackup(threaded(deps), run, recorded, context);
       },
     ),
 
     /**
-     * Lists the backups that a policy applies to. With a cluster, its mode decides between vault and platform. With a
-     * vault, no secret is needed.
+     * Lists the backups that a policy applies to. With a cluster, its mode decides between backup folder and platform.
+     * With a backup folder, no secret is needed.
      */
     policyBackups: (p: PolicyLocation, context: RunContext) =>
       onSide(p, context, (side) => listPolicyBackups(side, context)),
@@ -147,7 +154,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      */
     async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
       const check = async (backup: Backup, c: RunContext) => {
-        const ref = { kind: 'backup', vault: p.vault, id: p.id } as const;
+        const ref = { kind: 'backup', backupFolder: p.backupFolder, id: p.id } as const;
         const unthrottled = { ...(await openSource(ref, c.log)), backup };
         const activity = {
           kind: 'verify' as const,
@@ -164,14 +171,17 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
               rate === undefined
                 ? unthrottled
                 : { ...unthrottled, ...throttleSource(unthrottled, rate, inner.signal) };
-            const vault = vaultOf(p, inner);
-            const parts = {
+            const backupFolder = backupFolderOf(p, inner);
+            const deps = {
               encryptor: await loadEncryptor(),
               decryption,
               format: await formatOfSource(unthrottled),
             };
-            return verifyAndIndex(backup, { ...threaded(parts), vault }, inner.log, (indexing) =>
-              verifyUnattended({ ...stored, backup }, indexing, inner),
+            return verifyAndIndex(
+              backup,
+              { ...threaded(deps), backupFolder },
+              inner.log,
+              (indexing) => verifyUnattended({ ...stored, backup }, indexing, inner),
             );
           },
           () => p.id,
@@ -179,7 +189,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
         );
       };
       const result = await scheduledVerification(
-        { ...p, vault: vaultOf(p, context) },
+        { ...p, backupFolder: backupFolderOf(p, context) },
         check,
         context,
       );

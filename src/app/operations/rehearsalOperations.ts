@@ -15,7 +15,7 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { HostedRef, Rehearsal, RestoreChoices } from '../../core/model';
-import type { ClusterParts } from '../../core/operations/clusterParts';
+import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import { restore } from '../../core/operations/restore/restore';
 import type { StoredSource } from '../../core/operations/storedSource';
@@ -33,15 +33,15 @@ import { isActiveChange } from '../../core/restoreChoices';
 import { VERSION } from '../../core/version';
 import { systemById } from '../../systems/registry';
 import { truncatedListText } from '../../text/figures';
-import { openFolderVault } from '../../vault/folderVault';
-import { rm } from '../../vault/fs/retryingFs';
-import { formatOfSource, openSource, withClusterParts } from '../createClusterParts';
-import type { SourceRef } from '../createClusterParts';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { rm } from '../../backupFolder/fs/retryingFs';
+import { formatOfSource, openSource, withClusterDependencies } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
 import { createPlainBytesReader } from '../decryptedBytes';
 import { readToEnd } from '../readToEnd';
 import type { Runtime, ActivityParams } from './runtime';
 import { createTempFileSet } from '../state/encryptedTempFile';
-import { vaultOptions } from '../vaultOptions';
+import { backupFolderOptions } from '../backupFolderOptions';
 
 /** Replaces the values of secrets, in base64. A rehearsal's engine never gets the real ones. */
 const PLACEHOLDER_SECRET = Buffer.from('rehearsal').toString('base64');
@@ -105,17 +105,17 @@ export function createRehearsalOperations({
         log.info(`Rehearsing the restore of ${stored.name} into ${system.title}.`);
         const cluster = {
           connected: system.connected,
-          vault: join(folder, 'vault'),
+          backupFolder: join(folder, 'backupFolder'),
           encryption: { kind: 'none' },
           decryption,
         } as const;
         // This machine's environment variables are left out, so that they can't redirect the connection.
-        await withClusterParts(
+        await withClusterDependencies(
           cluster,
           { ...options, env: system.env ?? {} },
           log,
-          async (parts) => {
-            const all = threaded({ ...parts, decryption });
+          async (deps) => {
+            const all = threaded({ ...deps, decryption });
             const plannedChanges = new Map<string, PlannedChange>();
             const done = new Set<string>();
             for (const choices of system.rounds ?? [{}]) {
@@ -130,7 +130,7 @@ export function createRehearsalOperations({
               if (changes?.some(isActiveChange) !== false)
                 await restore(stored, all, { plan, payloads }, context);
               context.progress({ phase: 'Comparing the result with the backup' });
-              const live = await readLiveContents(parts, openTempFile, context);
+              const live = await readLiveContents(deps, openTempFile, context);
               const expectedIds = new Set(changes?.filter(existsAfterRestore).map(({ id }) => id));
               const differing =
                 changes === undefined
@@ -187,7 +187,7 @@ export function createRehearsalOperations({
       const definition = backup && systemById(backup.manifest.system.kind);
       if (backup === undefined || definition === undefined) {
         throw coreErrors.unsupported({
-          message: 'Only backups in a vault can be rehearsed.',
+          message: 'Only backups in a backup folder can be rehearsed.',
           next: 'Choose a backup from "cluster-backup list".',
         });
       }
@@ -227,9 +227,9 @@ export function createRehearsalOperations({
         context,
         async (c) => {
           const rehearsal = await runRehearsal(c);
-          if (source.kind === 'backup' && !isRemote(source.vault)) {
-            const vault = openFolderVault(vaultOptions(source.vault, c.log));
-            const saving = vault.update(source.id, (manifest) => ({
+          if (source.kind === 'backup' && !isRemote(source.backupFolder)) {
+            const backupFolder = openBackupFolder(backupFolderOptions(source.backupFolder, c.log));
+            const saving = backupFolder.update(source.id, (manifest) => ({
               ...manifest,
               drill: rehearsal,
             }));
@@ -250,22 +250,22 @@ export function createRehearsalOperations({
      * @param p.ref if absent, the platform's default backup for a rehearsal
      * @throws `core.unsupported` if the platform can only replace existing data
      */
-    planHostedRehearsal: onCluster(async (parts, p: { ref?: HostedRef | undefined }, context) => {
-      const rehearse = parts.definition.capabilities.hosted?.rehearse;
-      const rehearsal = await rehearse?.prepare(parts.adapter.connections, p.ref, context);
-      if (rehearsal === undefined) throw cannotRehearseError(parts.definition);
+    planHostedRehearsal: onCluster(async (deps, p: { ref?: HostedRef | undefined }, context) => {
+      const rehearse = deps.definition.capabilities.hosted?.rehearse;
+      const rehearsal = await rehearse?.prepare(deps.adapter.connections, p.ref, context);
+      if (rehearsal === undefined) throw cannotRehearseError(deps.definition);
       const { ref, place: livePath, answers } = rehearsal;
       const choices = { answers };
-      const plan = await planRestore(ref, parts, { choices, safetyBackup: false }, context);
+      const plan = await planRestore(ref, deps, { choices, safetyBackup: false }, context);
       return { ...plan, rehearsedIn: livePath };
     }),
 
     /** Removes an environment that a rehearsal created. */
     removeRehearsal: asActivity(
-      async (parts, { place: livePath }: { place: string }, c) => {
-        const rehearse = parts.definition.capabilities.hosted?.rehearse;
-        if (rehearse === undefined) throw cannotRehearseError(parts.definition);
-        await rehearse.cleanUp(parts.adapter.connections, livePath, c);
+      async (deps, { place: livePath }: { place: string }, c) => {
+        const rehearse = deps.definition.capabilities.hosted?.rehearse;
+        if (rehearse === undefined) throw cannotRehearseError(deps.definition);
+        await rehearse.cleanUp(deps.adapter.connections, livePath, c);
       },
       ({ place: livePath }) => ({ kind: 'delete', subject: livePath }),
     ),
@@ -306,7 +306,7 @@ function isBackupFault(error: unknown): boolean {
 /** Plans a restore with all warnings accepted, because the system is temporary. Secrets get a placeholder value. */
 async function planAcceptingAll(
   stored: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { bounds = [] }: RehearsalSystem,
   initialChoices: RestoreChoices,
   context: RunContext,
@@ -314,7 +314,7 @@ async function planAcceptingAll(
   const payloads: Record<string, string> = {};
   const accept = new Set<string>();
   const first = { safetyBackup: false, choices: initialChoices };
-  let plan = await planRestore(stored, parts, first, context);
+  let plan = await planRestore(stored, deps, first, context);
   for (let rounds = 0; plan.changes !== undefined && rounds < 3; rounds++) {
     const { changes, items } = plan;
     for (const { id, asks } of changes) {
@@ -335,7 +335,7 @@ async function planAcceptingAll(
     };
     plan = await planRestore(
       stored,
-      parts,
+      deps,
       { safetyBackup: false, choices, payloads, known: plan },
       context,
     );

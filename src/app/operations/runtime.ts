@@ -2,10 +2,10 @@ import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import { recordActivity } from '../../core/operations/activity';
 import type { Activity } from '../../core/operations/activity';
-import type { ClusterParts } from '../../core/operations/clusterParts';
+import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
-import { withClusterParts } from '../createClusterParts';
+import { withClusterDependencies } from '../createClusterDependencies';
 import { secretValues } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { openActivityFolder } from '../state/activityFolder';
@@ -23,7 +23,7 @@ interface ActivityDescription extends Pick<Activity, 'kind'> {
   scheduled?: boolean | undefined;
 }
 
-type ClusterWork<P, T> = (parts: ClusterParts, params: P, context: RunContext) => Promise<T>;
+type ClusterWork<P, T> = (deps: ClusterDependencies, params: P, context: RunContext) => Promise<T>;
 
 /** What operations are built from: the activity log, the parts of a cluster, and threads. */
 export type Runtime = ReturnType<typeof createRuntime>;
@@ -52,8 +52,8 @@ export function createRuntime(options: OperationsOptions) {
   /** An operation that works with the parts of a cluster. */
   function onCluster<P, T>(work: ClusterWork<P, T>) {
     return (params: P & { cluster: ResolvedCluster }, context: RunContext) =>
-      withClusterParts(params.cluster, options, context.log, (parts) =>
-        work(parts, params, context),
+      withClusterDependencies(params.cluster, options, context.log, (deps) =>
+        work(deps, params, context),
       );
   }
 
@@ -75,11 +75,11 @@ export function createRuntime(options: OperationsOptions) {
    * @param decryption for a backup that is encrypted differently from the cluster's own
    */
   function threaded<P extends { format: SnapshotFormat }>(
-    parts: P,
+    deps: P,
     decryption?: DecryptionSecrets,
   ): P {
-    const format = workers === undefined ? parts.format : threadedFormat(parts.format, workers);
-    return { ...parts, format, ...defined({ decryption }) };
+    const format = workers === undefined ? deps.format : threadedFormat(deps.format, workers);
+    return { ...deps, format, ...defined({ decryption }) };
   }
 
   return { options, record, onCluster, asActivity, threaded };

@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Contents, RunContext, ContentsObject } from '../../core/ports';
-import { open, rm } from '../../vault/fs/retryingFs';
+import { open, rm } from '../../backupFolder/fs/retryingFs';
 
 /** Characters that are invalid in a file name, or have a special meaning in one. */
 const INVALID_NAME_CHARACTERS = process.platform === 'win32' ? /[<>:"|?*\\]|[. ]$/g : /\\/g;

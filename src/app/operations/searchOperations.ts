@@ -10,16 +10,16 @@ import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { systemById } from '../../systems/registry';
-import { openFolderVault } from '../../vault/folderVault';
-import { openSource } from '../createClusterParts';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { openSource } from '../createClusterDependencies';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
-import { vaultOptions } from '../vaultOptions';
+import { backupFolderOptions } from '../backupFolderOptions';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
 export interface SearchedCluster {
-  vault: string;
-  /** The name of the cluster's folder in the vault. */
+  backupFolder: string;
+  /** The name of the cluster's subfolder of the backup folder. */
   cluster: string;
   /** The ID of the cluster type. */
   system: string;
@@ -36,7 +36,10 @@ interface SearchParams extends HistoryQuery {
 /** The search in all backups. It is not recorded as an activity, and its text is never logged. */
 export function createSearchOperations({ options }: Runtime) {
   /** Returns what is left out before any backup is read, and whether there is anything to search. */
-  async function surveyCluster({ vault, cluster, system }: SearchedCluster, { log }: RunContext) {
+  async function surveyCluster(
+    { backupFolder, cluster, system }: SearchedCluster,
+    { log }: RunContext,
+  ) {
     const definition = systemById(system);
     const parts: NotSearched[] =
       definition?.capabilities.hosted === undefined ? [] : [{ reason: 'onPlatform' }];
@@ -44,7 +47,7 @@ export function createSearchOperations({ options }: Runtime) {
       if (!isHostedByDefault(definition)) parts.push({ reason: 'notBrowsable' });
       return { parts, hasBackups: false };
     }
-    const folder = openFolderVault(vaultOptions(vault, log));
+    const folder = openBackupFolder(backupFolderOptions(backupFolder, log));
     const backups = await folder.list(cluster);
     const problems = folder
       .problems()
@@ -55,7 +58,7 @@ export function createSearchOperations({ options }: Runtime) {
       .map(({ manifest }) => manifest.id);
     if (missing.length > 0) {
       const error = coreErrors.unknownBackup({
-        message: 'Their files are missing from the vault.',
+        message: 'Their files are missing from the backup folder.',
         next: 'If they have copies, search each one with "cluster-backup find".',
       });
       parts.push(unreadPart(toErrorInfo(error), missing));
@@ -64,8 +67,11 @@ export function createSearchOperations({ options }: Runtime) {
     return { parts, hasBackups: backups.length > missing.length };
   }
 
-  async function openBackups({ vault, cluster, decryption }: SearchedCluster, context: RunContext) {
-    const index = await openClusterIndex({ vault, cluster, decryption }, context);
+  async function openBackups(
+    { backupFolder, cluster, decryption }: SearchedCluster,
+    context: RunContext,
+  ) {
+    const index = await openClusterIndex({ backupFolder, cluster, decryption }, context);
     let readCount = 0;
     const start = (id: string) => {
       const phase = `Searching ${cluster}, backup ${++readCount} of up to ${index.backups.length}`;
@@ -74,7 +80,7 @@ export function createSearchOperations({ options }: Runtime) {
         ...context,
         progress: (update) => context.progress({ ...update, phase }),
       };
-      return { ref: { kind: 'backup', vault, id } as const, reading };
+      return { ref: { kind: 'backup', backupFolder, id } as const, reading };
     };
     const addToIndex = async (id: string, read: Contents | Listing) => {
       const backup = index.backups.find(({ manifest }) => manifest.id === id);

@@ -1,13 +1,13 @@
 import { readLiveContents } from '../../core/contents/liveContents';
 import { throwIfCancelled } from '../../core/errors';
-import type { ClusterParts } from '../../core/operations/clusterParts';
+import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
 import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
 import { undo } from '../../core/operations/undo/undo';
 import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { ResolvedCluster } from '../config/resolvedCluster';
-import type { SourceRef } from '../createClusterParts';
+import type { SourceRef } from '../createClusterDependencies';
 import { openBackupContents, withTempFiles } from './openContents';
 import type { OpenContents } from './openContents';
 import type { ActivityParams, Runtime } from './runtime';
@@ -29,12 +29,12 @@ export interface UndoTarget {
 export function createUndoOperations({ options, onCluster, record, threaded }: Runtime) {
   async function withSources<T>(
     { cluster, from, to }: UndoTarget,
-    parts: ClusterParts,
+    deps: ClusterDependencies,
     context: RunContext,
     work: (sources: UndoSources) => Promise<T>,
   ): Promise<T> {
     // Refuses other cluster types before anything is read.
-    await undoerOf(parts);
+    await undoerOf(deps);
     const toClose: OpenContents[] = [];
     const open = async (backup: UndoBackup, c: RunContext): Promise<OpenedBackup> => {
       const { source, decryption = cluster.decryption } = backup;
@@ -48,15 +48,15 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
       return await work({
         backups: [await open(from, context), await open(to, context)],
         async readCluster(c) {
-          const scope = parts.definition.capabilities.undo?.scope;
+          const scope = deps.definition.capabilities.undo?.scope;
           const read = await withTempFiles(options, async (openTempFile) => ({
-            contents: await readLiveContents(parts, openTempFile, c, scope),
+            contents: await readLiveContents(deps, openTempFile, c, scope),
           }));
           toClose.push(read);
           return read.contents;
         },
         async openBackup(id, c) {
-          const source = { kind: 'backup', vault: cluster.vault, id } as const;
+          const source = { kind: 'backup', backupFolder: cluster.backupFolder, id } as const;
           const opened = await open({ source }, c).catch(() => {
             throwIfCancelled(c.signal);
             // A private key is not part of the configuration, but it was given for the other backups.
@@ -72,8 +72,8 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
 
   return {
     /** @throws the damage of a backup, `core.unsupported`, and the errors of a backup */
-    planUndo: onCluster((parts, params: UndoTarget & UndoOptions, context): Promise<UndoPlan> =>
-      withSources(params, parts, context, (sources) => planUndo(sources, parts, params, context)),
+    planUndo: onCluster((deps, params: UndoTarget & UndoOptions, context): Promise<UndoPlan> =>
+      withSources(params, deps, context, (sources) => planUndo(sources, deps, params, context)),
     ),
 
     /** Carries out a confirmed plan. If some objects can't be written, the result has an `error`. */
@@ -83,8 +83,8 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     ): Promise<UndoResult> {
       const { activityId: id, cluster, plan } = params;
       const subject = `undo from ${plan.from.name} to ${plan.to.name}`;
-      const run = onCluster((parts, _, c) =>
-        withSources(params, parts, c, (sources) => undo(sources, threaded(parts), plan, c)),
+      const run = onCluster((deps, _, c) =>
+        withSources(params, deps, c, (sources) => undo(sources, threaded(deps), plan, c)),
       );
       // Earlier releases read the same activity log, so an undo is recorded as a restore.
       return record(

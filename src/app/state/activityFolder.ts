@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { Activity, ActivityStore } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import { bytesText } from '../../text/figures';
-import { open, unlink } from '../../vault/fs/retryingFs';
-import { FileLimitError, withFileTimeout } from '../../vault/fs/smallFile';
+import { open, unlink } from '../../backupFolder/fs/retryingFs';
+import { FileLimitError, withFileTimeout } from '../../backupFolder/fs/smallFile';
 import {
   formatActivityLine,
   activityLogErrors,
@@ -13,7 +13,7 @@ import {
   toActivity,
 } from './activityLines';
 import type { ActivityLine } from './activityLines';
-import { STALE_MS } from '../../vault/locks/heartbeat';
+import { STALE_MS } from '../../backupFolder/locks/heartbeat';
 import { startActivityWriter } from './activityWriter';
 
 const KEPT_ACTIVITIES = 500;

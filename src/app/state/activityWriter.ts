@@ -2,13 +2,13 @@ import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import { defined } from '../../core/util/defined';
-import { startHeartbeat } from '../../vault/locks/heartbeat';
-import { open, retryWhileInUse } from '../../vault/fs/retryingFs';
+import { startHeartbeat } from '../../backupFolder/locks/heartbeat';
+import { open, retryWhileInUse } from '../../backupFolder/fs/retryingFs';
 import type { ActivityWriter, NewActivity } from '../../core/operations/activity';
 import type { Clock } from '../../core/ports';
 import type { ActivityLine } from './activityLines';
 import { messageText } from '../../text/escape';
-import { FileLimitError, withFileTimeout } from '../../vault/fs/smallFile';
+import { FileLimitError, withFileTimeout } from '../../backupFolder/fs/smallFile';
 
 /** The limit for one activity. It is a little less than is shown of a log, so that the result fits too. */
 const MAX_LOG_BYTES = 15 * 1024 ** 2;

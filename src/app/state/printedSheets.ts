@@ -3,8 +3,8 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { stableSheetText, type RecoverySheetCluster } from '../../core/recovery/recoverySheet';
-import { writeFileAtomic } from '../../vault/fs/retryingFs';
-import { readSmallText } from '../../vault/fs/smallFile';
+import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
+import { readSmallText } from '../../backupFolder/fs/smallFile';
 
 const schema = z.object({
   version: z.literal(1),
@@ -24,7 +24,7 @@ const schema = z.object({
 });
 type PrintedSheets = z.infer<typeof schema>;
 
-const keyOf = ({ vault, name }: RecoverySheetCluster): string => `${vault}/${name}`;
+const keyOf = ({ backupFolder, name }: RecoverySheetCluster): string => `${backupFolder}/${name}`;
 const checksumOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 32);
 const checksumsOf = (cluster: RecoverySheetCluster) => ({

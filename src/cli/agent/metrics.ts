@@ -173,7 +173,7 @@ export async function renderMetrics(state: ReportedState): Promise<{ type: strin
   const rehearsalDuration = gauge('rehearsal_duration_seconds', 'Duration of the last rehearsal.', [
     'cluster',
   ]);
-  const free = gauge('vault_free_bytes', 'Free disk space in the vault.', ['cluster']);
+  const free = gauge('vault_free_bytes', 'Free disk space in the backup folder.', ['cluster']);
   for (const [cluster, { state: overall, checks }] of Object.entries(state.readiness ?? {})) {
     readinessGauge.set({ cluster }, SEVERITY[overall]);
     for (const { what, at, seconds: duration, freeBytes } of checks) {

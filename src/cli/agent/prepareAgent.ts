@@ -2,20 +2,20 @@ import { createAgentConfiguration, findMissingSecrets } from '../../app/agent/ag
 import type { AgentConfiguration } from '../../app/agent/agentConfiguration';
 import { createAgentWork } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
-import type { AgentCluster, AgentParts } from '../../core/agent/ports';
+import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { untilCancelled } from '../../core/util/untilCancelled';
-import { FileLimitError, withFileTimeout } from '../../vault/fs/smallFile';
+import { FileLimitError, withFileTimeout } from '../../backupFolder/fs/smallFile';
 import type { Cli } from '../cli';
 import { createSecretLookup } from '../secrets';
 import { systemClock } from '../../app/agent/systemClock';
-import type { RunnerKind } from '../../vault/runners';
+import type { RunnerKind } from '../../backupFolder/runners';
 import type { Clock, Log } from '../../core/ports';
 import type { Output } from '../terminal/output';
 
 export interface PreparedAgent {
-  /** @param runner recorded in the vault, for `doctor` */
-  parts: (runner: RunnerKind) => AgentParts;
+  /** @param runner recorded in the backup folder, for `doctor` */
+  deps: (runner: RunnerKind) => AgentDependencies;
   configuration: AgentConfiguration;
   /** The absolute path of the configuration file. */
   file: string;
@@ -30,11 +30,15 @@ export interface PreparedAgent {
  */
 export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   const { file } = await cli.configuration();
-  const { vault: defaultVault } = await cli.services.folders();
+  const { backupFolder: defaultBackupFolder } = await cli.services.folders();
   const { signal } = cli.context;
   const log = createAgentLog(cli.out, systemClock);
   const lookup = createSecretLookup(cli, false);
-  const fileConfiguration = createAgentConfiguration({ files: () => [file], defaultVault, log });
+  const fileConfiguration = createAgentConfiguration({
+    files: () => [file],
+    defaultBackupFolder,
+    log,
+  });
   let lastClusters: AgentCluster[] | undefined;
   const configuration: AgentConfiguration = {
     ...fileConfiguration,
@@ -59,7 +63,7 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   };
   const hooks = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal });
   return {
-    parts: (runner) => ({
+    deps: (runner) => ({
       work: createAgentWork({ ...options, runner }),
       hooks,
       clock: systemClock,

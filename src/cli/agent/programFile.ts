@@ -2,7 +2,12 @@ import { existsSync } from 'node:fs';
 import { realpath } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { agentErrors } from '../../core/agent/clusterProblem';
-import type { AgentCluster, AgentEvent, AgentParts, AgentState } from '../../core/agent/ports';
+import type {
+  AgentCluster,
+  AgentEvent,
+  AgentDependencies,
+  AgentState,
+} from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
 
 /**
@@ -24,7 +29,7 @@ export class ProgramFileWatcher {
   /** @param clusters returns the clusters whose notification targets are notified */
   constructor(
     private readonly program: string,
-    private readonly parts: Pick<AgentParts, 'hooks' | 'log' | 'clock'>,
+    private readonly deps: Pick<AgentDependencies, 'hooks' | 'log' | 'clock'>,
     private readonly clusters: () => Promise<AgentCluster[]>,
     intervalMs = CHECK_INTERVAL_MS,
   ) {
@@ -41,7 +46,7 @@ export class ProgramFileWatcher {
   }
 
   private check(): void {
-    const { log } = this.parts;
+    const { log } = this.deps;
     if (existsSync(this.program)) {
       this.missedChecks = 0;
       if (this.missingError === undefined) return;
@@ -62,7 +67,7 @@ export class ProgramFileWatcher {
 
   /** Notifies once for all clusters that have the same notification targets. */
   private async notify(event: Omit<AgentEvent, 'cluster' | 'at'>): Promise<void> {
-    const { hooks, clock } = this.parts;
+    const { hooks, clock } = this.deps;
     const clusters = await this.clusters().catch(() => []);
     const targets = new Map(
       clusters.map((cluster) => [JSON.stringify(cluster.policy.notices), cluster]),

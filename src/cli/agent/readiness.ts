@@ -25,15 +25,15 @@ export function worstState(checks: Readiness['checks']): Check['state'] {
 /** Runs the checks in the background. Neither a request nor a backup waits for them. */
 export class ReadinessMonitor {
   private readonly results = new Map<string, Required<Readiness>>();
-  private readonly busyVaults = new Set<string>();
+  private readonly busyBackupFolders = new Set<string>();
   // The first check is delayed, so that the backups that are due at startup run first.
   private timer = setTimeout(() => this.refresh(), 60_000).unref();
 
-  /** @param check yields the results for each of the clusters, which share one vault */
+  /** @param check yields the results for each of the clusters, which share one backup folder */
   constructor(
     private readonly clusters: () => ClusterConfig[],
     private readonly check: (
-      vault: string,
+      backupFolder: string,
       clusters: ClusterConfig[],
     ) => AsyncIterable<[string, Check[]]>,
     private readonly onError: (error: unknown) => void,
@@ -53,12 +53,12 @@ export class ReadinessMonitor {
   refresh(): void {
     this.stop();
     this.timer = setTimeout(() => this.refresh(), CHECK_INTERVAL_MS).unref();
-    for (const { vault } of this.clusters()) {
-      if (this.busyVaults.has(vault)) continue;
-      this.busyVaults.add(vault);
-      void this.checkClustersOfVault(vault)
+    for (const { backupFolder } of this.clusters()) {
+      if (this.busyBackupFolders.has(backupFolder)) continue;
+      this.busyBackupFolders.add(backupFolder);
+      void this.checkClustersOfBackupFolder(backupFolder)
         .catch(this.onError)
-        .finally(() => this.busyVaults.delete(vault));
+        .finally(() => this.busyBackupFolders.delete(backupFolder));
     }
   }
 
@@ -66,9 +66,9 @@ export class ReadinessMonitor {
     clearTimeout(this.timer);
   }
 
-  private async checkClustersOfVault(vault: string): Promise<void> {
-    const clusters = this.clusters().filter((one) => one.vault === vault);
-    for await (const [name, found] of this.check(vault, clusters)) {
+  private async checkClustersOfBackupFolder(backupFolder: string): Promise<void> {
+    const clusters = this.clusters().filter((one) => one.backupFolder === backupFolder);
+    for await (const [name, found] of this.check(backupFolder, clusters)) {
       const checks = found.map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
         what,
         state,

@@ -1,6 +1,6 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { createAgent } from '../../core/agent/agent';
-import type { AgentCluster, AgentParts } from '../../core/agent/ports';
+import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
 import { formatIntervalText } from '../../core/retention/interval';
 import { backupDueOf } from '../../core/schedule/backupDue';
@@ -18,7 +18,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { queryClusterStatuses } from '../lookup/clusterStatuses';
 import { checkCluster } from '../doctor/checkCluster';
 import type { Check } from '../doctor/check';
-import { checkVault } from '../doctor/checkVault';
+import { checkBackupFolder } from '../doctor/checkBackupFolder';
 import { ReadinessMonitor } from './readiness';
 
 /** How often the configuration file is polled for changes. */
@@ -35,22 +35,22 @@ export async function runAgent(
   cli: Cli,
   listen: ListenAddress | undefined,
 ): Promise<void> {
-  const parts = prepared.parts('agent');
-  const { log, clock } = parts;
+  const deps = prepared.deps('agent');
+  const { log, clock } = deps;
   const script = await programFile();
-  const agent = createAgent(parts);
-  const programWatcher = new ProgramFileWatcher(script, parts, () => parts.work.clusters());
+  const agent = createAgent(deps);
+  const programWatcher = new ProgramFileWatcher(script, deps, () => deps.work.clusters());
   const readiness = new ReadinessMonitor(
     () =>
       listen
         ? agent.state().clusters.flatMap(({ key }) => prepared.configuration.find(key) ?? [])
         : [],
-    async function* (vault, clusters) {
+    async function* (backupFolder, clusters) {
       // The address of a cluster with an invalid configuration is unknown, and a default address must not be used.
       const unread = (await prepared.configuration.clusters()).filter((one) => one.unread);
       yield* runReadinessChecks(
         cli,
-        vault,
+        backupFolder,
         clusters.filter(({ name }) => !unread.some((one) => one.name === name)),
       );
     },
@@ -77,7 +77,7 @@ export async function runAgent(
         'Anyone who can reach this address can read the states and names of the clusters and copy locations.',
       );
     }
-    await logSchedules(parts, file);
+    await logSchedules(deps, file);
     await prepared.warnOfMissingSecrets();
     await agent.run(cli.context.signal);
     log.info('The agent has stopped.');
@@ -91,10 +91,10 @@ export async function runAgent(
 }
 
 /**
- * Logs each cluster's policy and next run as its vault responds, without waiting for any vault. The runs report the
- * problems that can't be reported now.
+ * Logs each cluster's policy and next run as its backup folder responds, without waiting for any backup folder. The
+ * runs report the problems that can't be reported now.
  */
-async function logSchedules({ work, log, clock }: AgentParts, file: string): Promise<void> {
+async function logSchedules({ work, log, clock }: AgentDependencies, file: string): Promise<void> {
   const clusters = await work.clusters();
   if (clusters.length === 0) {
     log.warn(`No cluster in ${file} has a policy, so there is nothing to do yet.`);
@@ -127,7 +127,7 @@ function policySummary({ policy: { schedules = [], verify } }: AgentCluster): st
 /** Runs the checks of `doctor`, one cluster at a time, without prompts, progress or repeated warnings. */
 async function* runReadinessChecks(
   cli: Cli,
-  vault: string,
+  backupFolder: string,
   clusters: ClusterConfig[],
 ): AsyncIterable<[string, Check[]]> {
   const debug = (message: string) => cli.context.log.debug(message);
@@ -137,9 +137,12 @@ async function* runReadinessChecks(
     interactive: false,
     context: { ...cli.context, log, progress: () => undefined },
   };
-  const vaultChecks = await checkVault(quietCli, vault, clusters);
+  const backupFolderChecks = await checkBackupFolder(quietCli, backupFolder, clusters);
   for (const cluster of clusters) {
     const [answer = {}] = await queryClusterStatuses(quietCli, [cluster], 10);
-    yield [cluster.name, [...vaultChecks, ...(await checkCluster(quietCli, cluster, answer))]];
+    yield [
+      cluster.name,
+      [...backupFolderChecks, ...(await checkCluster(quietCli, cluster, answer))],
+    ];
   }
 }

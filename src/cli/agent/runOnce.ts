@@ -22,11 +22,11 @@ const NON_FAILURE_EVENTS: ReadonlySet<AgentEvent['kind']> = new Set([
  * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup; `core.cancelled`
  */
 export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
-  const parts = prepared.parts('once');
-  const { hooks, log } = parts;
+  const deps = prepared.deps('once');
+  const { hooks, log } = deps;
   const events: AgentEvent[] = [];
   const agent = createAgent({
-    ...parts,
+    ...deps,
     hooks: {
       before: (cluster, event, signal) => hooks.before(cluster, event, signal),
       after: (cluster, event, signal, notify) => hooks.after(cluster, event, signal, notify),

@@ -1,8 +1,8 @@
-import type { RunnerKind } from '../../vault/runners';
+import type { RunnerKind } from '../../backupFolder/runners';
 
 /** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
 export interface Check {
-  /** `configuration`, or the name of a cluster or the folder of a vault. */
+  /** `configuration`, or the name of a cluster or a backup folder. */
   of: string;
   what:
     | 'configuration'

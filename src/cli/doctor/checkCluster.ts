@@ -50,7 +50,7 @@ export async function checkCluster(
   };
   const backupList = isHosted
     ? listPlatformBackups(cli, cluster, statusResult)
-    : listVaultBackups(cli, cluster).then((all) => all.map(toPolicyBackup));
+    : listFolderBackups(cli, cluster).then((all) => all.map(toPolicyBackup));
   // The checks that need the list report its failure.
   await backupList.catch(() => undefined);
   await addCheck('encryption', checkEncryption(cli, cluster));
@@ -58,7 +58,7 @@ export async function checkCluster(
     'backups',
     isHosted
       ? backupList.then((all) => checkHostedBackups(cli, cluster, all))
-      : checkVaultBackups(cli, cluster),
+      : checkFolderBackups(cli, cluster),
   );
   if (!isHosted) await addCheck('restore', checkRestore(cli, cluster));
   await addCheck('copies', checkCopies(cli, cluster));
@@ -89,8 +89,11 @@ export function checkConnection(
   return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
 }
 
-async function listVaultBackups({ services, context }: Cli, { vault, name }: ClusterConfig) {
-  return (await services.openVault(vault, context.log)).list(name);
+async function listFolderBackups(
+  { services, context }: Cli,
+  { backupFolder, name }: ClusterConfig,
+) {
+  return (await services.openFolderOrCopies(backupFolder, context.log)).list(name);
 }
 
 async function listPlatformBackups(cli: Cli, config: ClusterConfig, { error }: StatusResult) {
@@ -133,11 +136,16 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
     const { encryption, decryption } = await resolveClusterSecrets(cli, cluster, { ask: false });
     if (encryption.kind === 'none') {
       const next =
-        'Add "encryption" to the configuration, or make sure that only you can read the vault.';
+        'Add "encryption" to the configuration, or make sure that only you can read the backup folder.';
       return { ...check, state: 'warning', message: 'Backups are not encrypted.', next };
     }
     if (encryption.kind === 'passphrase') {
-      const request = { vault: cluster.vault, cluster: cluster.name, decryption, newest: true };
+      const request = {
+        backupFolder: cluster.backupFolder,
+        cluster: cluster.name,
+        decryption,
+        newest: true,
+      };
       const [newest] = await (await cli.operations()).tryPassphrases(request, cli.context);
       cli.out.clearProgress();
       const message = 'Backups are encrypted with a passphrase, and the passphrase is available.';
@@ -149,7 +157,7 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
         next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup passphrase ${cluster.name}".`,
       };
     }
-    const { loadEncryptor } = await import('../../app/createClusterParts');
+    const { loadEncryptor } = await import('../../app/createClusterDependencies');
     const [warning] = (await (await loadEncryptor()).warnings?.(encryption)) ?? [];
     return warning === undefined
       ? {
@@ -164,16 +172,18 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
   }
 }
 
-async function checkVaultBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
-  const { name, vault: folder, policy } = cluster;
+async function checkFolderBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
+  const { name, backupFolder: folder, policy } = cluster;
   const check = { of: name, what: 'backups' as const };
   try {
-    const vault = await cli.services.openVault(folder, cli.context.log);
-    const backups = await vault.list(name);
+    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+    const backups = await backupFolder.list(name);
     const now = cli.services.clock.now();
     const newest = newestManifest(backups.filter(isFullyRestorable));
     if (newest === undefined) {
-      const [problem] = vault.problems().filter(({ path }) => basename(dirname(path)) === name);
+      const [problem] = backupFolder
+        .problems()
+        .filter(({ path }) => basename(dirname(path)) === name);
       if (problem !== undefined) throw fromErrorInfo(problem.error);
       return {
         ...check,
@@ -205,7 +215,7 @@ async function checkVaultBackups(cli: Cli, cluster: ClusterConfig): Promise<Chec
     }
     const due = backupDueOf(
       policy,
-      policyKey({ vault: folder, name }),
+      policyKey({ backupFolder: folder, name }),
       backups.map(toPolicyBackup),
       now,
     );
@@ -245,7 +255,7 @@ async function checkRehearsals(
   }
   if (definition?.capabilities.hosted?.rehearse) {
     const message =
-      'The last rehearsal is not known, because rehearsals on the platform are not recorded in the vault.';
+      'The last rehearsal is not known, because rehearsals on the platform are not recorded in the backup folder.';
     return [
       {
         state: 'ok',
@@ -254,7 +264,7 @@ async function checkRehearsals(
       },
     ];
   }
-  const backups = await listVaultBackups(cli, cluster);
+  const backups = await listFolderBackups(cli, cluster);
   const last = backups
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];

@@ -7,21 +7,21 @@ import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
 import type { Cli } from '../cli';
 import type { Backup } from '../../core/model';
-import type { Vault } from '../../core/ports';
+import type { BackupFolder } from '../../core/ports';
 
 /** Checks that each location has the newest backup, using the same access as for copying. */
 export async function checkCopies(
   cli: Cli,
-  { name, vault, policy, system }: ClusterConfig,
+  { name, backupFolder, policy, system }: ClusterConfig,
 ): Promise<Check[]> {
   const locations = policy?.copies ?? [];
   const check = { of: name, what: 'copies' as const };
   const { context, services } = cli;
   if (locations.length === 0) return [];
   const backups = await services
-    .openVault(vault, context.log)
+    .openFolderOrCopies(backupFolder, context.log)
     .then((one) => one.list(name))
-    // `checkVault` reports this error.
+    // `checkBackupFolder` reports this error.
     .catch((): Backup[] => []);
   const newest = backups.find(isPresentAndIntact);
   const definition = (await services.systems()).find(({ id }) => id === system);
@@ -33,15 +33,15 @@ export async function checkCopies(
     locations.map(async ({ to }): Promise<Check> => {
       const location = locationText(to);
       try {
-        const { copyStatusAt } = await import('../../app/openVault');
+        const { copyStatusAt } = await import('../../app/openFolderOrCopies');
         const copyStatus = await copyStatusAt(to, name, newest, context.signal);
         if (newest === undefined) {
-          const copy = (await withCopyVault(cli, to, (copies) => copies.list(name))).find(
-            isFullyRestorable,
-          );
+          const copy = (
+            await withCopiesAsBackupFolder(cli, to, (copies) => copies.list(name))
+          ).find(isFullyRestorable);
           if (copy !== undefined) {
             const { id, created } = copy.manifest;
-            const message = `${location} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the vault.`;
+            const message = `${location} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the backup folder.`;
             return { ...check, state: 'ok', message };
           }
           return {
@@ -84,16 +84,17 @@ export async function checkCopies(
   );
 }
 
-/** Reads the copies at a location without the vault. */
-export async function withCopyVault<T>(
+/** Reads the copies at a location without the backup folder. */
+export async function withCopiesAsBackupFolder<T>(
   cli: Cli,
   to: string,
-  read: (copies: Vault) => Promise<T>,
+  read: (copies: BackupFolder) => Promise<T>,
 ): Promise<T> {
-  const { openCopiesAsVault } = await import('../../vault/copies/copyVault');
-  const store = await (await import('../../app/openVault')).openCopyLocation(to);
+  const { openCopiesAsBackupFolder } =
+    await import('../../backupFolder/copies/copiesAsBackupFolder');
+  const store = await (await import('../../app/openFolderOrCopies')).openCopyLocation(to);
   try {
-    return await read(openCopiesAsVault(store, to, cli.context.log));
+    return await read(openCopiesAsBackupFolder(store, to, cli.context.log));
   } finally {
     store.close();
   }

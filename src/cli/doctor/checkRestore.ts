@@ -2,27 +2,30 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
-import type { Vault } from '../../core/ports';
+import type { BackupFolder } from '../../core/ports';
 import { isFullyRestorable } from '../../core/recovery/recoverySheet';
 import { ageText, counted } from '../../text/figures';
 import type { Check, CheckFinding } from './check';
-import { withCopyVault } from './checkCopies';
+import { withCopiesAsBackupFolder } from './checkCopies';
 import type { Cli } from '../cli';
 import { resolveDecryptionSecrets } from '../secrets';
 
 /** Limited because testing a passphrase is slow by design. */
 const MAX_BACKUPS_TRIED = 20;
 
-/** Finds the newest complete, intact backup that can be opened on this machine: in the vault, or else in a copy. */
+/**
+ * Finds the newest complete, intact backup that can be opened on this machine: in the backup folder, or else in a copy.
+ */
 export async function checkRestore(cli: Cli, cluster: ClusterConfig): Promise<CheckFinding> {
   const failures: CheckFinding[] = [];
   for (const { to } of [{ to: undefined }, ...(cluster.policy?.copies ?? [])]) {
-    const location = to === undefined ? 'the vault' : locationText(to);
-    const search = (vault: Vault) => findNewestRestorable(cli, cluster, vault, location);
+    const location = to === undefined ? 'the backup folder' : locationText(to);
+    const search = (backupFolder: BackupFolder) =>
+      findNewestRestorable(cli, cluster, backupFolder, location);
     try {
       const found = await (to === undefined
-        ? cli.services.openVault(cluster.vault, cli.context.log).then(search)
-        : withCopyVault(cli, to, search));
+        ? cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log).then(search)
+        : withCopiesAsBackupFolder(cli, to, search));
       if (found?.backup !== undefined) return found;
       if (found !== undefined) failures.push(found);
     } catch (error) {
@@ -48,16 +51,16 @@ export async function findDamage(
 ): Promise<Check[]> {
   const { damagedVerification, findStoredDamage } =
     await import('../../core/operations/verify/verifySource');
-  const vault = await services.openVault(cluster.vault, context.log);
-  const next = `Check the disk of the vault, then run "cluster-backup create ${cluster.name}".`;
+  const backupFolder = await services.openFolderOrCopies(cluster.backupFolder, context.log);
+  const next = `Check the disk of the backup folder, then run "cluster-backup create ${cluster.name}".`;
   const checks: Check[] = [];
-  // `checkVault` reports this error.
-  const backups = await vault.list(cluster.name).catch(() => []);
+  // `checkBackupFolder` reports this error.
+  const backups = await backupFolder.list(cluster.name).catch(() => []);
   for (const backup of backups.filter(isFullyRestorable).slice(0, MAX_BACKUPS_TRIED)) {
     const { id, file, bytes, verification: last } = backup.manifest;
     // Another program may have rewritten an imported file. Only `verify` can distinguish that from damage.
     if (last === undefined && backup.manifest.origin.kind === 'adopted') break;
-    const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
+    const source = { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
     const problem = await findStoredDamage(source, `Verifying ${file}`, context).catch(toErrorInfo);
     throwIfCancelled(context.signal);
     if (problem === undefined) break;
@@ -70,8 +73,10 @@ export async function findDamage(
     });
     if (!problem.code.startsWith('verify.')) continue;
     const verification = damagedVerification(services.clock.now().toISOString(), problem);
-    // In a read-only vault, the damage is reported without being recorded.
-    await vault.update(id, (manifest) => ({ ...manifest, verification })).catch(() => undefined);
+    // In a read-only backup folder, the damage is reported without being recorded.
+    await backupFolder
+      .update(id, (manifest) => ({ ...manifest, verification }))
+      .catch(() => undefined);
   }
   return checks;
 }
@@ -79,16 +84,18 @@ export async function findDamage(
 async function findNewestRestorable(
   cli: Cli,
   cluster: ClusterConfig,
-  vault: Vault,
+  backupFolder: BackupFolder,
   location: string,
 ): Promise<CheckFinding | undefined> {
   const { name, encryption } = cluster;
-  const backups = (await vault.list(name)).filter(isFullyRestorable).slice(0, MAX_BACKUPS_TRIED);
+  const backups = (await backupFolder.list(name))
+    .filter(isFullyRestorable)
+    .slice(0, MAX_BACKUPS_TRIED);
   const now = cli.services.clock.now();
   let firstError: { message: string; next: string } | undefined;
   for (const backup of backups) {
     throwIfCancelled(cli.context.signal);
-    const error = await assertDecryptable(cli, cluster, vault, backup).then(
+    const error = await assertDecryptable(cli, cluster, backupFolder, backup).then(
       () => undefined,
       toErrorInfo,
     );
@@ -121,13 +128,13 @@ async function findNewestRestorable(
 async function assertDecryptable(
   cli: Cli,
   cluster: ClusterConfig,
-  vault: Vault,
+  backupFolder: BackupFolder,
   backup: Backup,
 ): Promise<void> {
   if (backup.manifest.encryption.kind === 'none') return;
   const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster);
-  const decryptor = await (await import('../../app/createClusterParts')).loadEncryptor();
-  const stream = (await vault.read(backup)).on('error', () => undefined);
+  const decryptor = await (await import('../../app/createClusterDependencies')).loadEncryptor();
+  const stream = (await backupFolder.read(backup)).on('error', () => undefined);
   try {
     (await decryptor.decrypt(stream, secrets)).on('error', () => undefined).destroy();
   } finally {

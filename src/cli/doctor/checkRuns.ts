@@ -10,17 +10,19 @@ import { resolveClusterSecrets } from '../secrets';
 
 const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 
-/** Checks that something runs the schedules, on any machine that shares the vault. */
+/** Checks that something runs the schedules, on any machine that shares the backup folder. */
 export async function checkSchedules(
   cli: Cli,
   cluster: ClusterConfig,
   backupList: Promise<PolicyBackup[]>,
 ): Promise<CheckFinding[]> {
-  const { vault, name, policy } = cluster;
+  const { backupFolder, name, policy } = cluster;
   if (policy?.schedules === undefined) return [];
   const backups = await backupList;
   const now = cli.services.clock.now();
-  const runners = await (await import('../../vault/runners')).readRunners(join(vault, name), now);
+  const runners = await (
+    await import('../../backupFolder/runners')
+  ).readRunners(join(backupFolder, name), now);
   const scheduled = backups.filter((one) => one.scheduled);
   const isOnTime = (candidates: PolicyBackup[]) =>
     candidates.length > 0 &&
@@ -41,10 +43,10 @@ export async function checkSchedules(
     ];
   const next =
     'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
-  // A runner can make backups for up to a minute after it last recorded itself in the vault.
+  // A runner can make backups for up to a minute after it last recorded itself in the backup folder.
   if (isOnTime(scheduled.filter(({ created }) => created > (last?.at ?? 0) + 120_000))) {
     const message =
-      'It is not known what runs the schedules: the backups are on time, but the vault has no record of what makes them. Earlier releases write no such record.';
+      'It is not known what runs the schedules: the backups are on time, but the backup folder has no record of what makes them. Earlier releases write no such record.';
     return [
       { state: 'warning', message, next: `Update the agent, if there is one. Otherwise: ${next}` },
     ];
@@ -65,7 +67,7 @@ export async function checkInterruptedRuns(
     return { state: 'warning', message, next: 'Fix the connection first.' };
   }
   const { services, context, terminal } = cli;
-  const { withClusterParts } = await import('../../app/createClusterParts');
+  const { withClusterDependencies } = await import('../../app/createClusterDependencies');
   const { activities, state } = await services.folders();
   const options = {
     activities,
@@ -75,7 +77,7 @@ export async function checkInterruptedRuns(
     env: terminal.env,
   };
   const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
-  const leftovers = await withClusterParts(
+  const leftovers = await withClusterDependencies(
     resolvedCluster,
     options,
     context.log,
@@ -86,16 +88,16 @@ export async function checkInterruptedRuns(
   return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
 }
 
-/** Checks what interrupted runs have left in the vault. Changes nothing. */
+/** Checks what interrupted runs have left in the backup folder. Changes nothing. */
 export async function checkUnfinishedFiles({
-  vault,
+  backupFolder,
   name,
 }: ClusterConfig): Promise<CheckFinding[]> {
   const files = await (
-    await import('../../vault/crashCleanup')
-  ).listUnfinishedFiles(join(vault, name));
+    await import('../../backupFolder/crashCleanup')
+  ).listUnfinishedFiles(join(backupFolder, name));
   if (files.length === 0) return [];
-  const message = `A crash left ${counted(files.length, 'unfinished file')} in the vault.`;
+  const message = `A crash left ${counted(files.length, 'unfinished file')} in the backup folder.`;
   return [
     {
       state: 'warning',

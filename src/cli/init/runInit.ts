@@ -11,7 +11,7 @@ import { encodeText } from '../../core/config/textFile';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { clusterNameProblem } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
-import { writeFileAtomic } from '../../vault/fs/retryingFs';
+import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { backUpCluster } from '../commands/backup/create';
@@ -63,9 +63,10 @@ export async function runInit(
   const name = givenName ?? (await askName(cli, chosen, taken));
   const tested = await testUntilPassed(cli, { ...chosen, name, file });
   const config = await writeCluster(cli, await withEncryption(cli, tested, options.encrypt));
-  cli.out.document({ file, cluster: name, system: config.system, vault: config.vault });
+  cli.out.document({ file, cluster: name, system: config.system, vault: config.backupFolder });
   cli.out.text(`Added "${name}" to ${file}\n`);
-  if (hasVault(chosen.system)) cli.out.note(`Its backups are stored in ${config.vault}`);
+  if (hasBackupFolder(chosen.system))
+    cli.out.note(`Its backups are stored in ${config.backupFolder}`);
   noteSecrets(cli, config, chosen.system);
 
   if (cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`))) {
@@ -77,7 +78,7 @@ export async function runInit(
   }
 }
 
-const hasVault = ({ format }: SystemDefinition) => format !== undefined;
+const hasBackupFolder = ({ format }: SystemDefinition) => format !== undefined;
 
 /** The same name as in the editor, which limits the names of secrets to 64 characters. */
 const secretReference = (cluster: string, field: string) => ({
@@ -129,7 +130,7 @@ async function withEncryption(
 ): Promise<NewCluster> {
   // The file may already set the encryption for all its clusters.
   const { config } = await addToText(cli, cluster);
-  if (config.encryption !== 'none' || !hasVault(cluster.system)) return cluster;
+  if (config.encryption !== 'none' || !hasBackupFolder(cluster.system)) return cluster;
   const question = 'Backups contain secrets. Encrypt them with a passphrase?';
   if (!(answer ?? (await askYesOrNo(cli, question)))) return cluster;
   const encryption = { passphrase: secretReference(cluster.name, 'passphrase') };
@@ -149,7 +150,10 @@ async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
   const { text: before = '', encoding = 'utf8' } = (await readConfigText(file)) ?? {};
   const text = addCluster(before, name, entry);
   const [systems, folders] = await Promise.all([cli.services.systems(), cli.services.folders()]);
-  const { clusters, problems } = parseConfig(text, file, { systems, defaultVault: folders.vault });
+  const { clusters, problems } = parseConfig(text, file, {
+    systems,
+    defaultBackupFolder: folders.backupFolder,
+  });
   const config = clusters.find((cluster) => cluster.name === name);
   if (config !== undefined) return { config, text, encoding };
   const messages = problems.flatMap(({ cluster = name, message }) =>

@@ -4,7 +4,7 @@ import { coreErrors } from '../../core/errors';
 import {
   chooseBackupAtTime,
   hostedCandidate,
-  vaultCandidate,
+  backupFolderCandidate,
 } from '../../core/history/backupAtTime';
 import type { Candidate, SkipReason } from '../../core/history/backupAtTime';
 import { parsePastTime } from '../../core/history/pastTime';
@@ -15,9 +15,9 @@ import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { backupArgumentCount, isHostedCommand, requiredArguments } from '../options/atOption';
 import { resolveHostedCluster } from './hostedBackups';
-import { listBackups } from './vaultBackups';
+import { listBackups } from './folderBackups';
 
-/** The commands that also take a backup on a platform. The others use the vault of such a cluster. */
+/** The commands that also take a backup on a platform. The others use the backup folder of such a cluster. */
 const PLATFORM_COMMANDS = ['show', 'restore', 'rehearse', 'delete'];
 
 interface Options {
@@ -48,7 +48,8 @@ interface UsedBackupDocument {
  * Returns the arguments of a command that was called with `--at`, as if the IDs of the chosen backups had been typed.
  * Prints which backups these are.
  *
- * @throws `cli.usage`, `core.unknownCluster`, `core.unknownBackup`, or the error of an unreadable vault or platform
+ * @throws `cli.usage`, `core.unknownCluster`, `core.unknownBackup`, or the error of an unreadable backup folder or
+ * platform
  */
 export async function argumentsAtTimes(cli: Cli, command: Command): Promise<unknown[]> {
   const planned = await placeTimes(cli, command);
@@ -116,7 +117,7 @@ async function chooseBackup(
   if ('problem' in parsed) throw cliErrors.usage(parsed.problem);
   const candidates = (await usesPlatform(cli, command, config))
     ? await platformCandidates(cli, cluster, command.opts<Options>())
-    : await vaultCandidates(cli, config);
+    : await backupFolderCandidates(cli, config);
   const choice = chooseBackupAtTime(candidates, { cluster, time: parsed.time, zone });
   if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
   if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
@@ -143,14 +144,14 @@ async function usesPlatform(cli: Cli, command: Command, config: ClusterConfig): 
   return isHostedByDefault(system);
 }
 
-async function vaultCandidates(
+async function backupFolderCandidates(
   cli: Cli,
-  { name, vault }: ClusterConfig,
+  { name, backupFolder }: ClusterConfig,
 ): Promise<Candidate<ChosenBackup>[]> {
-  const list = await listBackups(cli, { cluster: name, vault, adopt: true });
+  const list = await listBackups(cli, { cluster: name, backupFolder, adopt: true });
   if (list.failures.length > 0) throw list.failures[0];
   for (const { error } of list.problems) cli.out.alert(`Not searched: ${error.message}`);
-  return list.found.map((found) => ({ ...vaultCandidate(found.backup), backup: found }));
+  return list.found.map((found) => ({ ...backupFolderCandidate(found.backup), backup: found }));
 }
 
 async function platformCandidates(

@@ -29,7 +29,7 @@ export interface GroupOptions {
 const MIN_PARTIAL_ID_LENGTH = 6;
 
 const UNSUPPORTED_TEXT = {
-  download: "can't be downloaded to the vault",
+  download: "can't be downloaded to the backup folder",
   restore: "can't be restored from here",
   remove: "can't be deleted from here",
 } as const;
@@ -52,7 +52,7 @@ export async function resolveHostedCluster(
   if (system === undefined || capabilities === undefined) {
     throw coreErrors.unsupported({
       message: `${system?.title ?? config.system} does not store backups on the platform.`,
-      next: 'To see the backups in the vault, run "cluster-backup list".',
+      next: 'To see the backups in the backup folder, run "cluster-backup list".',
     });
   }
   if (capability !== undefined && capabilities[capability] === undefined) {
@@ -161,7 +161,7 @@ function alternativeCommandHint(
   if (restore !== undefined)
     return `To restore a backup, run "cluster-backup hosted restore ${cluster} ID".`;
   if (download !== undefined)
-    return `To download a backup to the vault, run "cluster-backup hosted download ${cluster} ID".`;
+    return `To download a backup to the backup folder, run "cluster-backup hosted download ${cluster} ID".`;
   return `To see the details of a backup, run "cluster-backup hosted show ${cluster} ID".`;
 }
 
@@ -183,7 +183,7 @@ const LIST_TIMEOUT_MS = 5000;
 
 /**
  * Lists the backups on the platforms of all clusters, or of one. It never prompts for a secret and never fails. A
- * platform that does not respond in time gets an `error`, so that it does not delay the vaults' backups.
+ * platform that does not respond in time gets an `error`, so that it does not delay the backup folders' backups.
  */
 export async function listAllHostedBackups(
   cli: Cli,
@@ -260,7 +260,7 @@ export async function findHostedBackup(cli: Cli, text: string): Promise<FoundHos
 }
 
 /**
- * Returns a hint to look on the platforms for a backup that no vault contains. Never fails.
+ * Returns a hint to look on the platforms for a backup that no backup folder contains. Never fails.
  *
  * @returns undefined if no configured cluster stores its backups on a platform
  */

@@ -3,7 +3,7 @@ import { toPolicyBackup } from '../../core/policy/policyBackup';
 import { decideRetention } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import type { PolicyFacts } from '../../sheets/backup';
-import type { FoundBackup } from './vaultBackups';
+import type { FoundBackup } from './folderBackups';
 import type { Cli } from '../cli';
 
 /**
@@ -18,12 +18,12 @@ export async function loadPolicyFacts(
   const now = cli.services.clock.now();
   const systems = await cli.services.systems();
   const { clusters } = await cli.configuration();
-  for (const { name, vault, system, policy } of clusters) {
+  for (const { name, backupFolder, system, policy } of clusters) {
     const definition = systems.find(({ id }) => id === system);
     if (policy === undefined || definition === undefined) continue;
     if (isHostedMode({ definition }, policy.mode)) continue;
     const belongsToCluster = (one: FoundBackup) =>
-      one.vault === vault && one.backup.manifest.cluster === name;
+      one.backupFolder === backupFolder && one.backup.manifest.cluster === name;
     const backups = found.filter(belongsToCluster).map(({ backup }) => toPolicyBackup(backup));
     decideRetention(policy, backups, now).decisions.forEach(({ id, keep, keptBy, why }, at) => {
       const backup = backups[at];

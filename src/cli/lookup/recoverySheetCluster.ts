@@ -10,12 +10,12 @@ export async function loadRecoverySheetCluster(
   config: ClusterConfig,
   withPassphrase = false,
 ): Promise<RecoverySheetCluster> {
-  const { name, vault, policy } = config;
+  const { name, backupFolder, policy } = config;
   const { context, services, terminal } = cli;
   const { describeCopyRemotes } = await import('../../app/copyRemotes');
   const system = (await services.systems()).find(({ id }) => id === config.system);
   const backups = await (
-    await services.openVault(vault, context.log)
+    await services.openFolderOrCopies(backupFolder, context.log)
   )
     .list(name)
     .catch((error: unknown) => {

@@ -2,7 +2,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, relative, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { SourceRef } from '../../app/createClusterParts';
+import type { SourceRef } from '../../app/createClusterDependencies';
 import { readKeyFile } from '../../app/config/resolvedCluster';
 import { STDIN } from '../../app/stdinSource';
 import { configErrors } from '../../core/config/configErrors';
@@ -11,11 +11,11 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { DecryptionSecrets } from '../../core/ports';
-import { listBackups, tryFindBackup } from './vaultBackups';
-import type { FoundBackup } from './vaultBackups';
+import { listBackups, tryFindBackup } from './folderBackups';
+import type { FoundBackup } from './folderBackups';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { configuredVaults } from '../configuration';
+import { configuredBackupFolders } from '../configuration';
 import { hostedHint } from './hostedBackups';
 import { promptLine } from '../terminal/prompt';
 import { readSecretVariable, resolveDecryptionSecrets } from '../secrets';
@@ -40,7 +40,7 @@ export interface DecryptionOptions {
 /**
  * Resolves a FILE|BACKUP argument. `-` is standard input. A text with a path separator is a file. Any other text is a
  * backup, or else a file in the current folder. A name that matches both is refused, because restoring the wrong one
- * can't be undone. A path to a file in a vault resolves to that backup, with its manifest.
+ * can't be undone. A path to a file in a backup folder resolves to that backup, with its manifest.
  *
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, `cli.ambiguousSource`, `config.unreadable`
  */
@@ -66,7 +66,7 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
   try {
     found = await tryFindBackup(cli, text, { adopt: realPath === undefined });
   } catch (error) {
-    // Without a configuration there is no vault, so the text can only be a file.
+    // Without a configuration there is no backup folder, so the text can only be a file.
     if (realPath === undefined || !isNoConfigurationError(error)) throw error;
   }
   if (realPath === undefined) {
@@ -83,7 +83,7 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
   if (found === undefined) return fileSource(text, path);
   if ((await realFilePath(found.backup.path)) === realPath) return backupSource(found);
   throw cliErrors.ambiguousSource({
-    message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.vault}.`,
+    message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.backupFolder}.`,
   });
 }
 
@@ -166,10 +166,12 @@ function encryptionKindFromOptions({
 /** @throws `core.unknownBackup`, or the error of an unreadable location */
 async function findCopySource(cli: Cli, text: string): Promise<ResolvedSource> {
   const { address, cluster, file } = splitAddress(text) ?? { address: text, cluster: '', file: '' };
-  const vault = await cli.services.openVault(address, cli.context.log);
+  const backupFolder = await cli.services.openFolderOrCopies(address, cli.context.log);
   const backup =
-    cluster === '' ? undefined : (await vault.list(cluster)).find(({ path }) => path === text);
-  if (backup !== undefined) return backupSource({ vault: address, backup });
+    cluster === ''
+      ? undefined
+      : (await backupFolder.list(cluster)).find(({ path }) => path === text);
+  if (backup !== undefined) return backupSource({ backupFolder: address, backup });
   throw coreErrors.unknownBackup({
     message: `There is no copy of a backup ${file === '' ? 'at' : 'named'} ${text}.`,
     next: 'To see the copies and their addresses, run "cluster-backup list --at ADDRESS".',
@@ -188,9 +190,9 @@ function fileSource(name: string, path: string): ResolvedSource {
 }
 
 export function backupSource(found: FoundBackup): ResolvedSource {
-  const { backup, vault } = found;
+  const { backup, backupFolder } = found;
   return {
-    ref: { kind: 'backup', vault, id: backup.manifest.id },
+    ref: { kind: 'backup', backupFolder, id: backup.manifest.id },
     name: backup.manifest.file,
     path: backup.path,
     backup: found,
@@ -218,17 +220,17 @@ export async function findClusterOfSource(
   source: ResolvedSource,
 ): Promise<ClusterConfig | undefined> {
   try {
-    const vaults = configuredVaults(await cli.configuration());
+    const backupFolders = configuredBackupFolders(await cli.configuration());
     const { backup } = source;
     if (backup !== undefined) {
       const { cluster } = backup.backup.manifest;
-      // A copy is in none of the vaults.
+      // A copy is in none of the backup folders.
       const { clusters } =
-        vaults.find((v) => v.folder === backup.vault) ?? (await cli.configuration());
+        backupFolders.find((v) => v.folder === backup.backupFolder) ?? (await cli.configuration());
       return clusters.find((c) => c.name === cluster);
     }
     const realPath = (await realFilePath(source.path)) ?? source.path;
-    for (const { folder, clusters } of vaults) {
+    for (const { folder, clusters } of backupFolders) {
       const relativePath = relative(await realpath(folder).catch(() => folder), realPath);
       if (relativePath.startsWith('..') || isAbsolute(relativePath)) continue;
       return clusters.find((c) => c.name === dirname(relativePath));

@@ -26,7 +26,7 @@ export interface PolicyOptions {
 
 export const CLUSTER_HELP = 'name of a cluster of the configuration';
 
-/** @param storage where the backups are stored; only a vault allows intervals of seconds and minutes */
+/** @param storage where the backups are stored; only a backup folder allows intervals of seconds and minutes */
 export function withPolicyOptions(command: Command, storage: StorageKind = 'platform'): Command {
   return command
     .option(

@@ -1,15 +1,15 @@
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Command } from 'commander';
-import { open } from '../../vault/fs/retryingFs';
-import { withFileTimeout, unreadableReasonText } from '../../vault/fs/smallFile';
+import { open } from '../../backupFolder/fs/retryingFs';
+import { withFileTimeout, unreadableReasonText } from '../../backupFolder/fs/smallFile';
 import { configErrors } from '../../core/config/configErrors';
 import { throwIfCancelled } from '../../core/errors';
 import { collectPairs } from './restoreChoices';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { readSecretVariable } from '../secrets';
-import { enforceMinimumRate } from '../../vault/reader';
+import { enforceMinimumRate } from '../../backupFolder/reader';
 
 /** More than any system accepts for one secret. */
 const MAX_SECRET_BYTES = 1 << 20;

@@ -1,10 +1,10 @@
 import { defined } from '../../core/util/defined';
 import type { Backup, Manifest } from '../../core/model';
-import type { VaultProblem } from '../../core/ports';
+import type { BackupFolderProblem } from '../../core/ports';
 import type { PolicyFacts } from '../../sheets/backup';
 import { newBackupSheet } from '../../sheets/result';
 import { warningsOf } from '../../sheets/row';
-import type { FoundBackup } from '../lookup/vaultBackups';
+import type { FoundBackup } from '../lookup/folderBackups';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 
@@ -19,15 +19,15 @@ export interface BackupDocument {
 }
 
 export function backupDocument(
-  { backup, vault }: FoundBackup,
+  { backup, backupFolder }: FoundBackup,
   policy?: PolicyFacts,
 ): BackupDocument {
   const { manifest, path, state } = backup;
-  return { manifest, path, vault, state, ...defined({ policy }) };
+  return { manifest, path, vault: backupFolder, state, ...defined({ policy }) };
 }
 
 /** Returns the `unreadable` field of the `--json` output, which is omitted if everything could be read. */
-export function unreadableDocument(problems: readonly VaultProblem[]) {
+export function unreadableDocument(problems: readonly BackupFolderProblem[]) {
   const unreadable = problems.map(({ path, error: { code, category, message, next } }) => ({
     path,
     error: { code, category, message, next },
@@ -36,17 +36,22 @@ export function unreadableDocument(problems: readonly VaultProblem[]) {
 }
 
 /**
- * Prints the facts and the path of a backup that was added to the vault. If it is incomplete or less consistent than
- * requested, prints a warning even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
+ * Prints the facts and the path of a backup that was added to the backup folder. If it is incomplete or less consistent
+ * than requested, prints a warning even with --json and --quiet, and sets the exit code to `EXIT.incomplete`.
  */
-export function printNewBackup(cli: Cli, title: string, backup: Backup, vault: string): void {
+export function printNewBackup(
+  cli: Cli,
+  title: string,
+  backup: Backup,
+  backupFolder: string,
+): void {
   const { out } = cli;
   const sheet = newBackupSheet(title, backup);
   for (const warning of warningsOf(sheet)) {
     cli.outcome.exit = EXIT.incomplete;
     out.alert(warning);
   }
-  out.document({ backup: backupDocument({ backup, vault }) });
+  out.document({ backup: backupDocument({ backup, backupFolder }) });
   if (out.options.quiet) out.text(`${backup.manifest.id}\n`);
   else out.result(sheet);
 }

@@ -9,7 +9,7 @@ import type { StopSignals } from './clusterRunner';
 import { CopyQueues } from './copyQueues';
 import type { Failure } from './clusterNotifier';
 import { RunSlots } from './runSlots';
-import type { Agent, AgentCluster, AgentEvent, AgentParts, AgentState } from './ports';
+import type { Agent, AgentCluster, AgentEvent, AgentDependencies, AgentState } from './ports';
 import { failureOf } from './runs';
 
 const MINUTE = 60_000;
@@ -34,8 +34,8 @@ export interface AgentOptions {
  * Creates the agent: one loop for all clusters. It sleeps until something is due, and checks everything again each time
  * it wakes, so that neither a suspended machine nor a changed clock can stop it.
  */
-export function createAgent(parts: AgentParts, options: AgentOptions = {}): Agent {
-  return new AgentLoop(parts, options);
+export function createAgent(deps: AgentDependencies, options: AgentOptions = {}): Agent {
+  return new AgentLoop(deps, options);
 }
 
 class AgentLoop implements Agent {
@@ -59,7 +59,7 @@ class AgentLoop implements Agent {
   private shouldCheckAll = true;
 
   constructor(
-    private readonly parts: AgentParts,
+    private readonly deps: AgentDependencies,
     {
       slots = 4,
       slotIdleMs = 1_000,
@@ -68,13 +68,13 @@ class AgentLoop implements Agent {
     }: AgentOptions,
   ) {
     this.started = this.now();
-    this.slots = new RunSlots(parts.clock, slots, slotIdleMs);
+    this.slots = new RunSlots(deps.clock, slots, slotIdleMs);
     this.stopTimeoutMs = stopTimeoutMs;
     this.stallTimeoutMs = stallTimeoutMs;
-    this.verifications = new VerificationQueue(parts);
-    this.copies = new CopyQueues(parts, stallTimeoutMs);
+    this.verifications = new VerificationQueue(deps);
+    this.copies = new CopyQueues(deps, stallTimeoutMs);
     this.rehearsals = new BackgroundQueue(
-      parts,
+      deps,
       {
         describe: (cluster) => `The restore rehearsal of "${cluster}"`,
         isDue: (run) => run.backupToRehearse !== undefined,
@@ -82,7 +82,7 @@ class AgentLoop implements Agent {
           const id = this.runs.get(cluster.key)?.backupToRehearse?.id;
           return id === undefined
             ? Promise.resolve(true)
-            : parts.work.rehearse(cluster, id, signal, heard);
+            : deps.work.rehearse(cluster, id, signal, heard);
         },
         failed: (run, error) => run.notices.rehearsalFailed(error),
         done: (run) => run.notices.rehearsed(),
@@ -112,12 +112,12 @@ class AgentLoop implements Agent {
     setMaxListeners(0, signal, hard.signal);
     const onStop = () => this.interruptSleep();
     signal.addEventListener('abort', onStop);
-    const stopWatching = this.parts.work.watch?.(() => this.wake());
+    const stopWatching = this.deps.work.watch?.(() => this.wake());
     try {
       const cleanup = this.cleanUp(signal);
       this.track(cleanup);
       // Clean up first, so that the counts include what it repairs. Don't wait long: the agent must be able to report a
-      // vault that hangs.
+      // backup folder that hangs.
       await Promise.race([cleanup, delay(CLEANUP_WAIT_MS, undefined, { ref: false })]);
       while (!signal.aborted) {
         await this.turn({ soft: signal, hard: hard.signal });
@@ -156,9 +156,9 @@ class AgentLoop implements Agent {
 
   private async cleanUp(signal: AbortSignal): Promise<void> {
     try {
-      await this.parts.work.cleanUp(signal);
+      await this.deps.work.cleanUp(signal);
     } catch (error) {
-      if (!signal.aborted) this.parts.log.warn(`Cleaning up: ${toErrorInfo(error).message}`);
+      if (!signal.aborted) this.deps.log.warn(`Cleaning up: ${toErrorInfo(error).message}`);
     }
   }
 
@@ -183,17 +183,17 @@ class AgentLoop implements Agent {
   private async readClusters(): Promise<void> {
     let clusters: AgentCluster[];
     try {
-      clusters = await this.parts.work.clusters();
+      clusters = await this.deps.work.clusters();
     } catch (thrown) {
       const error = failureOf(thrown);
       if (error.message !== this.error?.message) {
-        this.parts.log.error(`The configuration can't be read: ${error.message} [${error.code}]`);
+        this.deps.log.error(`The configuration can't be read: ${error.message} [${error.code}]`);
       }
       this.error = error;
       for (const run of this.runs.values()) run.cluster = { ...run.cluster, problem: error };
       return;
     }
-    if (this.error !== undefined) this.parts.log.info('The configuration can be read again.');
+    if (this.error !== undefined) this.deps.log.info('The configuration can be read again.');
     this.error = undefined;
     const keys = new Set(clusters.map(({ key }) => key));
     for (const [key, run] of this.runs) {
@@ -210,7 +210,7 @@ class AgentLoop implements Agent {
   }
 
   private createRunner(cluster: AgentCluster): ClusterRunner {
-    return new ClusterRunner(cluster, this.parts, {
+    return new ClusterRunner(cluster, this.deps, {
       slots: this.slots,
       notify: (to, event) => this.notify(to, event),
       isOnce: this.isOnce,
@@ -220,7 +220,7 @@ class AgentLoop implements Agent {
 
   /** Sends a notification in the background. Only the shutdown waits for it. */
   private notify(cluster: AgentCluster, event: AgentEvent): void {
-    const { hooks, log } = this.parts;
+    const { hooks, log } = this.deps;
     log[event.kind === 'recovered' ? 'info' : 'warn'](event.text);
     const sending = hooks
       .notice(cluster, event)
@@ -246,7 +246,7 @@ class AgentLoop implements Agent {
     if (this.shouldSkipSleep || signal.aborted) return;
     const nap = new AbortController();
     this.sleepController = nap;
-    await this.parts.clock.sleepUntil(new Date(this.wakeAt()), nap.signal);
+    await this.deps.clock.sleepUntil(new Date(this.wakeAt()), nap.signal);
     this.sleepController = undefined;
     if (!nap.signal.aborted) this.shouldCheckAll = true;
   }
@@ -265,7 +265,7 @@ class AgentLoop implements Agent {
 
   /** Waits for cancelled work to end, up to `stopTimeoutMs`. */
   private async drain(hard: AbortController): Promise<void> {
-    const { clock, log } = this.parts;
+    const { clock, log } = this.deps;
     const ended = new AbortController();
     const rest = Promise.allSettled([...this.active]).then(() =>
       Promise.allSettled([...this.notices]),
@@ -282,6 +282,6 @@ class AgentLoop implements Agent {
   }
 
   private now(): number {
-    return this.parts.clock.now().getTime();
+    return this.deps.clock.now().getTime();
   }
 }

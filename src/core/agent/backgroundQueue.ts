@@ -1,7 +1,7 @@
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
 import type { ClusterRunner } from './clusterRunner';
 import type { Failure } from './clusterNotifier';
-import type { AgentCluster, AgentParts } from './ports';
+import type { AgentCluster, AgentDependencies } from './ports';
 import { failureOf } from './runs';
 import { StallGuard } from './stallGuard';
 
@@ -35,7 +35,7 @@ export class BackgroundQueue {
   private readonly states = new Map<string, JobState>();
 
   constructor(
-    private readonly parts: AgentParts,
+    private readonly deps: AgentDependencies,
     private readonly job: BackgroundJob,
     private readonly stallTimeoutMs: number,
   ) {}
@@ -73,7 +73,7 @@ export class BackgroundQueue {
 
   private async run(run: ClusterRunner, signal: AbortSignal): Promise<void> {
     const { key, name } = run.cluster;
-    const { clock, log, random } = this.parts;
+    const { clock, log, random } = this.deps;
     const state = this.states.get(key) ?? {
       pause: new RetryTimer(),
       failures: 0,
@@ -120,6 +120,6 @@ export class BackgroundQueue {
   }
 
   private now(): number {
-    return this.parts.clock.now().getTime();
+    return this.deps.clock.now().getTime();
   }
 }

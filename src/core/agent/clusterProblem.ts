@@ -84,8 +84,8 @@ export const agentErrors = errorTable('agent', {
     next: 'Choose an address of this machine with --listen HOST:PORT, or turn it off with --no-listen.',
   },
   /**
-   * A vault did not respond for half a minute, as with a dead share, or a vault or a platform did not list its backups
-   * within a minute. No work is started there until it responds.
+   * A backup folder did not respond for half a minute, as with a dead share, or a backup folder or a platform did not
+   * list its backups within a minute. No work is started there until it responds.
    */
   vaultSilent: {
     category: 'failed',
@@ -105,7 +105,7 @@ export const agentErrors = errorTable('agent', {
    */
   runSilent: {
     category: 'failed',
-    next: 'Check that the cluster and the vault respond. The agent will try again.',
+    next: 'Check that the cluster and the backup folder respond. The agent will try again.',
   },
   /**
    * Work that was due for `agent --once` is not done: it failed, the cluster's entry can't be read, a secret is

@@ -14,7 +14,7 @@ import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import type { ClusterNotice } from './clusterNotifier';
 import type { RunSlot, RunSlots } from './runSlots';
-import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
+import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } from './ports';
 import { ClusterProblem } from './clusterProblem';
 import { StallGuard } from './stallGuard';
 
@@ -28,7 +28,7 @@ export interface StopSignals {
 }
 
 /** What the agent provides to each runner. */
-export interface RunnerParts {
+export interface RunnerDependencies {
   slots: RunSlots;
   notify: (cluster: AgentCluster, event: AgentEvent) => void;
   /** Only one backup is attempted, even if another becomes due. */
@@ -59,17 +59,17 @@ export class ClusterRunner {
 
   constructor(
     public cluster: AgentCluster,
-    private readonly parts: AgentParts,
-    private readonly agent: RunnerParts,
+    private readonly deps: AgentDependencies,
+    private readonly agent: RunnerDependencies,
   ) {
     this.next = new NextBackup(agent.isOnce);
     this.notices = new ClusterNotifier(cluster.name, (notice) =>
       agent.notify(this.cluster, this.eventOf(notice)),
     );
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
-    this.stallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
-    this.verifyStallGuard = new StallGuard(parts.clock, agent.stallTimeoutMs);
-    this.prunes = new PruneScheduler(parts, this.notices, this.stallGuard);
+    this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
+    this.verifyStallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
+    this.prunes = new PruneScheduler(deps, this.notices, this.stallGuard);
   }
 
   /** Lists the cluster's backups and does what is due. Never throws. */
@@ -87,7 +87,7 @@ export class ClusterRunner {
       if (due?.missedSince !== undefined && !this.isDueNow())
         this.notices.missed(due.schedule, due.missedSince);
     } catch (error) {
-      this.parts.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
+      this.deps.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
     } finally {
       this.isBackingUp = false;
       this.isBusy = false;
@@ -103,13 +103,13 @@ export class ClusterRunner {
   /** Whether the newest backup is missing at a location that it should be copied to. */
   lacksCopyAt(to: string): boolean {
     const target = this.cluster.policy.copies?.filter((copy) => copy.to === to);
-    const now = this.parts.clock.now();
+    const now = this.deps.clock.now();
     return this.canWork && locationsWithoutNewest(target, this.backups, now).length > 0;
   }
 
   /** The backup whose restore is due for a rehearsal. */
   get backupToRehearse(): PolicyBackup | undefined {
-    const state = rehearsalState(this.cluster.policy.drill, this.backups, this.parts.clock.now());
+    const state = rehearsalState(this.cluster.policy.drill, this.backups, this.deps.clock.now());
     return this.canWork && state?.isDue === true ? state.newest : undefined;
   }
 
@@ -127,7 +127,7 @@ export class ClusterRunner {
     return Math.min(this.due()?.next.getTime() ?? Infinity, this.problem.dueAt(this.now()));
   }
 
-  /** Applies the result of a verification without listing the vault again. */
+  /** Applies the result of a verification without listing the backup folder again. */
   applyVerification(id: string, { result, at }: Verification): void {
     const checked = Date.parse(at);
     const before = this.backups.find((backup) => backup.id === id);
@@ -154,7 +154,7 @@ export class ClusterRunner {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
-      ...backupMetricsOf(this.cluster, this.backups, this.parts.clock.now(), {
+      ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
         running,
         ...defined({ failure, problem }),
       }),
@@ -165,7 +165,7 @@ export class ClusterRunner {
     const before = this.problem.listError;
     this.isListing = true;
     try {
-      this.backups = await this.parts.work.backups(this.cluster);
+      this.backups = await this.deps.work.backups(this.cluster);
       this.problem.listError = undefined;
     } catch (thrown) {
       // Keep the previous list. If a backup is due, its run reports the problem.
@@ -173,13 +173,13 @@ export class ClusterRunner {
       this.problem.listError = error;
       const { message, code } = error;
       if (message === before?.message) return;
-      this.parts.log.warn(`${this.cluster.name}: its backups can't be read: ${message} [${code}]`);
+      this.deps.log.warn(`${this.cluster.name}: its backups can't be read: ${message} [${code}]`);
       return;
     } finally {
       this.isListing = false;
     }
     if (before !== undefined) {
-      this.parts.log.info(`${this.cluster.name}: its backups can be read again.`);
+      this.deps.log.info(`${this.cluster.name}: its backups can be read again.`);
     }
     this.notices.backupsListed(this.backups);
     const { copies = [] } = this.cluster.policy;
@@ -218,7 +218,7 @@ export class ClusterRunner {
     const { cluster } = this;
     this.record.backupBegan(this.now());
     const eventOf = (notice: ClusterNotice) => this.eventOf(notice);
-    const { id, error, after } = await runBackupWithHooks(this.parts, cluster, due, eventOf, {
+    const { id, error, after } = await runBackupWithHooks(this.deps, cluster, due, eventOf, {
       stallGuard: this.stallGuard,
       slot,
       signal: soft,
@@ -234,7 +234,7 @@ export class ClusterRunner {
     const afterEvent = id === undefined ? after : this.recordBackup(due.schedule, id, after);
     if (afterEvent !== undefined) {
       const notify = (event: AgentEvent) => this.agent.notify(cluster, event);
-      await slot.keepDuring(runHooksAfter(this.parts, cluster, eventOf(afterEvent), notify, hard));
+      await slot.keepDuring(runHooksAfter(this.deps, cluster, eventOf(afterEvent), notify, hard));
     }
   }
 
@@ -260,7 +260,7 @@ export class ClusterRunner {
   private recordFailure(due: BackupDue, info: ErrorInfo): void {
     const { code, message, next, category } = info;
     const error = { code, message, next };
-    const { log, random } = this.parts;
+    const { log, random } = this.deps;
     if (error.code === 'vault.locked') {
       log.info(`${this.cluster.name}: ${error.message}`);
       this.record.lockedBy(error);
@@ -280,7 +280,7 @@ export class ClusterRunner {
   }
 
   private due(): BackupDue | undefined {
-    return this.next.due(this.cluster, this.backups, this.parts.clock.now());
+    return this.next.due(this.cluster, this.backups, this.deps.clock.now());
   }
 
   private isDueNow(): boolean {
@@ -314,10 +314,10 @@ export class ClusterRunner {
   }
 
   private now(): number {
-    return this.parts.clock.now().getTime();
+    return this.deps.clock.now().getTime();
   }
 
   private eventOf(notice: ClusterNotice): AgentEvent {
-    return { ...notice, cluster: this.cluster.name, at: this.parts.clock.now().toISOString() };
+    return { ...notice, cluster: this.cluster.name, at: this.deps.clock.now().toISOString() };
   }
 }

@@ -2,7 +2,7 @@ import { defined } from '../util/defined';
 import { locationText } from '../copies/copyAddress';
 import { BackgroundQueue } from './backgroundQueue';
 import type { ClusterRunner } from './clusterRunner';
-import type { AgentCluster, AgentClusterState, AgentParts } from './ports';
+import type { AgentCluster, AgentClusterState, AgentDependencies } from './ports';
 
 /** One queue for each copy location, so that an unreachable location delays no other. */
 export class CopyQueues {
@@ -11,7 +11,7 @@ export class CopyQueues {
   private readonly queues = new Map<string, BackgroundQueue>();
 
   constructor(
-    private readonly parts: AgentParts,
+    private readonly deps: AgentDependencies,
     private readonly stallTimeoutMs: number,
   ) {}
 
@@ -44,12 +44,12 @@ export class CopyQueues {
 
   private createQueue(to: string): BackgroundQueue {
     const queue = new BackgroundQueue(
-      this.parts,
+      this.deps,
       {
         describe: (cluster) => `Copying the backups of "${cluster}" to ${locationText(to)}`,
         isDue: (run) => run.lacksCopyAt(to),
         work: (cluster, signal, reportProgress) =>
-          this.parts.work.copy(cluster, to, signal, reportProgress),
+          this.deps.work.copy(cluster, to, signal, reportProgress),
         failed: (run, error) => run.notices.copyFailed(to, error),
         done: (run) => run.notices.copied(to),
       },

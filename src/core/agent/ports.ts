@@ -9,7 +9,7 @@ import type { Clock, Log } from '../ports';
 
 /** A cluster that the agent manages. */
 export interface AgentCluster {
-  /** Unique: the vault and the name. */
+  /** Unique: the backup folder and the name. */
   key: string;
   name: string;
   policy: PolicyConfig;
@@ -32,7 +32,7 @@ export interface AgentWork {
    * @returns a function that stops watching
    */
   watch?(changed: () => void): () => void;
-  /** Lists the backups of a cluster in its vault or on the platform, in any order. */
+  /** Lists the backups of a cluster in its backup folder or on the platform, in any order. */
   backups(cluster: AgentCluster): Promise<PolicyBackup[]>;
   /**
    * Runs `scheduledBackup`. Returns undefined if another agent has already made the backup.
@@ -92,7 +92,7 @@ export interface AgentWork {
     signal: AbortSignal,
     reportProgress?: () => void,
   ): Promise<boolean>;
-  /** Cleans up what crashed or interrupted runs left in the vaults and in the clusters. */
+  /** Cleans up what crashed or interrupted runs left in the backup folders and in the clusters. */
   cleanUp(signal: AbortSignal): Promise<void>;
 }
 
@@ -151,7 +151,7 @@ export interface AgentClock extends Clock {
   sleepUntil(time: Date, signal: AbortSignal): Promise<void>;
 }
 
-export interface AgentParts {
+export interface AgentDependencies {
   work: AgentWork;
   hooks: AgentHooks;
   clock: AgentClock;

@@ -7,7 +7,7 @@ import type { BackupDue } from '../schedule/backupDue';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
 import type { Failure, ClusterNotice, ClusterNotifier } from './clusterNotifier';
 import type { RunSlot } from './runSlots';
-import type { AgentCluster, AgentClusterState, AgentEvent, AgentParts } from './ports';
+import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } from './ports';
 import type { RunProgress, StallGuard } from './stallGuard';
 
 /** The result of one scheduled run. */
@@ -22,7 +22,7 @@ export interface BackupRunResult {
 
 /** Runs the `before` hooks and one backup. Never throws. */
 export async function runBackupWithHooks(
-  { work, hooks }: AgentParts,
+  { work, hooks }: AgentDependencies,
   cluster: AgentCluster,
   { schedule, since }: BackupDue,
   eventOf: (notice: ClusterNotice) => AgentEvent,
@@ -59,7 +59,7 @@ export async function runBackupWithHooks(
 
 /** Runs the `after` hooks. Errors are logged, and failed hooks are passed to `notify`. Never throws. */
 export async function runHooksAfter(
-  { hooks, log }: AgentParts,
+  { hooks, log }: AgentDependencies,
   cluster: AgentCluster,
   after: AgentEvent,
   notify: (event: AgentEvent) => void,
@@ -88,7 +88,7 @@ export class PruneScheduler {
   private stoppedBy: RetentionStop['code'] | undefined;
 
   constructor(
-    private readonly parts: AgentParts,
+    private readonly deps: AgentDependencies,
     private readonly notices: ClusterNotifier,
     private readonly stallGuard: StallGuard,
   ) {}
@@ -113,7 +113,7 @@ export class PruneScheduler {
 
   /** @returns whether backups may have been deleted */
   async run(cluster: AgentCluster, signal: AbortSignal): Promise<boolean> {
-    const { work, clock, log, random } = this.parts;
+    const { work, clock, log, random } = this.deps;
     try {
       const { removed, stopped } = await this.stallGuard.run(
         `Pruning the backups of "${cluster.name}"`,

@@ -2,7 +2,7 @@ import { nextToVerify, nextVerificationAt } from '../schedule/verificationDue';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
 import type { ClusterRunner } from './clusterRunner';
-import type { AgentParts } from './ports';
+import type { AgentDependencies } from './ports';
 import { failureOf } from './runs';
 
 interface NextVerification {
@@ -28,7 +28,7 @@ export class VerificationQueue {
   private readonly started = new Set<string>();
   private readonly deferred = new Map<string, Deferred>();
 
-  constructor(private readonly parts: AgentParts) {}
+  constructor(private readonly deps: AgentDependencies) {}
 
   /** Starts the next verification. Returns undefined if one is running or none is due. The promise never rejects. */
   start(runs: readonly ClusterRunner[], signal: AbortSignal): Promise<void> | undefined {
@@ -83,7 +83,7 @@ export class VerificationQueue {
         subject,
         signal,
         ({ signal: own, reportProgress }) =>
-          this.parts.work.check(run.cluster, id, own, reportProgress),
+          this.deps.work.check(run.cluster, id, own, reportProgress),
       );
       this.deferred.delete(name);
       if (verification !== undefined) {
@@ -99,13 +99,13 @@ export class VerificationQueue {
       const error = failureOf(thrown);
       const isLocked = error.code === 'vault.locked';
       if (!isLocked) {
-        this.parts.log.warn(`${run.cluster.name}: ${id}: ${error.message} [${error.code}]`);
+        this.deps.log.warn(`${run.cluster.name}: ${id}: ${error.message} [${error.code}]`);
         deferred.failures += 1;
         run.notices.verificationFailed(id, error);
       }
       const length = isLocked
         ? firstRetryDelay(Infinity)
-        : retryDelay(deferred.failures, Infinity, this.parts.random());
+        : retryDelay(deferred.failures, Infinity, this.deps.random());
       deferred.pause.begin(this.now(), length);
     }
     this.deferred.set(name, deferred);
@@ -129,7 +129,7 @@ export class VerificationQueue {
   }
 
   private now(): number {
-    return this.parts.clock.now().getTime();
+    return this.deps.clock.now().getTime();
   }
 }
 

@@ -21,7 +21,7 @@ export interface WrittenPolicy {
   /** The file's default for all clusters. */
   inherited?: PolicyConfig;
   encryption: SetIn;
-  vault: SetIn;
+  backupFolder: SetIn;
 }
 
 /**
@@ -47,7 +47,7 @@ export function readPolicy(text: string, cluster: string): WrittenPolicy {
       inherited: parsePolicy(inherited, 'The policy of the whole file'),
     }),
     encryption: setIn('encryption'),
-    vault: setIn('backupFolder'),
+    backupFolder: setIn('backupFolder'),
   };
 }
 

@@ -13,7 +13,7 @@ const ROOT = /^(?:[a-z]:)?[/\\]?/i;
 const LITERAL = /^(?:[a-z]:)?[/\\]?\.[/\\]/i;
 
 /**
- * Returns why a configured text can't be the folder of a vault or of copies, with the correct spelling if there is one.
+ * Returns why a configured text can't be a backup folder or of copies, with the correct spelling if there is one.
  *
  * @param separator this system's path separator
  */
@@ -21,10 +21,10 @@ export function folderProblem(text: string, separator = sep): string | undefined
   if (LITERAL.test(text)) return controlCharacterProblem(text);
   if (/^file:/i.test(text)) {
     const path = pathOfUrl(text, separator === '\\');
-    return `A vault is a folder, not an address: write ${path === undefined ? 'its path' : quoted(path)}`;
+    return `The backup folder is a path, not an address: write ${path === undefined ? 'its path' : quoted(path)}`;
   }
   if (/^[a-z][a-z0-9+.-]+:\/\//i.test(text) || REMOTE.test(text) || ON_HOST.test(text)) {
-    return 'A vault is a folder on this machine or on a mounted share, not an address. Write a folder here, and put the address into "copies"';
+    return 'The backup folder is on this machine or on a mounted share, not an address. Write a folder here, and put the address into "copies"';
   }
   const home = /^(?:\$HOME|\$\{HOME\}|%USERPROFILE%|\$env:USERPROFILE)(?=[/\\]|$)/i.exec(text);
   if (home !== null) {

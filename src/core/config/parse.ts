@@ -36,10 +36,10 @@ export interface ClusterConfig {
   system: string;
   /** The configuration file that contains the entry. */
   file: string;
-  /** The absolute folder of the vault. */
-  vault: string;
-  /** The file sets no vault for this cluster. */
-  isDefaultVault?: true;
+  /** The absolute path of the backup folder. */
+  backupFolder: string;
+  /** The file sets no backup folder for this cluster. */
+  isDefaultBackupFolder?: true;
   encryption: EncryptionConfig;
   /** The file's policy, overridden by the cluster's fields. If undefined, nothing runs automatically. */
   policy?: PolicyConfig;
@@ -58,8 +58,8 @@ export interface ParsedConfig {
 
 export interface ParseOptions {
   systems: readonly SystemDefinition[];
-  /** An absolute path, used if the file sets no vault. */
-  defaultVault: string;
+  /** An absolute path, used if the file sets no backup folder. */
+  defaultBackupFolder: string;
   /** What `~` expands to. Default: the user's home folder. */
   home?: string | undefined;
 }
@@ -121,7 +121,7 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
       const text = isCluster ? 'Move clusters into "clusters": {…}.' : message;
       report(offsetAt(tree, path), problemSentence({ path, message: text }));
     }
-    // Never fall back from an invalid default to a weaker one, such as no encryption or another vault.
+    // Never fall back from an invalid default to a weaker one, such as no encryption or another backup folder.
     return;
   }
   const { faults, doubts } = duplicateFieldProblems(findDuplicateFields(tree), lineOf);
@@ -145,18 +145,18 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
 const hasSystem = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && 'system' in value;
 
-/** Warns about two clusters that share a folder in the vault because the file system ignores letter case. */
+/** Warns about two clusters that share a subfolder of the backup folder because the file system ignores letter case. */
 function warnOfSharedFolders(
   { tree, warn }: ParseContext,
   clusters: readonly ClusterConfig[],
 ): void {
   const known = new Map<string, string>();
-  for (const { name, vault } of clusters) {
-    const folder = pathKey(join(vault, name));
+  for (const { name, backupFolder } of clusters) {
+    const folder = pathKey(join(backupFolder, name));
     const twin = known.get(folder);
     known.set(folder, name);
     if (twin === undefined) continue;
-    const message = `"${name}" and "${twin}" use the same folder in the vault, because this file system ignores letter case. Rename one of them, or give it a separate vault.`;
+    const message = `"${name}" and "${twin}" use the same subfolder of the backup folder, because this file system ignores letter case. Rename one of them, or give it a separate backup folder.`;
     warn(offsetAt(tree, ['clusters', name]), message, name);
   }
 }
@@ -250,8 +250,8 @@ function parseCluster(
     system: system.id,
     file,
     ...(folder === undefined
-      ? { vault: canonicalPath(options.defaultVault), isDefaultVault: true }
-      : { vault: canonicalPath(absolute(folder)) }),
+      ? { backupFolder: canonicalPath(options.defaultBackupFolder), isDefaultBackupFolder: true }
+      : { backupFolder: canonicalPath(absolute(folder)) }),
     encryption: resolveKeyPaths(absolute, encryption ?? defaults.encryption ?? 'none'),
     // An invalid policy is dropped, so that it runs and deletes nothing. The cluster stays usable.
     ...(mergedPolicy !== undefined && faults.length === 0 && { policy: mergedPolicy }),

@@ -8,7 +8,7 @@ import { secretReferenceSchema } from './secrets';
 
 /** `30s`, `5m`, `2h`, `1d`, `1w`, `1M`, `1y`. */
 export const interval = z.string().superRefine((text, context) => {
-  const problem = intervalProblem(text, 'vault');
+  const problem = intervalProblem(text, 'backupFolder');
   if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
 });
 
@@ -120,7 +120,7 @@ export const policySchema = z
           .describe('Maximum read speed in megabytes per second. Default: 50.'),
       })
       .optional()
-      .describe('Regular verification of the backups in the vault.'),
+      .describe('Regular verification of the backups in the backup folder.'),
     before: z
       .array(hookSchema)
       .optional()
@@ -158,7 +158,10 @@ export interface PolicyFault {
  */
 export function policyErrors(policy: PolicyConfig, system: SystemDefinition): PolicyFault[] {
   const { schedules = [], manualCount, maxBackups, mode, parts = [] } = policy;
-  const faults = policyProblems({ schedules, ...defined({ manualCount, maxBackups }) }, 'vault')
+  const faults = policyProblems(
+    { schedules, ...defined({ manualCount, maxBackups }) },
+    'backupFolder',
+  )
     .filter(({ severity }) => severity === 'blocker')
     .map(({ field, text }) => ({ path: pathOf(field), message: text }));
   const { modes, retention } = system.capabilities;
@@ -209,7 +212,7 @@ function pathOf(field: string): (string | number)[] {
 }
 
 /** The retention fields of a policy. */
-export type VaultRetention = Pick<
+export type FolderRetention = Pick<
   PolicyConfig,
   'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy'
 >;
@@ -218,6 +221,6 @@ export type VaultRetention = Pick<
 export interface CopyTarget {
   /** An address for `parseCopyAddress`. */
   to: string;
-  /** Default: the retention of the vault. */
-  keep?: VaultRetention | undefined;
+  /** Default: the retention of the backup folder. */
+  keep?: FolderRetention | undefined;
 }

@@ -87,14 +87,14 @@ export const copiesSchema = z
           keep: policySchema
             .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
             .describe(
-              'How long copies are kept at this location. Default: as long as in the vault.',
+              'How long copies are kept at this location. Default: as long as in the backup folder.',
             ),
         }),
       ],
       'Write an address, "s3://bucket/prefix", or {"to": "s3://bucket/prefix", "keep": {"schedules": […]}}',
     ),
   )
-  .describe('Locations to which each backup is copied after it is stored in the vault.');
+  .describe('Locations to which each backup is copied after it is stored in the backup folder.');
 
 const copies = copiesSchema.optional();
 
@@ -163,7 +163,7 @@ export function configFileSchema(systems: readonly SystemDefinition[]) {
       .record(z.string().regex(CLUSTER_NAME_PATTERN), z.discriminatedUnion('system', entries))
       .optional()
       .describe(
-        'The clusters, by name. A name has up to 63 letters, digits, "_" and "-", and starts with a letter or digit. It is also the name of the folder in the vault.',
+        'The clusters, by name. A name has up to 63 letters, digits, "_" and "-", and starts with a letter or digit. It is also the name of the subfolder of the backup folder.',
       ),
   });
 }

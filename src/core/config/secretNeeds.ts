@@ -37,7 +37,7 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
         ENCRYPTION_BINDING,
         `passphrase for backups of cluster "${cluster.name}"`,
         {
-          opens: { vault: cluster.vault, cluster: cluster.name },
+          opens: { backupFolder: cluster.backupFolder, cluster: cluster.name },
           ...defined({ rule: system.passphraseRule }),
         },
       );

@@ -12,7 +12,7 @@ export interface SecretNeed {
   /** For prompts: "ACL token of cluster prod at https://…". */
   title: string;
   /** For a passphrase: the cluster whose backups the correct passphrase opens. */
-  opens?: { vault: string; cluster: string };
+  opens?: { backupFolder: string; cluster: string };
   /** For a passphrase: the rule of the cluster type. */
   rule?: PassphraseRule;
 }

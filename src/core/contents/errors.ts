@@ -13,7 +13,7 @@ export const contentsErrors = errorTable('contents', {
   /** The index next to the backups was changed by another program. */
   badNotes: {
     category: 'failed',
-    next: 'Delete the file .notes in the folder of the cluster in the vault. It is created again.',
+    next: 'Delete the file .notes in the cluster’s subfolder of the backup folder. It is created again.',
   },
   /** There is no space for the temporary file that is needed to view the contents, or its folder can't be written. */
   noScratch: {

@@ -2,18 +2,18 @@ import { coreErrors } from '../errors';
 import { Lister } from '../index/lister';
 import type { Listing } from '../index/listing';
 import type { BackupScope } from '../model';
-import type { ClusterParts } from '../operations/clusterParts';
+import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { BackupSource, Contents, RunContext, EncryptedTempFile } from '../ports';
 import { ContentsReader } from './contentsReader';
 
 /**
- * Returns the current contents of a cluster, read from a temporary backup that is not stored in the vault.
+ * Returns the current contents of a cluster, read from a temporary backup that is not stored in the backup folder.
  *
  * @param openTempFile opens a temporary file, which must stay open while the contents are used
  * @throws `core.unsupported`, and the errors of a backup
  */
 export async function readLiveContents(
-  { adapter, definition, format }: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
+  { adapter, definition, format }: Pick<ClusterDependencies, 'adapter' | 'definition' | 'format'>,
   openTempFile: () => EncryptedTempFile,
   context: RunContext,
   scope?: BackupScope,
@@ -44,13 +44,13 @@ export async function readLiveContents(
  * @throws `core.unsupported`, and the errors of a backup
  */
 export async function readLiveListing(
-  parts: Pick<ClusterParts, 'adapter' | 'definition' | 'format'>,
+  deps: Pick<ClusterDependencies, 'adapter' | 'definition' | 'format'>,
   context: RunContext,
 ): Promise<Listing> {
-  if (parts.format.walker === undefined) throw notComparableError(parts.definition);
-  const lister = new Lister(parts.format);
+  if (deps.format.walker === undefined) throw notComparableError(deps.definition);
+  const lister = new Lister(deps.format);
   try {
-    const source = await startLiveBackup(parts, context);
+    const source = await startLiveBackup(deps, context);
     // Leaving the loop destroys the stream.
     for await (const chunk of source.stream as AsyncIterable<Buffer>) await lister.push(chunk);
     await lister.finish();
@@ -62,7 +62,7 @@ export async function readLiveListing(
 }
 
 function startLiveBackup(
-  { adapter, definition }: Pick<ClusterParts, 'adapter' | 'definition'>,
+  { adapter, definition }: Pick<ClusterDependencies, 'adapter' | 'definition'>,
   context: RunContext,
   scope?: BackupScope,
 ): Promise<BackupSource> {
@@ -71,7 +71,7 @@ function startLiveBackup(
   return adapter.backup({ mode, scope }, context);
 }
 
-function notComparableError({ title }: ClusterParts['definition']) {
+function notComparableError({ title }: ClusterDependencies['definition']) {
   return coreErrors.unsupported({
     message: `The current contents of a ${title} cluster can't be compared as a whole.`,
     next: 'Make a new backup, and compare with it.',

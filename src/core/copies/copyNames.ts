@@ -10,8 +10,8 @@ export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
 }
 
 /**
- * Returns the folders at a location that may have copies of these backups. Files in the vault keep their names when a
- * cluster is renamed, so they show its previous names.
+ * Returns the folders at a location that may have copies of these backups. Files in the backup folder keep their names
+ * when a cluster is renamed, so they show its previous names.
  */
 export function copyFolders(cluster: string, backups: readonly Pick<Backup, 'manifest'>[]) {
   const previousNames = backups.flatMap(

@@ -26,7 +26,7 @@ export function locationRemarks(report: CopyReport): string[] {
   const count = notRemoved?.ids.length ?? 0;
   return [
     ...(stored === 0 && error === undefined
-      ? ['There is nothing to copy: the vault has no intact backup of this cluster.']
+      ? ['There is nothing to copy: the backup folder has no intact backup of this cluster.']
       : []),
     ...(rule === undefined ? [] : [rule]),
     ...(notRemoved === undefined

@@ -11,7 +11,7 @@ import type { TimeProblem } from './pastTime';
 export type SkipReason =
   'missing' | 'damaged' | 'incomplete' | 'partial' | 'undated' | 'failed' | 'unavailable';
 
-/** A backup in a vault or on a platform, with the facts that the choice needs. */
+/** A backup in a backup folder or on a platform, with the facts that the choice needs. */
 export interface Candidate<T> {
   backup: T;
   id: string;
@@ -33,14 +33,14 @@ export interface BackupAtTime<T> {
   warning: string | undefined;
 }
 
-export function vaultCandidate(backup: Backup): Candidate<Backup> {
+export function backupFolderCandidate(backup: Backup): Candidate<Backup> {
   const { id, created, origin, snapshot } = backup.manifest;
   // For an encrypted file, `created` is the time of its import. A verification adds the time of its content.
   const time = (origin.kind === 'adopted' ? snapshot?.time : undefined) ?? created;
-  return { backup, id, created: Date.parse(time), skip: vaultSkipReason(backup) };
+  return { backup, id, created: Date.parse(time), skip: backupFolderSkipReason(backup) };
 }
 
-function vaultSkipReason({ manifest, state }: Backup): SkipReason | undefined {
+function backupFolderSkipReason({ manifest, state }: Backup): SkipReason | undefined {
   if (state === 'missing') return 'missing';
   if (manifest.verification?.result === 'damaged') return 'damaged';
   if (manifest.incomplete !== undefined) return 'incomplete';

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { readSecret } from '../config/secrets';
 import type { Backup } from '../model';
-import type { DecryptionSecrets, Encryptor, Vault } from '../ports';
+import type { DecryptionSecrets, Encryptor, BackupFolder } from '../ports';
 
 /** Enough for the packets before the encrypted data, with any number of recipients, and the start of the data. */
 const HEAD_BYTES = 64 * 1024;
@@ -26,10 +26,10 @@ export interface BackupSecret {
  */
 export async function readBackupSecret(
   backup: Backup,
-  { vault, encryptor }: { vault: Vault; encryptor: Encryptor },
+  { backupFolder, encryptor }: { backupFolder: BackupFolder; encryptor: Encryptor },
   { previousPassphrases = [], ...secrets }: DecryptionSecrets,
 ): Promise<BackupSecret> {
-  const head = await readHead(await vault.read(backup));
+  const head = await readHead(await backupFolder.read(backup));
   const { kind, keyIds } = await encryptor.detect(head);
   if (kind === 'none') return { bytes: head, protection: UNPROTECTED, openedWith: {} };
   const protection = [kind, ...keyIds.toSorted()].join(' ');

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { toErrorInfo } from '../errors';
 import type { Backup } from '../model';
-import type { ClusterParts } from '../operations/clusterParts';
+import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { Log } from '../ports';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
 import type { BackupSecret } from './backupSecret';
@@ -9,7 +9,10 @@ import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from 
 import type { Listing } from './listing';
 import { IndexTable } from './table';
 
-export type IndexParts = Pick<ClusterParts, 'vault' | 'name' | 'encryptor' | 'decryption'>;
+export type IndexDependencies = Pick<
+  ClusterDependencies,
+  'backupFolder' | 'name' | 'encryptor' | 'decryption'
+>;
 
 /** The index opens with any of this many backups, so that it outlasts the deletion of the newest. */
 const MAX_KEYS = 32;
@@ -32,21 +35,21 @@ export class StoredIndex {
 
   /** @param backups those that have a file, oldest first */
   private constructor(
-    private readonly parts: IndexParts,
+    private readonly deps: IndexDependencies,
     readonly backups: readonly Backup[],
     private readonly log: Log,
   ) {}
 
-  /** @throws if the vault can't be listed */
-  static async open(parts: IndexParts, log: Log): Promise<StoredIndex> {
-    const all = await parts.vault.list(parts.name);
+  /** @throws if the backup folder can't be listed */
+  static async open(deps: IndexDependencies, log: Log): Promise<StoredIndex> {
+    const all = await deps.backupFolder.list(deps.name);
     const index = new StoredIndex(
-      parts,
+      deps,
       all.filter(({ state }) => state === 'present').reverse(),
       log,
     );
     await index.#load().catch((error: unknown) => {
-      log.debug(`The index of "${parts.name}" was not read: ${toErrorInfo(error).message}`);
+      log.debug(`The index of "${deps.name}" was not read: ${toErrorInfo(error).message}`);
     });
     return index;
   }
@@ -79,27 +82,30 @@ export class StoredIndex {
   async save(): Promise<void> {
     if (!this.#isChanged || !this.isUnlocked) return;
     this.#isChanged = false;
-    const { vault, name } = this.parts;
+    const { backupFolder, name } = this.deps;
     const keys = this.backups.toReversed().flatMap(({ manifest: { id } }) => {
       const key = this.#keys.get(id);
       return key === undefined ? [] : { id, key };
     });
     const table = this.table.without(this.#onlyInMemory);
     try {
-      await vault.index?.write(name, encryptIndex(table, keys.slice(0, MAX_KEYS), this.#fileKey));
+      await backupFolder.index?.write(
+        name,
+        encryptIndex(table, keys.slice(0, MAX_KEYS), this.#fileKey),
+      );
     } catch (error) {
       this.log.info(`The index of "${name}" was not saved. ${toErrorInfo(error).message}`);
     }
   }
 
   async #load(): Promise<void> {
-    const { vault, name, decryption } = this.parts;
+    const { backupFolder, name, decryption } = this.deps;
     const intact = new Map(this.backups.filter(isIntact).map((one) => [one.manifest.id, one]));
     const newest = [...intact.values()].at(-1);
-    if (vault.index === undefined || newest === undefined) return;
-    const secret = (this.#secret = await readBackupSecret(newest, this.parts, decryption));
+    if (backupFolder.index === undefined || newest === undefined) return;
+    const secret = (this.#secret = await readBackupSecret(newest, this.deps, decryption));
     try {
-      const file = await vault.index.read(name);
+      const file = await backupFolder.index.read(name);
       if (file !== undefined) await this.#unseal(file, intact, newest);
     } finally {
       this.#keys.set(newest.manifest.id, wrapKey(this.#fileKey, secret.bytes));
@@ -134,7 +140,7 @@ export class StoredIndex {
   /** Returns undefined unless the secrets of the newest backup open this one. */
   async #secretOf(backup: Backup): Promise<BackupSecret | undefined> {
     if (this.#secret === undefined) return undefined;
-    return readBackupSecret(backup, this.parts, this.#secret.openedWith).catch(() => undefined);
+    return readBackupSecret(backup, this.deps, this.#secret.openedWith).catch(() => undefined);
   }
 }
 

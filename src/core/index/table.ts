@@ -194,7 +194,7 @@ function fingerprintOf({ high, low }: State): string {
   return `${high} ${low}`;
 }
 
-/** The order of `Vault.list`, reversed. */
+/** The order of `BackupFolder.list`, reversed. */
 function isOlder(a: IndexedBackup, b: IndexedBackup): boolean {
   const order = Date.parse(a.created) - Date.parse(b.created);
   return order < 0 || (order === 0 && a.id < b.id);

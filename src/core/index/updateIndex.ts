@@ -1,11 +1,11 @@
 import { toErrorInfo } from '../errors';
 import type { Backup } from '../model';
-import type { ClusterParts } from '../operations/clusterParts';
+import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { Log, SnapshotChecker } from '../ports';
 import { Lister } from './lister';
 import { MAX_OBJECTS_ON_THE_WAY } from './listing';
 import { StoredIndex } from './storedIndex';
-import type { IndexParts } from './storedIndex';
+import type { IndexDependencies } from './storedIndex';
 import { readIndexHeader } from './encryptedIndex';
 
 /**
@@ -14,7 +14,8 @@ import { readIndexHeader } from './encryptedIndex';
 function secretsOfNewBackups({
   encryption,
   decryption,
-}: Pick<ClusterParts, 'encryption' | 'decryption'>): IndexParts['decryption'] | undefined {
+}: Pick<ClusterDependencies, 'encryption' | 'decryption'>):
+  IndexDependencies['decryption'] | undefined {
   if (encryption.kind === 'passphrase') return { passphrase: encryption.passphrase };
   return encryption.kind === 'none' || decryption.privateKeys ? decryption : undefined;
 }
@@ -31,7 +32,7 @@ export interface IndexUpdate {
   save(backup: Backup): Promise<void>;
 }
 
-export function prepareIndexUpdate(cluster: ClusterParts, log: Log): IndexUpdate {
+export function prepareIndexUpdate(cluster: ClusterDependencies, log: Log): IndexUpdate {
   const { format, name } = cluster;
   const decryption = secretsOfNewBackups(cluster);
   let lister: Lister | undefined;
@@ -52,12 +53,12 @@ export function prepareIndexUpdate(cluster: ClusterParts, log: Log): IndexUpdate
 export async function addToIndex(
   backup: Backup,
   lister: Lister,
-  parts: IndexParts,
+  deps: IndexDependencies,
   log: Log,
 ): Promise<void> {
   try {
     const listing = lister.listing();
-    const index = await StoredIndex.open(parts, log);
+    const index = await StoredIndex.open(deps, log);
     await index.add(backup, listing);
     await index.save();
   } catch (error) {
@@ -68,17 +69,17 @@ export async function addToIndex(
 /** Whether the index lists this backup. It needs no secret. */
 export async function isIndexed(
   { manifest }: Backup,
-  vault: IndexParts['vault'],
+  backupFolder: IndexDependencies['backupFolder'],
 ): Promise<boolean> {
-  const file = await vault.index?.read(manifest.cluster).catch(() => undefined);
+  const file = await backupFolder.index?.read(manifest.cluster).catch(() => undefined);
   return file !== undefined && readIndexHeader(file)?.noted.includes(manifest.id) === true;
 }
 
 /** Removes deleted backups from the index. Without the secrets, this happens when the index is next saved. */
-export async function forgetDeletedBackups(parts: IndexParts, log: Log): Promise<void> {
+export async function forgetDeletedBackups(deps: IndexDependencies, log: Log): Promise<void> {
   try {
-    await (await StoredIndex.open(parts, log)).save();
+    await (await StoredIndex.open(deps, log)).save();
   } catch (error) {
-    log.debug(`The index of "${parts.name}" was not updated: ${toErrorInfo(error).message}`);
+    log.debug(`The index of "${deps.name}" was not updated: ${toErrorInfo(error).message}`);
   }
 }

@@ -1,5 +1,5 @@
-import type { Adapter, RunContext, VaultLock } from '../ports';
-import type { ClusterParts } from './clusterParts';
+import type { Adapter, RunContext, BackupFolderLock } from '../ports';
+import type { ClusterDependencies } from './clusterDependencies';
 import { lockIfPossible, runWithLock } from './optionalWrite';
 
 /**
@@ -9,7 +9,7 @@ import { lockIfPossible, runWithLock } from './optionalWrite';
  * @returns messages about what was done
  */
 export async function finishInterrupted(
-  { adapter, name }: Pick<ClusterParts, 'adapter' | 'name'>,
+  { adapter, name }: Pick<ClusterDependencies, 'adapter' | 'name'>,
   context: RunContext,
 ): Promise<string[]> {
   const leftover = (await adapter.interrupted?.()) ?? [];
@@ -24,14 +24,14 @@ export async function finishInterrupted(
 }
 
 /**
- * Removes what a killed backup left in the vault. The caller must have the cluster's lock, because that process may
- * have been killed only a moment ago.
+ * Removes what a killed backup left in the backup folder. The caller must have the cluster's lock, because that process
+ * may have been killed only a moment ago.
  */
 export async function cleanUpKilledBackup(
-  { vault, name }: Pick<ClusterParts, 'vault' | 'name'>,
+  { backupFolder, name }: Pick<ClusterDependencies, 'backupFolder' | 'name'>,
   { log }: Pick<RunContext, 'log'>,
 ): Promise<void> {
-  for (const leftover of await vault.cleanUp(name))
+  for (const leftover of await backupFolder.cleanUp(name))
     log.info(`Cleaned up after a crash: ${leftover}.`);
 }
 
@@ -39,23 +39,27 @@ export async function cleanUpKilledBackup(
  * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
  */
 export async function resumeInterrupted(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   context: RunContext,
 ): Promise<string[]> {
-  if (((await parts.adapter.interrupted?.()) ?? []).length === 0) return [];
+  if (((await deps.adapter.interrupted?.()) ?? []).length === 0) return [];
   const purpose = 'complete an interrupted run';
-  const lock = await lockIfPossible(parts.vault, parts.name, purpose, context.log);
-  return runWithLock(lock, context, (c) => finishInterrupted(parts, c));
+  const lock = await lockIfPossible(deps.backupFolder, deps.name, purpose, context.log);
+  return runWithLock(lock, context, (c) => finishInterrupted(deps, c));
 }
 
 /** Runs work under the cluster's lock. If an adapter is given, an interrupted run is finished first. */
 export async function withClusterLock<T>(
-  { vault, name, adapter }: Pick<ClusterParts, 'vault' | 'name'> & { adapter: Adapter | undefined },
+  {
+    backupFolder,
+    name,
+    adapter,
+  }: Pick<ClusterDependencies, 'backupFolder' | 'name'> & { adapter: Adapter | undefined },
   purpose: string,
   context: RunContext,
-  run: (context: RunContext, lock: VaultLock) => Promise<T>,
+  run: (context: RunContext, lock: BackupFolderLock) => Promise<T>,
 ): Promise<T> {
-  const lock = await lockIfPossible(vault, name, purpose, context.log);
+  const lock = await lockIfPossible(backupFolder, name, purpose, context.log);
   return runWithLock(lock, context, async (c) => {
     if (adapter !== undefined) await finishInterrupted({ adapter, name }, c);
     return run(c, lock);

@@ -1,13 +1,13 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { isClusterBackupError, toErrorInfo } from '../errors';
-import type { Log, Vault, VaultLock, RunContext } from '../ports';
+import type { Log, BackupFolder, BackupFolderLock, RunContext } from '../ports';
 
-/** The error reasons that mean that a vault can't be written now. */
+/** The error reasons that mean that a backup folder can't be written now. */
 const UNWRITABLE_REASONS = ['diskFull', 'quota', 'notWritable', 'ioFailed', 'notMounted'];
 /** How long to wait for a share that does not respond. */
 const TIMEOUT_MS = 30_000;
 
-/** Whether the error only means that a vault is full, read-only or unreachable. */
+/** Whether the error only means that a backup folder is full, read-only or unreachable. */
 export function isUnwritable(error: unknown): boolean {
   return (
     isClusterBackupError(error) &&
@@ -16,7 +16,7 @@ export function isUnwritable(error: unknown): boolean {
 }
 
 /**
- * Writes optional data to the vault. If the vault can't be written, it only logs a warning.
+ * Writes optional data to the backup folder. If the backup folder can't be written, it only logs a warning.
  *
  * @param consequence a sentence for the warning
  * @returns undefined if nothing was written
@@ -35,7 +35,7 @@ export async function writeIfPossible<T>(
   try {
     const first = await Promise.race([writing.then((value) => ({ value })), timeout]);
     if (first !== 'late') return first.value;
-    log.warn(`The vault does not respond. ${consequence}`);
+    log.warn(`The backup folder does not respond. ${consequence}`);
   } catch (error) {
     if (!isUnwritable(error)) throw error;
     log.warn(`${toErrorInfo(error).message} ${consequence}`);
@@ -46,20 +46,20 @@ export async function writeIfPossible<T>(
 }
 
 /**
- * Takes the cluster's lock for work that needs no other writes to the vault: a restore, or a deletion that frees space.
- * The work is not blocked if the vault is, or becomes, full, read-only or unreachable.
+ * Takes the cluster's lock for work that needs no other writes to the backup folder: a restore, or a deletion that
+ * frees space. The work is not blocked if the backup folder is, or becomes, full, read-only or unreachable.
  *
  * @throws `vault.locked`
  */
 export async function lockIfPossible(
-  vault: Pick<Vault, 'lock'>,
+  backupFolder: Pick<BackupFolder, 'lock'>,
   cluster: string,
   purpose: string,
   log: Log,
   timeoutMs = TIMEOUT_MS,
-): Promise<VaultLock> {
+): Promise<BackupFolderLock> {
   const unlocked = `"${cluster}" could not be locked, so other processes can change its backups at the same time.`;
-  const locking = vault.lock(cluster, purpose);
+  const locking = backupFolder.lock(cluster, purpose);
   const lock = await writeIfPossible(locking, unlocked, log, timeoutMs);
   const lost = new AbortController();
   if (lock === undefined) {
@@ -90,7 +90,7 @@ export async function lockIfPossible(
 
 /** Runs work that is cancelled if the lock is lost, and then releases the lock. */
 export async function runWithLock<T>(
-  lock: VaultLock,
+  lock: BackupFolderLock,
   context: RunContext,
   work: (context: RunContext) => Promise<T>,
 ): Promise<T> {

@@ -5,15 +5,15 @@ import type { Backup, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hostedPolicy';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { RunContext, Vault } from '../ports';
-import type { LastScheduled } from '../ports/vault';
+import type { RunContext, BackupFolder } from '../ports';
+import type { LastScheduled } from '../ports/backupFolder';
 import { destructiveLines } from '../restoreChoices';
 import { nextToVerify } from '../schedule/verificationDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
 import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
-import type { ClusterParts, BackupStorage } from './clusterParts';
-import { listHosted, backupStorageOf } from './clusterParts';
+import type { ClusterDependencies, BackupStorage } from './clusterDependencies';
+import { listHosted, backupStorageOf } from './clusterDependencies';
 import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
 import type { CheckResult } from './verify/verifyBackup';
@@ -36,55 +36,55 @@ export type RecordRun = (
 ) => Promise<{ id: string }>;
 
 /**
- * Makes a scheduled backup in the vault or on the platform, without prompting. It is skipped if one was started since
- * the scheduled time, so that several agents make only one. A backup that was deleted since (by a limit, by a user, or
- * after a clock change) counts too, as long as a usable backup exists.
+ * Makes a scheduled backup in the backup folder or on the platform, without prompting. It is skipped if one was started
+ * since the scheduled time, so that several agents make only one. A backup that was deleted since (by a limit, by a
+ * user, or after a clock change) counts too, as long as a usable backup exists.
  *
  * @param record called under the cluster's lock, once a backup is certain to start
  * @returns undefined if the backup was already made
  * @throws `vault.locked`, `core.backupBlocked` if a user would have to answer, and the errors of the backup
  */
 export async function scheduledBackup(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   run: ScheduledRun,
   record: RecordRun,
   context: RunContext,
 ): Promise<{ id: string } | undefined> {
-  assertNoPlatformSchedule(parts);
-  const request = toBackupRequest(parts, run);
+  assertNoPlatformSchedule(deps);
+  const request = toBackupRequest(deps, run);
   return runWithLock(
-    await parts.vault.lock(parts.name, 'scheduled backup'),
+    await deps.backupFolder.lock(deps.name, 'scheduled backup'),
     context,
     async (locked) => {
-      await cleanUpKilledBackup(parts, context);
-      const backups = await listPolicyBackups(backupStorageOf(parts, request.mode), locked);
+      await cleanUpKilledBackup(deps, context);
+      const backups = await listPolicyBackups(backupStorageOf(deps, request.mode), locked);
       const now = context.clock.now().getTime();
       const since = Date.parse(run.since);
       const made = findStartedSince(backups, since, now);
       if (made !== undefined) {
         context.log.debug(
-          `Cluster "${parts.name}": the backup ${made.id} was already started after ${run.since}.`,
+          `Cluster "${deps.name}": the backup ${made.id} was already started after ${run.since}.`,
         );
         return undefined;
       }
       // If no usable backup is left, make another one even for a time that already had its backup.
       if (
         backups.some(isUsableAndComplete) &&
-        wasBackedUp(await parts.vault.readLastScheduled(parts.name), since, now)
+        wasBackedUp(await deps.backupFolder.readLastScheduled(deps.name), since, now)
       ) {
         context.log.debug(
-          `Cluster "${parts.name}": the backup for ${run.since} was made and has been deleted since.`,
+          `Cluster "${deps.name}": the backup for ${run.since} was made and has been deleted since.`,
         );
         return undefined;
       }
       const backup = await record(locked, async (c) => {
         await run.before?.(c.signal);
-        await finishInterrupted(parts, c);
-        await assertPassphraseOpensNewest(parts);
-        await assertCanRunUnattended(parts, request, c);
-        return { id: await makeScheduledBackup(parts, run, c) };
+        await finishInterrupted(deps, c);
+        await assertPassphraseOpensNewest(deps);
+        await assertCanRunUnattended(deps, request, c);
+        return { id: await makeScheduledBackup(deps, run, c) };
       });
-      await recordScheduledTime(parts, { moment: since, at: now }, context);
+      await recordScheduledTime(deps, { moment: since, at: now }, context);
       return backup;
     },
   );
@@ -92,16 +92,16 @@ export async function scheduledBackup(
 
 /** Lists the backups of a cluster in the form that policies use. */
 export async function listPolicyBackups(
-  { vault, cluster, platform }: BackupStorage,
+  { backupFolder, cluster, platform }: BackupStorage,
   context: RunContext,
 ): Promise<PolicyBackup[]> {
-  if (platform === undefined) return (await vault.list(cluster)).map(toPolicyBackup);
+  if (platform === undefined) return (await backupFolder.list(cluster)).map(toPolicyBackup);
   const { backups } = await listHosted(platform, context);
   return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
 }
 
 /** @throws `core.unsupported` if the platform makes backups on its own schedule */
-function assertNoPlatformSchedule({ definition }: ClusterParts): void {
+function assertNoPlatformSchedule({ definition }: ClusterDependencies): void {
   if (definition.capabilities.retention === undefined) return;
   throw coreErrors.unsupported({
     message: `${definition.title} makes and deletes its backups according to its own schedules.`,
@@ -111,42 +111,42 @@ function assertNoPlatformSchedule({ definition }: ClusterParts): void {
 
 /** @throws `core.backupBlocked` if the backup has a blocker or needs confirmation */
 async function assertCanRunUnattended(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   request: BackupChoices,
   context: RunContext,
 ): Promise<void> {
-  if (!needsBackupPlan(parts.definition.capabilities, request.mode)) return;
-  const plan = await planBackup(parts, request, context);
-  const blocked = backupBlockerError(parts.name, plan);
+  if (!needsBackupPlan(deps.definition.capabilities, request.mode)) return;
+  const plan = await planBackup(deps, request, context);
+  const blocked = backupBlockerError(deps.name, plan);
   if (blocked !== undefined) throw coreErrors.backupBlocked(blocked);
   const destructiveTitles = destructiveLines(plan.items).map(({ title }) => title);
   if (destructiveTitles.length === 0) return;
   throw coreErrors.backupBlocked({
-    message: `A backup of "${parts.name}" needs confirmation, so it can't run automatically: ${destructiveTitles.join('; ')}.`,
+    message: `A backup of "${deps.name}" needs confirmation, so it can't run automatically: ${destructiveTitles.join('; ')}.`,
     next: 'Make this backup by hand, or choose another mode in the policy.',
   });
 }
 
 async function makeScheduledBackup(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { schedule, mode, scope }: ScheduledRun,
   context: RunContext,
 ): Promise<string> {
   // A platform stores no origin: there, the label names the schedule.
-  const label = isHostedMode(parts, mode)
+  const label = isHostedMode(deps, mode)
     ? scheduledLabel(schedule, context.clock.now())
     : undefined;
   const origin = { kind: 'schedule' as const, schedule };
-  const { backup, hosted } = await backUpLocked(parts, { mode, scope, label, origin }, context);
+  const { backup, hosted } = await backUpLocked(deps, { mode, scope, label, origin }, context);
   if (hosted !== undefined) {
     context.log.info(
-      `${parts.name}: made ${label ?? hosted.name} on the platform (id ${hosted.id})`,
+      `${deps.name}: made ${label ?? hosted.name} on the platform (id ${hosted.id})`,
     );
     return hosted.id;
   }
   const { id, file, bytes, incomplete } = backup.manifest;
   const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${missingObjectsText(incomplete)}`;
-  context.log.info(`${parts.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
+  context.log.info(`${deps.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
   return id;
 }
 
@@ -165,12 +165,12 @@ const isUsableAndComplete = ({ missing, failed, check, incomplete }: PolicyBacku
 
 /** Only logs a failure. At worst it costs one extra backup, and only if this one is deleted. */
 async function recordScheduledTime(
-  { vault, name }: ClusterParts,
+  { backupFolder, name }: ClusterDependencies,
   scheduled: LastScheduled,
   { log }: RunContext,
 ) {
   try {
-    await vault.writeLastScheduled(name, scheduled);
+    await backupFolder.writeLastScheduled(name, scheduled);
   } catch (error) {
     const { message, code } = toErrorInfo(error);
     log.warn(`Cluster "${name}": the new backup could not be recorded: ${message} [${code}]`);
@@ -178,7 +178,7 @@ async function recordScheduledTime(
 }
 
 export interface VerificationRun {
-  vault: Vault;
+  backupFolder: BackupFolder;
   cluster: string;
   id: string;
   /** If set, a backup that is no longer due is skipped, because another agent has verified it. */
@@ -193,11 +193,11 @@ export interface VerificationRun {
  * @returns undefined if another process is verifying or has verified the backup, or if it was deleted
  */
 export async function scheduledVerification(
-  { vault, cluster, id, schedule }: VerificationRun,
+  { backupFolder, cluster, id, schedule }: VerificationRun,
   check: (backup: Backup, context: RunContext) => Promise<CheckResult>,
   context: RunContext,
 ): Promise<CheckResult | undefined> {
-  const lock = await vault.lock(cluster, 'verify', 'check').catch((error: unknown) => {
+  const lock = await backupFolder.lock(cluster, 'verify', 'check').catch((error: unknown) => {
     if (hasCode(error, 'vault.locked')) return undefined;
     throw error;
   });
@@ -206,7 +206,7 @@ export async function scheduledVerification(
     return undefined;
   }
   return runWithLock(lock, context, async (locked) => {
-    const backup = await vault.get(id);
+    const backup = await backupFolder.get(id);
     if (backup === undefined) return undefined;
     const isDue =
       schedule === undefined ||
@@ -220,7 +220,7 @@ export async function scheduledVerification(
       context.log.info(`${cluster}: verified ${backup.manifest.file} (id ${id}): ${outcome}`);
       return checked;
     } catch (error) {
-      if (context.signal.aborted || (await vault.get(id)) !== undefined) throw error;
+      if (context.signal.aborted || (await backupFolder.get(id)) !== undefined) throw error;
       context.log.info(`${backup.manifest.file} was deleted while it was being verified.`);
       return undefined;
     }

@@ -4,7 +4,7 @@ import { isCancellation, throwIfCancelled } from '../errors';
 import type { Backup, Manifest } from '../model';
 import type { DecryptionSecrets, Encryptor, RunContext } from '../ports';
 
-/** Stored bytes to be read: a backup of a vault, or any file. */
+/** Stored bytes to be read: a backup of a backup folder, or any file. */
 export interface StoredSource {
   /** For people: the backup's file name or the file's path. */
   name: string;

@@ -1,13 +1,13 @@
 import { PassThrough, Readable, pipeline } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../errors';
-import type { VaultWriter } from '../ports';
+import type { BackupFolderWriter } from '../ports';
 import type { StoredSource } from './storedSource';
 
-/** Writes a stream to a vault with back-pressure. A cancellation ends it between two chunks. */
+/** Writes a stream to a backup folder with back-pressure. A cancellation ends it between two chunks. */
 export async function pipeToWriter(
   stream: Readable,
-  writer: VaultWriter,
+  writer: BackupFolderWriter,
   signal: AbortSignal,
 ): Promise<void> {
   const stop = () => stream.destroy();

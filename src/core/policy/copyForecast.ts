@@ -1,10 +1,14 @@
-import type { CopyTarget, VaultRetention } from '../config/policy';
-import { forecastVault, presentInVault, storageDuringPeriod } from '../retention/forecastVault';
+import type { CopyTarget, FolderRetention } from '../config/policy';
+import {
+  forecastBackupFolder,
+  presentInBackupFolder,
+  storageDuringPeriod,
+} from '../retention/forecastBackupFolder';
 import { isUsable } from '../retention/guards';
 import type { ScheduleSettings } from '../schedule/scheduledTimes';
 import type { PolicyBackup } from './policyBackup';
 
-/** The current and future copies at a location, according to the vault's records. */
+/** The current and future copies at a location, according to the backup folder's records. */
 export interface CopyForecast {
   to: string;
   /** The location has its own retention. */
@@ -17,23 +21,24 @@ export interface CopyForecast {
 }
 
 /**
- * Forecasts the copies at each location with `forecastVault`, using the location's own retention or else the policy's.
- * The locations are not contacted, so copies of backups that are no longer in the vault are not included.
+ * Forecasts the copies at each location with `forecastBackupFolder`, using the location's own retention or else the
+ * policy's. The locations are not contacted, so copies of backups that are no longer in the backup folder are not
+ * included.
  */
 export function forecastCopies(
   copies: readonly CopyTarget[],
-  policy: VaultRetention & ScheduleSettings,
+  policy: FolderRetention & ScheduleSettings,
   backups: readonly PolicyBackup[],
   { from, until, key }: { from: Date; until: Date; key: string },
 ): CopyForecast[] {
   return copies.map(({ to, keep }) => {
     const copied = backups.flatMap((one): PolicyBackup[] => {
       if (isUsable(one)) return [one];
-      // A copy is not affected by damage to, or loss of, the vault's file.
+      // A copy is not affected by damage to, or loss of, the backup folder's file.
       return one.copies?.includes(to) === true ? [{ ...one, missing: false, check: 'ok' }] : [];
     });
-    const forecasted = forecastVault(policy, copied, from, until, { key, keep }).backups;
-    const now = presentInVault(forecasted, from).filter(({ existing }) => existing);
+    const forecasted = forecastBackupFolder(policy, copied, from, until, { key, keep }).backups;
+    const now = presentInBackupFolder(forecasted, from).filter(({ existing }) => existing);
     const bytes = now.reduce((sum, one) => sum + one.bytes, 0);
     const most = storageDuringPeriod(forecasted, { from, until }).highest.bytes;
     return { to, own: keep !== undefined, count: now.length, bytes, most };

@@ -2,7 +2,7 @@ import { defined } from '../util/defined';
 import type { EditedPolicy } from '../config/editPolicy';
 import { decideRetention } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
-import type { VaultRetention } from '../config/policy';
+import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
 /** Returns the policy that applies to a cluster: its own fields override the file's. */
@@ -18,7 +18,7 @@ export function effectivePolicy({
 
 /** Returns the backups that a policy would delete now, including those that only a guard keeps. */
 export function prunableNow(
-  policy: VaultRetention | undefined,
+  policy: FolderRetention | undefined,
   backups: readonly PolicyBackup[],
   now: Date,
 ): { ids: Set<string>; why: Map<string, string>; stopped?: RetentionStop } {
@@ -35,8 +35,8 @@ export function prunableNow(
  * Returns a cluster's unique key. The agent, the editor and the command line all use it, so that they compute the same
  * scheduled times.
  *
- * @param cluster `vault` is an absolute folder
+ * @param cluster `backupFolder` is an absolute folder
  */
-export function policyKey({ vault, name }: { vault: string; name: string }): string {
-  return JSON.stringify([vault, name]);
+export function policyKey({ backupFolder, name }: { backupFolder: string; name: string }): string {
+  return JSON.stringify([backupFolder, name]);
 }

@@ -2,7 +2,7 @@ import type { HostedBackup } from '../model';
 import type { SystemDefinition } from '../ports';
 import { decideRetention } from '../retention/decide';
 import type { RetentionDecisions } from '../retention/decide';
-import type { VaultRetention } from '../config/policy';
+import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from './policyBackup';
 
 /** Whether backups of a mode are stored on the platform. Default: the first mode. */
@@ -20,7 +20,7 @@ export function isHostedByDefault(definition: SystemDefinition | undefined): boo
   return definition !== undefined && isHostedMode({ definition }, undefined);
 }
 
-/** Why backups of a mode have no copies in other locations: only backups in the vault can be copied. */
+/** Why backups of a mode have no copies in other locations: only backups in the backup folder can be copied. */
 export function noCopiesReason(
   definition: SystemDefinition,
   mode: string | undefined,
@@ -28,7 +28,7 @@ export function noCopiesReason(
   if (!isHostedMode({ definition }, mode)) return undefined;
   const { title, capabilities } = definition;
   return capabilities.hosted?.download !== undefined
-    ? `${title} stores these backups on the platform. To have copies, download the backups to the vault.`
+    ? `${title} stores these backups on the platform. To have copies, download the backups to the backup folder.`
     : `${title} stores its backups on the platform and does not offer them for download, so they can't be copied.`;
 }
 
@@ -94,7 +94,7 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefin
  */
 export function decideHosted(
   definition: SystemDefinition,
-  policy: VaultRetention,
+  policy: FolderRetention,
   backups: readonly HostedBackup[],
   now: Date,
 ): RetentionDecisions {

@@ -36,7 +36,7 @@ export interface PolicyBackup {
   alike: string;
 }
 
-/** Converts a backup in a vault for policies. */
+/** Converts a backup in a backup folder for policies. */
 export function toPolicyBackup({ manifest, state }: Backup): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;

@@ -48,7 +48,7 @@ export function planPolicy(
   const already = prunableNow(effectivePolicy(written), backups ?? [], now).ids;
   const { ids, stopped } = prunableNow(policy, backups ?? [], now);
   const goes = [...ids].filter((id) => !already.has(id));
-  const items = policyProblems(retentionPolicyOf(policy), 'vault')
+  const items = policyProblems(retentionPolicyOf(policy), 'backupFolder')
     .filter(({ severity }) => severity === 'warning')
     .map((one): PlanLine => ({
       severity: 'warning',

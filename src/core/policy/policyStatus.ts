@@ -147,7 +147,7 @@ function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
     const severity = index === 0 ? 'bad' : 'warning';
     const which = `The${index === 0 ? ' newest' : ''} backup made ${new Date(created).toISOString()}`;
     if (missing) {
-      const text = `${which} is missing: its file is not in the vault.`;
+      const text = `${which} is missing: its file is not in the backup folder.`;
       const next = 'Restore the file, or delete the backup from the list and make a new one.';
       return [{ severity, code: 'missing', text, next, id }];
     }

@@ -21,7 +21,7 @@ export function rehearsalState(
   backups: readonly PolicyBackup[],
   now: Date,
 ): RehearsalState | undefined {
-  const every = rehearsal && parseInterval(rehearsal.every, 'vault');
+  const every = rehearsal && parseInterval(rehearsal.every, 'backupFolder');
   if (every === undefined) return undefined;
   const time = now.getTime();
   const past = backups

@@ -21,8 +21,8 @@ export interface RestoreCheck {
 }
 
 /**
- * Talks to one cluster. With no further methods, it restores nothing from a vault: that fits a platform that stores its
- * own backups, and at most writes exports to a vault.
+ * Talks to one cluster. With no further methods, it restores nothing from a backup folder: that fits a platform that
+ * stores its own backups, and at most writes exports to a backup folder.
  */
 export interface Adapter {
   /** The type's own clients, for the functions of its `Capabilities`. Shared code only passes them on. */
@@ -37,8 +37,8 @@ export interface Adapter {
    */
   testAccess?(mode: string | undefined, context: RunContext): Promise<void>;
   /**
-   * Starts a backup for the vault. The stream fails if the cluster cuts it off. A refusal is an error of category
-   * `refused`. Absent if every mode is `hosted`.
+   * Starts a backup for the backup folder. The stream fails if the cluster cuts it off. A refusal is an error of
+   * category `refused`. Absent if every mode is `hosted`.
    */
   backup?(request: BackupRequest, context: RunContext): Promise<BackupSource>;
   /**
@@ -59,7 +59,7 @@ export interface Adapter {
 /** The input for restoring a whole snapshot. */
 export interface WholeRestoreRequest {
   content: SnapshotReport;
-  /** Undefined for a file that is not in a vault. */
+  /** Undefined for a file that is not in a backup folder. */
   manifest?: Manifest | undefined;
   /** The answers to the plan's questions, and the codes that the user accepts. */
   choices: RestoreChoices;
@@ -160,8 +160,10 @@ export function isItemised(
   return 'planChanges' in adapter && (!('planRestore' in adapter) || only !== undefined);
 }
 
-/** Whether this system can restore backups from a vault. */
-export function restoresFromVault(adapter: Adapter): adapter is WholeAdapter | ItemisedAdapter {
+/** Whether this system can restore backups from a backup folder. */
+export function restoresFromBackupFolder(
+  adapter: Adapter,
+): adapter is WholeAdapter | ItemisedAdapter {
   return isItemised(adapter) || 'planRestore' in adapter;
 }
 

@@ -36,7 +36,7 @@ export interface BackupPartInfo {
 export interface Capabilities {
   /** The first one is the default. */
   modes: readonly BackupModeInfo[];
-  /** The name for files in the vault that can't be restored: "Export". */
+  /** The name for files in the backup folder that can't be restored: "Export". */
   exports?: { title: string; plural: string };
   /** The parts of a backup, if they can be chosen. */
   parts?: readonly BackupPartInfo[];

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { RunContext } from './run';
-import type { VaultLock } from './vault';
+import type { BackupFolderLock } from './backupFolder';
 
 /** A file at a copy location. */
 export interface CopiedFile {
@@ -31,7 +31,7 @@ export interface CopyStore {
    *
    * @throws `vault.locked`
    */
-  lock?(cluster: string): Promise<VaultLock>;
+  lock?(cluster: string): Promise<BackupFolderLock>;
   /** Lists all files below a folder, or in the whole location. Empty if the folder does not exist yet. */
   list(folder: string, signal: AbortSignal): Promise<CopiedFile[]>;
   /**

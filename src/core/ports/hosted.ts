@@ -24,7 +24,7 @@ export interface HostedBackups {
    * @throws the platform's error
    */
   create(connections: unknown, request: BackupRequest, context: RunContext): Promise<HostedBackup>;
-  /** Downloads a backup to the vault. */
+  /** Downloads a backup to the backup folder. */
   download?: {
     open(connections: unknown, id: string, context: RunContext): Promise<BackupSource>;
   };

@@ -26,7 +26,7 @@ export interface KeysQuery {
 /** A backup that was read to its end, or to where it is damaged. */
 export interface ReadBackup extends InspectOptions {
   report: SnapshotReport;
-  /** Set for a backup in a vault. */
+  /** Set for a backup in a backup folder. */
   manifest?: Manifest | undefined;
   /** Set for a damaged backup. */
   error?: ErrorInfo | undefined;

@@ -197,7 +197,9 @@ export interface SystemDefinition {
    */
   pathFields: readonly string[];
   capabilities: Capabilities;
-  /** The format that `backup()` returns. Absent if nothing is stored in a vault; every mode is then `hosted`. */
+  /**
+   * The format that `backup()` returns. Absent if nothing is stored in a backup folder; every mode is then `hosted`.
+   */
   format?: FormatInfo;
   /** Titles for the keys of `Inventory.counts` that do not explain themselves. */
   countTitles?: Readonly<Record<string, string>>;
@@ -235,7 +237,7 @@ export interface SystemDefinition {
   manualRestoreSteps?(restore: ManualRestore): ManualStep[];
   /** Loads the function that starts a temporary system for a rehearsal. Absent if none can be started. */
   loadRehearsal?(): Promise<StartRehearsalSystem>;
-  /** Advice for the user if the vault has backups whose restore can't be rehearsed. */
+  /** Advice for the user if the backup folder has backups whose restore can't be rehearsed. */
   noRehearsalAdvice?: string;
   /** Shown and enforced when a new passphrase is entered. */
   passphraseRule?: PassphraseRule;
@@ -249,8 +251,8 @@ export interface SystemDefinition {
 export interface AdapterFolders {
   /** The absolute folder for this user's state. It is created on first use. */
   state: string;
-  /** Absolute folder of the cluster's vault. */
-  vault?: string;
+  /** Absolute path of the cluster's backup folder. */
+  backupFolder?: string;
   /**
    * Opens a temporary file for plain bytes.
    * @throws `contents.noScratch`

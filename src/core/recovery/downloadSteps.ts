@@ -14,7 +14,7 @@ export type Remotes = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
 interface ClusterLocations {
   name: string;
-  vault: string;
+  backupFolder: string;
   encryption: EncryptionConfig;
   copies: readonly string[];
 }
@@ -28,15 +28,15 @@ interface KnownBackups {
   ending: string;
 }
 
-/** Commands that get the newest complete backup from the vault or a copy, and decrypt it. */
+/** Commands that get the newest complete backup from the backup folder or a copy, and decrypt it. */
 export function downloadSteps(
-  { name, vault, encryption, copies }: ClusterLocations,
+  { name, backupFolder, encryption, copies }: ClusterLocations,
   known: KnownBackups,
 ): ManualStep[] {
   const { newest } = known;
   const isUnencrypted = (newest?.manifest.encryption.kind ?? encryption) === 'none';
   const file = isUnencrypted ? PLAIN_FILE_NAME : 'backup.gpg';
-  const locations = [vault, ...copies].flatMap((location, index) => {
+  const locations = [backupFolder, ...copies].flatMap((location, index) => {
     const isCopy = index > 0;
     const from = locationCommands(location, name, `copies${index}`, known.remotes);
     if (from === undefined) return [];

@@ -14,7 +14,7 @@ export interface RecoverySheetCluster {
   system: string;
   address: string;
   /** Absolute folder. */
-  vault: string;
+  backupFolder: string;
   encryption: EncryptionConfig;
   /** Addresses of the locations that have copies. */
   copies: readonly string[];
@@ -61,7 +61,7 @@ export function isFullyRestorable(backup: Backup): boolean {
 }
 
 export function recoverySheetCluster(
-  { name, vault, encryption, policy, connection, system }: ClusterConfig,
+  { name, backupFolder, encryption, policy, connection, system }: ClusterConfig,
   definition: SystemDefinition | undefined,
   { backups, remotes, env, passphrase }: RecoverySheetFacts,
 ): RecoverySheetCluster {
@@ -69,7 +69,7 @@ export function recoverySheetCluster(
   const newest = isRead ? backups.find(isFullyRestorable) : undefined;
   const copies = policy?.copies?.map(({ to }) => to) ?? [];
   const version = newest?.manifest.system.version;
-  const locations = { name, vault, encryption, copies };
+  const locations = { name, backupFolder, encryption, copies };
   const ending = definition?.format?.ending ?? '';
   const known = { newest, backups: isRead ? backups : [], ending };
   const stepsWith = (found: Pick<RecoverySheetFacts, 'env' | 'remotes'>): ManualStep[] => {
@@ -126,7 +126,7 @@ function rehearsalText(
   if (definition !== undefined && definition.loadRehearsal === undefined) {
     return `restores of ${definition.title} can't be rehearsed here. ${definition.noRehearsalAdvice ?? ''}`.trim();
   }
-  if (typeof backups === 'string') return "not known, because the vault can't be read";
+  if (typeof backups === 'string') return "not known, because the backup folder can't be read";
   const [last] = backups
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
@@ -179,10 +179,10 @@ export function stableSheetText({
 }
 
 function clusterText(cluster: RecoverySheetCluster): string {
-  const { name, system, address, vault, copies, steps, passphrase } = cluster;
+  const { name, system, address, backupFolder, copies, steps, passphrase } = cluster;
   const facts: [string, string][] = [
     ['Cluster', `${system} at ${markdownCode(address)}`],
-    ['Backups', markdownCode(`${vault}/${name}`)],
+    ['Backups', markdownCode(`${backupFolder}/${name}`)],
     ...copies.map((copy): [string, string] => ['Copies', markdownCode(copy)]),
     ['Encryption', encryptionText(cluster)],
     ...newestFacts(cluster),
@@ -193,7 +193,7 @@ function clusterText(cluster: RecoverySheetCluster): string {
   if (passphrase !== undefined) lines.push(`Passphrase:\n\n${markdownBlock(passphrase)}`);
   if (steps.length === 0) {
     lines.push(
-      "These backups are stored on the platform. Restore them there. This page has no commands for that, and the vault and its copies can't restore this cluster.",
+      "These backups are stored on the platform. Restore them there. This page has no commands for that, and the backup folder and its copies can't restore this cluster.",
     );
   }
   for (const { title, commands, note } of steps) {

@@ -1,4 +1,4 @@
-import type { VaultRetention } from '../config/policy';
+import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { DateFormatter } from './dateText';
 import { alwaysKeptBackups, isUsable } from './guards';
@@ -21,7 +21,7 @@ export interface Candidate extends PolicyBackup {
  * @param now milliseconds since 1970
  */
 export function applyPolicy(
-  policy: VaultRetention,
+  policy: FolderRetention,
   backups: readonly Candidate[],
   now: number,
   dates: DateFormatter,
@@ -63,11 +63,11 @@ function keep(backup: Candidate, by: string, why: string): void {
 
 /** Keeps the scheduled backups of one kind that any schedule keeps, or all if there is no schedule. */
 function applySchedules(
-  { schedules = [], timeZone }: VaultRetention,
+  { schedules = [], timeZone }: FolderRetention,
   backups: readonly Candidate[],
   dates: DateFormatter,
 ): void {
-  const valid = validSchedules({ schedules }, 'vault');
+  const valid = validSchedules({ schedules }, 'backupFolder');
   if (valid.length === 0) {
     for (const backup of backups) keep(backup, 'scheduled', 'made by a schedule, without a limit');
   }
@@ -85,7 +85,7 @@ function applySchedules(
 
 /** Keeps the newest `manualCount` backups of one kind, or all if there is no limit. Pinned ones don't count. */
 function applyManualCount(
-  { manualCount }: VaultRetention,
+  { manualCount }: FolderRetention,
   { text, backups }: BackupKind<Candidate>,
 ): void {
   const newestFirst = backups.filter(({ pinned }) => !pinned).reverse();

@@ -1,4 +1,4 @@
-import type { VaultRetention } from '../config/policy';
+import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { createDateFormatter } from './dateText';
 import { pruneStopOf } from './guards';
@@ -47,7 +47,7 @@ export interface RetentionDecisions {
  * @throws RangeError if the policy's time zone is invalid
  */
 export function decideRetention(
-  configured: VaultRetention | undefined,
+  configured: FolderRetention | undefined,
   backups: readonly PolicyBackup[],
   now: Date,
 ): RetentionDecisions {
@@ -78,7 +78,7 @@ const NO_POLICY: RetentionStop = {
   next: 'Add schedules, manualCount or maxBackups to the policy of the cluster.',
 };
 
-function hasNoLimits({ schedules = [], manualCount, maxBackups }: VaultRetention): boolean {
+function hasNoLimits({ schedules = [], manualCount, maxBackups }: FolderRetention): boolean {
   return schedules.length === 0 && manualCount === undefined && maxBackups === undefined;
 }
 

@@ -1,6 +1,6 @@
 import type { PlanLine } from '../plan';
 import type { PolicyBackup } from '../policy/policyBackup';
-import type { VaultRetention } from '../config/policy';
+import type { FolderRetention } from '../config/policy';
 import type { DateFormatter } from './dateText';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
@@ -77,7 +77,7 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
  * @param backups oldest first, without future dates
  */
 export function pruneStopOf(
-  { smallerBy = DEFAULT_SMALLER_BY_PERCENT }: Pick<VaultRetention, 'smallerBy'>,
+  { smallerBy = DEFAULT_SMALLER_BY_PERCENT }: Pick<FolderRetention, 'smallerBy'>,
   backups: readonly PolicyBackup[],
   dates: DateFormatter,
 ): RetentionStop | undefined {

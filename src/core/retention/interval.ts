@@ -10,7 +10,7 @@ export interface Interval {
 }
 
 /** Where the backups are stored. Platforms support neither seconds nor minutes. */
-export type StorageKind = 'platform' | 'vault';
+export type StorageKind = 'platform' | 'backupFolder';
 
 const INTERVAL_PATTERN = /^([1-9]\d{0,3})([smhdwMy])$/;
 const HOUR = 3_600_000;
@@ -73,9 +73,9 @@ export function formatInterval({ number, unit }: Interval): string {
   return number === 1 ? `every ${UNIT_NAMES[unit]}` : `every ${number} ${UNIT_NAMES[unit]}s`;
 }
 
-/** Parses and formats a vault's interval: `every 2 weeks`. Invalid text is returned unchanged. */
+/** Parses and formats a backup folder's interval: `every 2 weeks`. Invalid text is returned unchanged. */
 export function formatIntervalText(interval: string): string {
-  const parsed = parseInterval(interval, 'vault');
+  const parsed = parseInterval(interval, 'backupFolder');
   return parsed === undefined ? interval : formatInterval(parsed);
 }
 

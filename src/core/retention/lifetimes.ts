@@ -82,7 +82,7 @@ export function computeLifetimes(
   return backups.map((backup) => toForecastBackup(backup, span));
 }
 
-/** If a vault's policy has no schedule, all scheduled backups are kept. */
+/** If a backup folder's policy has no schedule, all scheduled backups are kept. */
 function addScheduleReasons(
   policy: RetentionPolicy,
   backups: readonly Lifetime[],
@@ -97,7 +97,7 @@ function addScheduleReasons(
       backup.reasons.push({ by, until: at, why, isTemporary: cause !== 'overCount' });
     }
   }
-  if (storage === 'vault' && policy.schedules.length === 0) {
+  if (storage === 'backupFolder' && policy.schedules.length === 0) {
     for (const { reasons } of backups) reasons.push({ by: 'scheduled' });
   }
 }

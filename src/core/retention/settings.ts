@@ -84,7 +84,7 @@ export interface PolicyProblem {
 /**
  * Validates a policy, for the page while the user types and for a plan.
  *
- * @param storage a vault also allows intervals of seconds and minutes
+ * @param storage a backup folder also allows intervals of seconds and minutes
  */
 export function policyProblems(
   policy: RetentionPolicy,

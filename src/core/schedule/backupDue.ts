@@ -1,7 +1,7 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 import { scheduledTimesFor } from './scheduledTimes';
 import type { ScheduledTimes, ScheduleSettings } from './scheduledTimes';
-import type { LastScheduled } from '../ports/vault';
+import type { LastScheduled } from '../ports/backupFolder';
 
 /**
  * A backup is listed only once it has finished. It does not count as missed for this long, or a quarter of the interval
@@ -35,7 +35,7 @@ export interface BackupDue {
  * restart. A time that the clock skips is delayed by the jump, and a time that occurs twice counts the first time.
  * Backups that were missed while the machine was suspended are made up with one backup.
  *
- * @param key the cluster's vault and name, for the jitter
+ * @param key the cluster's backup folder and name, for the jitter
  */
 export function backupDueOf(
   settings: ScheduleSettings,

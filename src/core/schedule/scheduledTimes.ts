@@ -34,7 +34,7 @@ export function scheduledTimesFor(
   const isDailyOrLonger = /[dwMy]/.test(interval.unit);
   const timeOfDay = isDailyOrLonger ? parseTimeOfDay(settings.at) : 0;
   const zone = isDailyOrLonger ? settings.timeZone : undefined;
-  const jitter = parseInterval(settings.jitter ?? '', 'vault');
+  const jitter = parseInterval(settings.jitter ?? '', 'backupFolder');
 
   /** Returns the scheduled time of the calendar interval that contains `time`. */
   const scheduledTimeIn = (time: number): number => {
@@ -65,7 +65,7 @@ export function scheduledTimesFor(
 function shortestScheduleOf({ schedules = [] }: ScheduleSettings) {
   return schedules
     .flatMap(({ interval: written }) => {
-      const interval = parseInterval(written, 'vault');
+      const interval = parseInterval(written, 'backupFolder');
       return interval === undefined ? [] : [{ written, interval }];
     })
     .sort((a, b) => compareIntervals(a.interval, b.interval))[0];

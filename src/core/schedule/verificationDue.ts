@@ -13,7 +13,7 @@ export function isVerificationOverdue(
   backup: PolicyBackup,
   now: Date,
 ): boolean {
-  const every = parseInterval(schedule.every, 'vault');
+  const every = parseInterval(schedule.every, 'backupFolder');
   if (every === undefined || backup.missing) return false;
   const last = lastVerifiedAt(backup, now) ?? Math.min(backup.created, now.getTime());
   return addInterval(new Date(last), every) < now;
@@ -28,7 +28,7 @@ export function nextToVerify(
   backups: readonly PolicyBackup[],
   now: Date,
 ): PolicyBackup | undefined {
-  const every = parseInterval(schedule.every, 'vault');
+  const every = parseInterval(schedule.every, 'backupFolder');
   if (every === undefined) return undefined;
   const oldest = leastRecentlyVerified(backups, now);
   if (oldest === undefined) return undefined;
@@ -45,7 +45,7 @@ export function nextVerificationAt(
   backups: readonly PolicyBackup[],
   now: Date,
 ): number {
-  const every = parseInterval(schedule.every, 'vault');
+  const every = parseInterval(schedule.every, 'backupFolder');
   if (every === undefined) return Infinity;
   const oldest = leastRecentlyVerified(backups, now);
   if (oldest === undefined) return Infinity;

@@ -31,8 +31,8 @@ export function isInside(
 }
 
 /**
- * Returns the cluster that a vault folder belongs to. If the file system ignores letter case, the folder keeps its name
- * when the cluster is renamed from `Prod` to `PROD`.
+ * Returns the cluster that a backup folder belongs to. If the file system ignores letter case, the folder keeps its
+ * name when the cluster is renamed from `Prod` to `PROD`.
  */
 export function clusterOfFolder<T extends { name: string }>(
   clusters: readonly T[],
@@ -47,7 +47,10 @@ export function clusterOfFolder<T extends { name: string }>(
 
 const spellings = new Map<string, string>();
 
-/** Returns the first spelling of the path that this process saw, so that two spellings of a folder give one vault. */
+/**
+ * Returns the first spelling of the path that this process saw, so that two spellings of a folder give one backup
+ * folder.
+ */
 export function canonicalPath(path: string, system?: NodeJS.Platform): string {
   const key = pathKey(path, system);
   const first = spellings.get(key);

@@ -13,7 +13,7 @@ export const dcosCapabilities: Capabilities = {
     },
     {
       id: 'export',
-      title: 'Marathon export to the vault',
+      title: 'Marathon export to the backup folder',
       description:
         'Groups, apps and pods as Marathon reports them, to view and compare. It is not a backup. Nothing restarts.',
     },

@@ -41,8 +41,15 @@ export function createSwarmAdapter(
   folders: AdapterFolders,
   retryDelaysMs?: readonly number[],
 ): ItemisedAdapter {
-  const { state, vault, openTempFile } = folders;
-  const swarm = new SwarmConnections(cluster, env, state, retryDelaysMs, vault, openTempFile);
+  const { state, backupFolder, openTempFile } = folders;
+  const swarm = new SwarmConnections(
+    cluster,
+    env,
+    state,
+    retryDelaysMs,
+    backupFolder,
+    openTempFile,
+  );
   return {
     connections: swarm,
     status: (context) => readStatus(swarm, context),

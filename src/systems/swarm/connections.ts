@@ -9,7 +9,7 @@ export class SwarmConnections extends ClusterEngines {
 
   /**
    * @param retryDelaysMs the delays between attempts when an engine is busy or does not respond
-   * @param vault the vault's folder, if known
+   * @param backupFolder the backup folder, if known
    * @param openTempFile opens a temporary file for data that is read during a pause
    */
   constructor(
@@ -17,7 +17,7 @@ export class SwarmConnections extends ClusterEngines {
     env: Environment,
     state: string,
     readonly retryDelaysMs: readonly number[] = VOLUME_RETRY_DELAYS_MS,
-    readonly vault?: string,
+    readonly backupFolder?: string,
     readonly openTempFile?: () => EncryptedTempFile,
   ) {
     super(cluster, env, state);

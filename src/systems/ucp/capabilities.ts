@@ -14,7 +14,7 @@ export const ucpCapabilities: Capabilities = {
     {
       id: 'container',
       title: 'Backup by the UCP container',
-      description: 'The backup runs on a manager and is sent to the vault.',
+      description: 'The backup runs on a manager and is sent to the backup folder.',
     },
     {
       id: 'api',

@@ -108,7 +108,7 @@ const ucpSetup: readonly SetupQuestion[] = [
     title: 'Backups over the HTTP API',
     prompt: 'UCP 3.2 and later can also store backups on a manager’s disk.',
     options: [
-      { label: 'No', detail: 'Only backups to the vault, by the UCP container' },
+      { label: 'No', detail: 'Only backups to the backup folder, by the UCP container' },
       {
         label: 'Yes, with a user and a password',
         detail:

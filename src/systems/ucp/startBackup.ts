@@ -135,7 +135,7 @@ export async function startUcpBackup(
 ): Promise<BackupSource> {
   if (request.mode !== 'container') {
     throw coreErrors.unsupported({
-      message: `UCP can't make a backup to the vault in mode "${request.mode}".`,
+      message: `UCP can't make a backup to the backup folder in mode "${request.mode}".`,
     });
   }
   const found = await readManagers(connections, context);

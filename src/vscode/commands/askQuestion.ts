@@ -1,6 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { PlanQuestion } from '../../core/plan';
-import { readSmallFile, unreadableReasonText } from '../../vault/fs/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../backupFolder/fs/smallFile';
 import type { Services } from '../services';
 import type { Ui } from '../ui/ui';
 

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
-import type { SourceRef } from '../../app/createClusterParts';
+import type { SourceRef } from '../../app/createClusterDependencies';
 import { formatValue } from '../../core/contents/formatValue';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
 import type { Difference } from '../../core/contents/compare';
@@ -335,12 +335,16 @@ async function exportFolderAsJson(
 /** Lists the versions of an object, newest first, and compares the selected one with the version before it. */
 async function showHistory(
   { client, ui }: Services,
-  { config: { vault, name: cluster }, backups }: ClusterEntry,
+  { config: { backupFolder, name: cluster }, backups }: ClusterEntry,
   decryption: DecryptionSecrets,
   path: string,
 ): Promise<void> {
   const { versions, unread } = await withReadProgress(path, (options) =>
-    client.call('contentsHistory', { vault, cluster, path, texts: true, decryption }, options),
+    client.call(
+      'contentsHistory',
+      { backupFolder, cluster, path, texts: true, decryption },
+      options,
+    ),
   );
   const items = versions
     .map((version, at) => ({

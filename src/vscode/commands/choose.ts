@@ -124,10 +124,10 @@ export async function chooseItem(
   return picked && { entry, item: picked.item };
 }
 
-/** The argument that the tree passes to a command for a backup in the vault or on a platform. */
+/** The argument that the tree passes to a command for a backup in the backup folder or on a platform. */
 export type BackupArgument = ClusterArgument & { hosted?: HostedBackup | undefined };
 
-/** A backup in the vault or on the platform. */
+/** A backup in the backup folder or on the platform. */
 export type ChosenBackup =
   | { entry: ClusterEntry; backup: Backup; hosted?: undefined }
   | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
@@ -139,7 +139,7 @@ export interface HostedFilter {
 }
 
 /**
- * Returns the backup that a command was run on, or lets the user pick one from the vault or the platform. The
+ * Returns the backup that a command was run on, or lets the user pick one from the backup folder or the platform. The
  * platform's backups are added to the list when they have loaded.
  */
 export async function chooseAnyBackup(

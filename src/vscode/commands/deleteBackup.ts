@@ -1,13 +1,13 @@
 import * as vscode from 'vscode';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { Backup, HostedBackup } from '../../core/model';
-import { isInVault, planRemoval } from '../../core/operations/prune/deleteBackup';
+import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
 import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
-import { rm } from '../../vault/fs/retryingFs';
+import { rm } from '../../backupFolder/fs/retryingFs';
 import { planLineText } from './backup/backupPlanText';
 import { editorErrors } from '../editorErrors';
 import { dialogText } from '../ui/renderSheet';
@@ -27,7 +27,7 @@ interface Removal {
 }
 
 /**
- * *Delete Backup…*: deletes one backup or all selected ones, in vaults and on platforms.
+ * *Delete Backup…*: deletes one backup or all selected ones, in backup folders and on platforms.
  *
  * @throws `editor.deleteBlocked`
  */
@@ -109,18 +109,18 @@ async function planDeletion(
 }
 
 function backupLabel(entry: ClusterEntry, backup: Backup | HostedBackup): string {
-  return isInVault(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
+  return isInBackupFolder(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
 }
 
 async function runDeletion(services: Services, { entry, plans, cluster }: Removal): Promise<void> {
-  const { name: clusterName, vault } = entry.config;
+  const { name: clusterName, backupFolder } = entry.config;
   const names = plans.map(({ backup }) => backupLabel(entry, backup));
   const subject = names.length === 1 ? names.join() : counted(names.length, 'backup');
   try {
     await runOperation(services, `Delete ${subject}`, 'remove', {
       plans,
       cluster,
-      vault,
+      backupFolder,
       discard: trashOrDeleteFile,
     });
     if (cluster !== undefined) void services.ui.info(`Deleted ${subject} of ${clusterName}.`);

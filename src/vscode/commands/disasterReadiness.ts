@@ -145,9 +145,9 @@ export async function copyBackupsNow(
     hasCopies,
   );
   if (entry === undefined) return;
-  const { name, vault, policy } = entry.config;
+  const { name, backupFolder, policy } = entry.config;
   const reports = await runOperation(services, `Copy backups of ${name}`, 'copyBackups', {
-    vault,
+    backupFolder,
     cluster: name,
     policy,
     targets: copyTargets(entry),
@@ -188,7 +188,7 @@ export async function saveRecoverySheet(
   const file = await services.ui.saveFile({
     title: 'Save the recovery sheet',
     saveLabel: 'Save',
-    // By default VS Code would suggest the vault's folder, but the sheet is needed when that folder is lost.
+    // By default VS Code would suggest the backup folder, but the sheet is needed when that folder is lost.
     defaultUri: vscode.Uri.file(join(homedir(), 'cluster-backup-recovery.md')),
     filters: { Markdown: ['md'] },
   });
@@ -196,9 +196,9 @@ export async function saveRecoverySheet(
   const { env } = process;
   const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
   const remotes = await describeCopyRemotes(copies, env);
-  const clusters = entries.map(({ config, definition, backups, vaultError }) =>
+  const clusters = entries.map(({ config, definition, backups, backupFolderError }) =>
     recoverySheetCluster(config, definition, {
-      backups: vaultError?.message ?? backups,
+      backups: backupFolderError?.message ?? backups,
       remotes,
       env,
     }),

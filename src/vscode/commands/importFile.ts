@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { isBackupWithGenericEnding } from '../../app/vaultOptions';
+import { isBackupWithGenericEnding } from '../../app/backupFolderOptions';
 import { commands } from '../../ids';
 import { formatOfFile } from '../../systems/formats';
 import { bytesText } from '../../text/figures';
@@ -9,13 +9,13 @@ import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { restoresFromVault } from '../../sheets/vault';
+import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { chooseCluster } from './choose';
 import { restoreFile } from './restoreBackup';
 
 const OPEN = 'Open';
 
-/** Handles a file that was dropped on a cluster: restores from it, or imports it into the cluster's vault. */
+/** Handles a file that was dropped on a cluster: restores from it, or imports it into the cluster's backup folder. */
 export async function handleDroppedFile(
   services: Services,
   entry: ClusterEntry,
@@ -23,9 +23,9 @@ export async function handleDroppedFile(
 ): Promise<void> {
   await assertMatchesCluster(path, entry);
   const { config, definition } = entry;
-  const isInVault = findBackupByPath(services.store, path)?.entry.key === entry.key;
+  const isInBackupFolder = findBackupByPath(services.store, path)?.entry.key === entry.key;
   const items = [
-    ...(restoresFromVault(definition)
+    ...(restoresFromBackupFolder(definition)
       ? [
           {
             id: 'restore',
@@ -35,14 +35,14 @@ export async function handleDroppedFile(
           },
         ]
       : []),
-    ...(isInVault
+    ...(isInBackupFolder
       ? []
       : [
           {
             id: 'take',
             icon: 'archive',
-            label: 'Import into Vault',
-            detail: `Copies the file to ${config.vault} and verifies it`,
+            label: 'Import into Backup Folder',
+            detail: `Copies the file to ${config.backupFolder} and verifies it`,
           },
         ]),
   ];
@@ -50,10 +50,10 @@ export async function handleDroppedFile(
     placeHolder: `What do you want to do with ${basename(path)}?`,
   });
   if (picked?.id === 'restore') await restoreFile(services, path, undefined, entry);
-  else if (picked?.id === 'take') await importIntoVault(services, entry, path);
+  else if (picked?.id === 'take') await importIntoBackupFolder(services, entry, path);
 }
 
-/** Imports a backup file into the vault of a cluster that the user picks. */
+/** Imports a backup file into the backup folder of a cluster that the user picks. */
 export async function importFile(services: Services, path: string): Promise<void> {
   const format = formatOfFile(path);
   const matches = ({ definition }: ClusterEntry) =>
@@ -63,12 +63,12 @@ export async function importFile(services: Services, path: string): Promise<void
   const entry = await chooseCluster(
     services,
     undefined,
-    'Select a cluster to import the backup into its vault',
+    'Select a cluster to import the backup into its backup folder',
     matches,
   );
   if (entry === undefined) return;
   await assertMatchesCluster(path, entry);
-  await importIntoVault(services, entry, path);
+  await importIntoBackupFolder(services, entry, path);
 }
 
 /** @throws `editor.notItsBackup` */
@@ -87,20 +87,20 @@ async function assertMatchesCluster(
   });
 }
 
-/** Copies the file into the vault and verifies it. Cancelling leaves nothing behind. */
-async function importIntoVault(
+/** Copies the file into the backup folder and verifies it. Cancelling leaves nothing behind. */
+async function importIntoBackupFolder(
   services: Services,
   entry: ClusterEntry,
   path: string,
 ): Promise<void> {
-  const { name, system, vault } = entry.config;
+  const { name, system, backupFolder } = entry.config;
   const file = basename(path);
   const cluster = { name, system };
-  const title = `Import ${file} into the vault of ${name}`;
-  const params = { vault, cluster, path };
+  const title = `Import ${file} into the backup folder of ${name}`;
+  const params = { backupFolder, cluster, path };
   const backup = await runOperation(services, title, 'importFile', params);
   const { verification, bytes } = backup.manifest;
-  const imported = `${file} is now in the vault of ${name}`;
+  const imported = `${file} is now in the backup folder of ${name}`;
   const notification =
     verification?.result === 'damaged'
       ? services.ui.warn(

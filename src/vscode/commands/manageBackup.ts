@@ -64,8 +64,8 @@ export async function labelBackup(services: Services, argument?: ClusterArgument
     validateInput: (value) => labelProblem(value),
   });
   if (label === undefined) return;
-  const vault = await services.store.vaultOf(entry);
-  await vault.update(backup.manifest.id, ({ label: _old, ...manifest }) => ({
+  const backupFolder = await services.store.backupFolderOf(entry);
+  await backupFolder.update(backup.manifest.id, ({ label: _old, ...manifest }) => ({
     ...manifest,
     ...(label !== '' && { label }),
   }));
@@ -108,7 +108,7 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   });
   if (target === undefined) return;
   await runOperation(services, `Export ${backup.manifest.file}`, 'exportBackup', {
-    vault: entry.config.vault,
+    backupFolder: entry.config.backupFolder,
     id: backup.manifest.id,
     to: target.fsPath,
   });
@@ -130,7 +130,12 @@ export async function pinBackup(
   if (chosen === undefined) return;
   const { config } = chosen.entry;
   const { id, label, created } = chosen.backup.manifest;
-  await services.client.call('pin', { vault: config.vault, cluster: config.name, id, pin });
+  await services.client.call('pin', {
+    backupFolder: config.backupFolder,
+    cluster: config.name,
+    id,
+    pin,
+  });
   await services.store.refreshBackups();
   const name = label ?? timeText(created);
   if (pin) {
@@ -149,12 +154,12 @@ export async function pinBackup(
   void services.ui.info(`Backup "${name}" of ${config.name} is no longer pinned.${pruneNote}`);
 }
 
-/** Downloads a backup from the platform into the vault, where it is verified and encrypted like any other. */
+/** Downloads a backup from the platform into the backup folder, where it is verified and encrypted like any other. */
 export async function downloadHosted(services: Services, argument?: BackupArgument): Promise<void> {
   const chosen = await chooseHosted(
     services,
     argument,
-    'Select a backup to download to the vault',
+    'Select a backup to download to the backup folder',
     {
       cluster: ({ hosted }) => hosted?.download !== undefined,
     },
@@ -186,7 +191,7 @@ export async function downloadHosted(services: Services, argument?: BackupArgume
   );
   if (backup === undefined) return;
   const took = spanText((performance.now() - start) / 1000);
-  const done = `Downloaded ${name} to the vault of ${entry.config.name}`;
+  const done = `Downloaded ${name} to the backup folder of ${entry.config.name}`;
   void notifyResult(ui, newBackupSheet(done, backup, took), 'Open').then(async (answer) => {
     if (answer === undefined) return;
     await vscode.commands.executeCommand(commands.openBackup, { entry, backup });

@@ -39,12 +39,12 @@ export async function openConfig(
 export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
   if (entry === undefined) return;
-  const { name, file, vault } = entry.config;
+  const { name, file, backupFolder } = entry.config;
   const { length } = entry.backups;
   const keptNote =
     length === 0
       ? 'Its stored secrets are kept.'
-      : `${length === 1 ? 'Its backup is kept' : `Its ${length} backups are kept`} in ${vault}. Its stored secrets are kept too. Add the cluster again under this name to use them.`;
+      : `${length === 1 ? 'Its backup is kept' : `Its ${length} backups are kept`} in ${backupFolder}. Its stored secrets are kept too. Add the cluster again under this name to use them.`;
   const isConfirmed = await services.ui.confirm({
     message: `Remove cluster "${name}" from the configuration?`,
     detail: `Its entry in ${file} will be removed. ${keptNote} The cluster itself is not changed.`,
@@ -79,7 +79,7 @@ export async function startSchedules({ ui }: Services): Promise<void> {
     });
 }
 
-/** Reloads the configuration, the vaults and the health of each cluster. Also retries after an error. */
+/** Reloads the configuration, the backup folders and the health of each cluster. Also retries after an error. */
 export async function refreshClusters(
   services: Services,
   argument?: ClusterArgument,

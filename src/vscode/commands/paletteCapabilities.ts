@@ -1,7 +1,7 @@
 import { copyTargets } from '../copyLocations';
 import { canPrune } from '../pruning';
 import type { ClusterEntry } from '../store/clusterStore';
-import { restoresFromVault } from '../../sheets/vault';
+import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 
 type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
 
@@ -21,12 +21,12 @@ export const PALETTE_CAPABILITIES = {
   retention: ({ definition }) => definition.capabilities.retention !== undefined,
   prune: canPrune,
   restore: ({ definition }) =>
-    restoresFromVault(definition) || definition.capabilities.hosted?.restore !== undefined,
+    restoresFromBackupFolder(definition) || definition.capabilities.hosted?.restore !== undefined,
   copies: (entry) => copyTargets(entry).length > 0,
   inside: ({ definition, backups }) =>
     definition.capabilities.inside !== undefined && backups.length > 0,
   undo: ({ definition }) => definition.capabilities.undo !== undefined,
-  vault: ({ backups }) => backups.length > 0,
+  backupFolder: ({ backups }) => backups.length > 0,
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 
 /** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */

@@ -29,7 +29,7 @@ const SHOW_PLAN = 'Show Plan';
 
 /**
  * *Prune…*: shows the backups that the policy would delete, and deletes them after confirmation. The policy's mode
- * decides whether they are in the vault or on the platform.
+ * decides whether they are in the backup folder or on the platform.
  */
 export async function pruneCluster(services: Services, argument?: ClusterArgument): Promise<void> {
   const { ui } = services;

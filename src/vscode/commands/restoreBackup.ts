@@ -1,4 +1,4 @@
-import type { SourceRef } from '../../app/createClusterParts';
+import type { SourceRef } from '../../app/createClusterDependencies';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
@@ -8,7 +8,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { restoreChecksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
-import { restoresFromVault } from '../../sheets/vault';
+import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { spanText } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { findBackupByPath } from '../store/findByPath';
@@ -53,7 +53,7 @@ export async function restoreBackup(
   const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
   if (entry === undefined) return;
   const source =
-    argument?.hosted === undefined && restoresFromVault(entry.definition)
+    argument?.hosted === undefined && restoresFromBackupFolder(entry.definition)
       ? await chooseSource(services, entry, argument)
       : await chooseHostedSource(services, { ...argument, entry });
   if (source !== undefined) await restoreFrom(services, entry, source, options);
@@ -70,8 +70,8 @@ export async function restoreFile(
   decryptionSecrets?: DecryptionSecrets,
   into?: ClusterEntry,
 ): Promise<void> {
-  const vaultBackup = findBackupByPath(services.store, path);
-  const target = into ?? vaultBackup?.entry;
+  const folderBackup = findBackupByPath(services.store, path);
+  const target = into ?? folderBackup?.entry;
   const entry = await chooseCluster(
     services,
     target && { entry: target },
@@ -80,17 +80,17 @@ export async function restoreFile(
   );
   if (entry === undefined) return;
   const ref: SourceRef =
-    vaultBackup === undefined
+    folderBackup === undefined
       ? { kind: 'file', path }
-      : backupSourceOf(vaultBackup.entry, vaultBackup.backup.manifest.id);
+      : backupSourceOf(folderBackup.entry, folderBackup.backup.manifest.id);
   const configured =
-    decryptionSecrets ?? (await configuredDecryption(services, vaultBackup?.entry ?? entry));
+    decryptionSecrets ?? (await configuredDecryption(services, folderBackup?.entry ?? entry));
   await restoreFrom(services, entry, { ref, name: path, configured }, { dryRun: false });
 }
 
 /** Offers the clusters of the type that the file's name indicates, or else all that can be restored from a file. */
 function targetFilterFor({ store }: Services, path: string): (entry: ClusterEntry) => boolean {
-  const takesFiles = ({ definition }: ClusterEntry) => restoresFromVault(definition);
+  const takesFiles = ({ definition }: ClusterEntry) => restoresFromBackupFolder(definition);
   const matchesName = (entry: ClusterEntry) => {
     const ending = entry.definition.format?.ending;
     return takesFiles(entry) && ending !== undefined && path.replace(/\.gpg$/, '').endsWith(ending);
@@ -99,7 +99,9 @@ function targetFilterFor({ store }: Services, path: string): (entry: ClusterEntr
 }
 
 function canRestore({ definition }: ClusterEntry): boolean {
-  return restoresFromVault(definition) || definition.capabilities.hosted?.restore !== undefined;
+  return (
+    restoresFromBackupFolder(definition) || definition.capabilities.hosted?.restore !== undefined
+  );
 }
 
 function runInBackground(services: Services, run: () => Promise<void>): void {
@@ -268,7 +270,7 @@ async function chooseSource(
   const file: PickItem & { backup?: undefined } = {
     icon: 'folder-opened',
     label: 'Choose File…',
-    detail: 'Any snapshot file, including one outside the vault',
+    detail: 'Any snapshot file, including one outside the backup folder',
   };
   const items = [
     ...entry.backups

@@ -64,7 +64,7 @@ async function verifyStored(
 }
 
 /**
- * Like `verifyBackup`, for a file path. The result is stored if the file is a backup in a vault.
+ * Like `verifyBackup`, for a file path. The result is stored if the file is a backup in a backup folder.
  *
  * @param knownSecrets the secrets that already decrypted the file
  */
@@ -73,8 +73,8 @@ export async function verifyFile(
   path: string,
   knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
-  const vaultBackup = findBackupByPath(services.store, path);
-  if (vaultBackup !== undefined) return verifyBackup(services, vaultBackup, knownSecrets);
+  const folderBackup = findBackupByPath(services.store, path);
+  if (folderBackup !== undefined) return verifyBackup(services, folderBackup, knownSecrets);
   const result = await withDecryption(services, path, knownSecrets ?? {}, (decryption) =>
     runOperation(services, `Verify ${path}`, 'verify', {
       source: { kind: 'file', path },

@@ -70,8 +70,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   /** The backup's name in the tree, or else the file name. */
   get name(): string {
-    const vaultBackup = findBackupByPath(this.services.store, this.file);
-    return vaultBackup === undefined ? basename(this.file) : backupName(vaultBackup.backup);
+    const folderBackup = findBackupByPath(this.services.store, this.file);
+    return folderBackup === undefined ? basename(this.file) : backupName(folderBackup.backup);
   }
 
   /** The secrets that decrypted the file. */

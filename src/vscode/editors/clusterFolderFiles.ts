@@ -206,11 +206,11 @@ class BackupFolder {
     const { store } = this.services;
     const isListed = () =>
       store.entries.some(({ backups }) => backups.some(({ manifest }) => manifest.id === this.id));
-    // After a window reload, the Explorer asks before the vaults are listed.
+    // After a window reload, the Explorer asks before the backup folders are listed.
     if (!isListed()) await store.reload();
     if (isListed()) return store.entryOfBackup(this.id);
     throw coreErrors.unknownBackup({
-      message: `The folder shows backup ${this.id}, which is not in the vault of a configured cluster.`,
+      message: `The folder shows backup ${this.id}, which is not in the backup folder of a configured cluster.`,
       next: 'Close the folder, and run "Open Cluster at a Time…" again.',
     });
   }

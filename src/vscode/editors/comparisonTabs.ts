@@ -16,7 +16,7 @@ export interface ComparedDocument {
   kind?: string;
 }
 
-/** An object in a tab that can be restored from a backup in a vault. */
+/** An object in a tab that can be restored from a backup in a backup folder. */
 export interface RestorableObject extends ComparedDocument {
   entry: ClusterEntry;
   backup: Backup;

@@ -123,7 +123,7 @@ export class PolicyPanel extends FormPanel {
     };
   }
 
-  /** Reloads after another window, the agent or the user changed the file or the vault. */
+  /** Reloads after another window, the agent or the user changed the file or the backup folder. */
   #onExternalChange(changed: ClusterEntry | undefined): void {
     const { key } = this.entry;
     if (changed !== undefined && changed.key !== key) return;
@@ -138,9 +138,9 @@ export class PolicyPanel extends FormPanel {
   /** Returns undefined if the backups can't be read. Never asks for a secret. */
   async #loadBackups(): Promise<NamedBackup[] | undefined> {
     const { store, client, secrets, log } = this.services;
-    const { config, backups, vaultError } = this.entry;
+    const { config, backups, backupFolderError } = this.entry;
     if (!prunesOnPlatform(this.entry)) {
-      if (vaultError !== undefined) return undefined;
+      if (backupFolderError !== undefined) return undefined;
       return backups.map((one) => ({
         ...toPolicyBackup(one),
         ...defined({ label: one.manifest.label }),

@@ -31,7 +31,7 @@ export function createEditorAgent(
   const lookup = secrets.stored;
   const configuration = createAgentConfiguration({
     files: () => store.configFiles().filter((file) => existsSync(file)),
-    defaultVault: store.folders.vault,
+    defaultBackupFolder: store.folders.backupFolder,
     log,
   });
   const work = createAgentWork({
@@ -117,7 +117,7 @@ function createAgentOperations(services: AgentServices): AgentOperations {
       runAsActivity(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
     copyBackups: (p, c) =>
       runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
-    cleanUpVault: (p, { signal }) => client.call('cleanUpVault', p, { signal }),
+    cleanUpBackupFolder: (p, { signal }) => client.call('cleanUpBackupFolder', p, { signal }),
     policyBackups: (p, { signal }) => client.call('policyBackups', p, { signal }),
     resume: (p, { signal }) => client.call('resume', p, { signal }),
   };

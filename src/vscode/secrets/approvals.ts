@@ -106,8 +106,8 @@ function shortChecksum(key: string | Uint8Array): string {
 }
 
 /** Approvals are kept in VS Code's secret storage, because a configuration file can't write there. */
-function approvalKey({ connected, vault }: ResolvedCluster): string {
+function approvalKey({ connected, backupFolder }: ResolvedCluster): string {
   return `allowed:${createHash('sha256')
-    .update(JSON.stringify([connected.name, vault]))
+    .update(JSON.stringify([connected.name, backupFolder]))
     .digest('hex')}`;
 }

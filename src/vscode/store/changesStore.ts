@@ -70,7 +70,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
       const changes = await this.client.call(
         'contentsChanges',
         {
-          vault: entry.config.vault,
+          backupFolder: entry.config.backupFolder,
           cluster: entry.config.name,
           maxBytes: MAX_BACKUP_BYTES,
           ids: backups.map(({ manifest }) => manifest.id),

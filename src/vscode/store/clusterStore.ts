@@ -7,7 +7,7 @@ import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { Backup } from '../../core/model';
-import type { FolderVault } from '../../vault/folderVault';
+import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
 import { createClusterEntry, isSameCluster } from '../../app/clusterEntry';
@@ -15,14 +15,14 @@ import type { ClusterEntry } from '../../app/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
 import { Observable } from './observable';
-import type { FolderWatch } from '../../vault/watch';
+import type { FolderWatch } from '../../backupFolder/watch';
 
 export type { ClusterEntry } from '../../app/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
 const loadDependencies = () => import('./lazyDependencies');
 
-/** How long a change in a vault waits for a running operation to end. */
+/** How long a change in a backup folder waits for a running operation to end. */
 const OPERATION_END_MS = 2_000;
 
 export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
@@ -42,8 +42,11 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #config = NO_CONFIG;
   #state: StoreState = 'loading';
   #checksHealth = false;
-  /** The open vaults and their watchers, by folder. */
-  readonly #vaults = new Map<string, { vault: FolderVault; watcher: FolderWatch }>();
+  /** The open backup folders and their watchers, by folder. */
+  readonly #backupFolders = new Map<
+    string,
+    { backupFolder: LocalBackupFolder; watcher: FolderWatch }
+  >();
   #loading: Promise<void> | undefined;
   /** The reload that starts after the running one. All callers in the meantime share it. */
   #queuedReload: Promise<void> | undefined;
@@ -65,7 +68,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     this.folders = userFolders(env);
     const reload = () => void this.reload();
     this.subscriptions.push(
-      { dispose: () => this.#closeVaults([]) },
+      { dispose: () => this.#closeBackupFolders([]) },
       { dispose: () => void this.#watchers?.dispose() },
       this.#checked,
       vscode.workspace.onDidGrantWorkspaceTrust(reload),
@@ -131,16 +134,21 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     this.#watchers ??= vscode.Disposable.from(
       ...watchConfigFiles(this.folders.configFile, () => void this.reload()),
     );
-    this.#config = await readClusters(this.configFiles(), this.folders.vault, parts, this.#config);
+    this.#config = await readClusters(
+      this.configFiles(),
+      this.folders.backupFolder,
+      parts,
+      this.#config,
+    );
     const { clusters, problems } = this.#config;
     const entries = clusters
       .map((config) => createClusterEntry(config, parts.systems, this.#entries))
       .filter((entry) => entry !== undefined);
     this.#entries = entries;
-    this.#closeVaults(entries);
+    this.#closeBackupFolders(entries);
     this.#setState(entries.length + problems.length === 0 ? 'empty' : 'ready');
     await this.refreshBackups();
-    void this.#cleanUpVaults();
+    void this.#cleanUpBackupFolders();
     if (this.#checksHealth) void this.refreshHealth();
   }
 
@@ -154,9 +162,11 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Lists the backups of every vault again. */
+  /** Lists the backups of every backup folder again. */
   async refreshBackups(): Promise<void> {
-    await Promise.all([...this.#vaults.values()].map(({ watcher }) => watcher.beforeListing()));
+    await Promise.all(
+      [...this.#backupFolders.values()].map(({ watcher }) => watcher.beforeListing()),
+    );
     const listing = ++this.#listings;
     const entries = this.#entries;
     await Promise.all(entries.map((entry) => this.#list(entry, listing)));
@@ -174,28 +184,30 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       return true;
     };
     try {
-      const vault = await this.vaultOf(entry);
-      const backups = await vault.list(entry.config.name);
+      const backupFolder = await this.backupFolderOf(entry);
+      const backups = await backupFolder.list(entry.config.name);
       if (!isNewest()) return;
       entry.backups = backups;
-      const folder = join(vault.location, entry.config.name);
-      entry.vaultProblems = vault
+      const folder = join(backupFolder.location, entry.config.name);
+      entry.backupFolderProblems = backupFolder
         .problems()
         .filter(({ path }) => dirname(path) === folder)
         .map(({ error }) => toErrorInfo(error));
       entry.listed = true;
-      delete entry.vaultError;
+      delete entry.backupFolderError;
       delete entry.copiesAt;
       if (backups.length > 0) return;
     } catch (error) {
       if (!isNewest()) return;
-      entry.vaultError = toErrorInfo(error);
+      entry.backupFolderError = toErrorInfo(error);
     }
     // In the background: a location may take long to answer.
     void this.#useCopies(entry, listing);
   }
 
-  /** Shows the copies of a cluster whose vault can't be read, or is empty: it may have been lost with its disk. */
+  /**
+   * Shows the copies of a cluster whose backup folder can't be read, or is empty: it may have been lost with its disk.
+   */
   async #useCopies(entry: ClusterEntry, listing: number): Promise<void> {
     const { name, policy } = entry.config;
     const locations = policy?.copies?.map(({ to }) => to) ?? [];
@@ -245,22 +257,24 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     return resolveCluster(entry.config, entry.definition, lookup);
   }
 
-  async vaultOf(entry: ClusterEntry): Promise<FolderVault> {
-    const { openFolderVault, vaultOptions } = await loadDependencies();
-    const folder = entry.config.vault;
-    const existing = this.#vaults.get(folder);
-    if (existing !== undefined) return existing.vault;
-    const vault = openFolderVault(vaultOptions(folder, this.log));
-    const watcher = vault.watch((isUnlisted) => void this.#onVaultChanged(isUnlisted));
-    this.#vaults.set(folder, { vault, watcher });
-    return vault;
+  async backupFolderOf(entry: ClusterEntry): Promise<LocalBackupFolder> {
+    const { openBackupFolder, backupFolderOptions } = await loadDependencies();
+    const folder = entry.config.backupFolder;
+    const existing = this.#backupFolders.get(folder);
+    if (existing !== undefined) return existing.backupFolder;
+    const backupFolder = openBackupFolder(backupFolderOptions(folder, this.log));
+    const watcher = backupFolder.watch(
+      (isUnlisted) => void this.#onBackupFolderChanged(isUnlisted),
+    );
+    this.#backupFolders.set(folder, { backupFolder, watcher });
+    return backupFolder;
   }
 
-  #closeVaults(except: readonly ClusterEntry[]): void {
-    for (const [folder, { watcher }] of this.#vaults) {
-      if (except.some(({ config }) => config.vault === folder)) continue;
+  #closeBackupFolders(except: readonly ClusterEntry[]): void {
+    for (const [folder, { watcher }] of this.#backupFolders) {
+      if (except.some(({ config }) => config.backupFolder === folder)) continue;
       watcher.dispose();
-      this.#vaults.delete(folder);
+      this.#backupFolders.delete(folder);
     }
   }
 
@@ -273,30 +287,40 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
   }
 
-  async #onVaultChanged(isUnlisted: boolean): Promise<void> {
-    const hasFailed = this.#entries.some(({ vaultError }) => vaultError !== undefined);
+  async #onBackupFolderChanged(isUnlisted: boolean): Promise<void> {
+    const hasFailed = this.#entries.some(
+      ({ backupFolderError }) => backupFolderError !== undefined,
+    );
     const listings = this.#listings;
-    // Most likely the operation made this change, and is about to list the vault.
+    // Most likely the operation made this change, and is about to list the backup folder.
     if (this.#operations > 0) await delay(OPERATION_END_MS);
     if ((isUnlisted || hasFailed) && listings === this.#listings) await this.refreshBackups();
     // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);
-    this.timer = setTimeout(() => void this.#cleanUpVaults(), 3_000);
+    this.timer = setTimeout(() => void this.#cleanUpBackupFolders(), 3_000);
   }
 
-  /** Imports files that were dropped into the vaults, and cleans up after crashes. */
-  async #cleanUpVaults(): Promise<void> {
+  /** Imports files that were dropped into the backup folders, and cleans up after crashes. */
+  async #cleanUpBackupFolders(): Promise<void> {
     const { client, log, entries } = this;
-    for (const vault of new Set(entries.map(({ config }) => config.vault))) {
-      const vaultEntries = entries.filter(({ config }) => config.vault === vault);
-      const clusters = vaultEntries.map(({ config: { name, system } }) => ({ name, system }));
+    for (const backupFolder of new Set(entries.map(({ config }) => config.backupFolder))) {
+      const backupFolderEntries = entries.filter(
+        ({ config }) => config.backupFolder === backupFolder,
+      );
+      const clusters = backupFolderEntries.map(({ config: { name, system } }) => ({
+        name,
+        system,
+      }));
       try {
-        const { adopted, removed } = await client.call('cleanUpVault', { vault, clusters });
+        const { adopted, removed } = await client.call('cleanUpBackupFolder', {
+          backupFolder,
+          clusters,
+        });
         for (const path of adopted) log.info(`Imported ${path}.`);
         for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
         if (adopted.length > 0) await this.refreshBackups();
       } catch (error) {
-        log.warn(`Cleaning up ${vault}: ${toErrorInfo(error).message}`);
+        log.warn(`Cleaning up ${backupFolder}: ${toErrorInfo(error).message}`);
       }
     }
   }

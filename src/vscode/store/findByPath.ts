@@ -23,10 +23,10 @@ export function findBackupByPath(
   return undefined;
 }
 
-/** Returns the cluster that lists the file as a backup, or else one whose vault contains the file. */
+/** Returns the cluster that lists the file as a backup, or else one whose backup folder contains the file. */
 export function findClusterByPath(store: Entries, path: string): ClusterEntry | undefined {
   return (
     findBackupByPath(store, path)?.entry ??
-    store.entries.find(({ config }) => isInside(config.vault, path))
+    store.entries.find(({ config }) => isInside(config.backupFolder, path))
   );
 }

@@ -4,5 +4,5 @@ export { readConfigFile } from '../../app/config/configFiles';
 export { migrateFromSnap } from '../../app/environment/snapMigration';
 export { moveBackups } from '../../app/moveBackups';
 export { resolveCluster } from '../../app/config/resolvedCluster';
-export { vaultOptions } from '../../app/vaultOptions';
-export { openFolderVault } from '../../vault/folderVault';
+export { backupFolderOptions } from '../../app/backupFolderOptions';
+export { openBackupFolder } from '../../backupFolder/backupFolder';

@@ -60,7 +60,9 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     return clusterState(entry, cached?.standing, cached?.idle);
   }
 
-  /** Returns the policy's current decision for a backup in the vault, or undefined if no policy applies to it. */
+  /**
+   * Returns the policy's current decision for a backup in the backup folder, or undefined if no policy applies to it.
+   */
   decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
     const { policy } = entry.config;
     if (policy === undefined || prunesOnPlatform(entry)) return undefined;
@@ -98,9 +100,9 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   }
 
   #computeStatus(entry: ClusterEntry): CachedStatus | undefined {
-    const { policy, vault, name } = entry.config;
+    const { policy, backupFolder, name } = entry.config;
     const isHosted = prunesOnPlatform(entry);
-    const isListed = entry.listed === true && entry.vaultError === undefined;
+    const isListed = entry.listed === true && entry.backupFolderError === undefined;
     const source = isHosted ? this.hosted.of(entry) : isListed ? entry.backups : undefined;
     if (source === undefined) return undefined;
     const now = new Date();
@@ -113,7 +115,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     if (cached?.inputs.every((input, at) => input === inputs[at]) !== true) {
       const backups = isHosted ? (this.hosted.of(entry) ?? []) : entry.backups.map(toPolicyBackup);
       const last = toLastRun(run, running, backups);
-      const key = policyKey({ vault, name });
+      const key = policyKey({ backupFolder, name });
       const standing = policyStatusOf(policy, key, backups, now, last);
       const hasRunner = runsInEditor || running || last.failure !== undefined;
       const idle =

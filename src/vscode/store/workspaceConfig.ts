@@ -61,18 +61,18 @@ export const NO_CONFIG: WorkspaceConfig = { clusters: [], problems: [], usesLast
  * Reads the clusters and problems of these files. An unreadable file is reported as a problem. A cluster that a problem
  * affects keeps its previous configuration, as it does in the agent.
  *
- * @param defaultVault the absolute path for clusters that name no vault
+ * @param defaultBackupFolder the absolute path for clusters that name no backup folder
  * @param before the result of the previous call
  */
 export async function readClusters(
   files: readonly string[],
-  defaultVault: string,
+  defaultBackupFolder: string,
   { readConfigFile, systems }: ConfigReaders,
   before: WorkspaceConfig,
 ): Promise<WorkspaceConfig> {
   const result: WorkspaceConfig = { clusters: [], problems: [], usesLastValid: false };
   for (const file of files) {
-    const parsed = await readConfigFile(file, systems, defaultVault).catch(
+    const parsed = await readConfigFile(file, systems, defaultBackupFolder).catch(
       (error: unknown): Pick<ParsedConfig, 'clusters' | 'problems'> => ({
         clusters: [],
         problems: [{ offset: 0, line: 1, message: toErrorInfo(error).message }],

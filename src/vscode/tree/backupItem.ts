@@ -14,7 +14,7 @@ import {
 } from '../../sheets/backup';
 import type { BackupContext } from '../../sheets/backup';
 import { rowFacts } from '../../sheets/row';
-import { restoresFromVault, vaultLabels } from '../../sheets/vault';
+import { restoresFromBackupFolder, backupFolderLabels } from '../../sheets/backupFolder';
 import { noticeIcon, sheetTooltip } from '../ui/renderSheet';
 import { timeText } from '../ui/text';
 import { contextValue } from './nodes';
@@ -63,8 +63,8 @@ export function backupItem(
   const present = backup.state === 'present';
   // A copy replaces a file that is gone.
   const isReadable = present || copies.length > 0;
-  const restores = restoresFromVault(entry.definition);
-  const title = `${vaultLabels(entry.definition)?.title ?? 'Backup'} ${sheet.title}`;
+  const restores = restoresFromBackupFolder(entry.definition);
+  const title = `${backupFolderLabels(entry.definition)?.title ?? 'Backup'} ${sheet.title}`;
   const spellOut = (fact: string) =>
     changes && fact === changeSigns(changes) ? changesText(changes) : fact;
   const screenReaderParts = [
@@ -92,7 +92,7 @@ export function backupItem(
     verified,
     incomplete: state === 'incomplete',
     damaged: state === 'damaged',
-    vault: true,
+    backupFolder: true,
     present,
     removable: true,
     inside: isReadable && entry.definition.capabilities.inside !== undefined,

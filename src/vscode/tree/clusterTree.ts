@@ -5,10 +5,10 @@ import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import {
   backupCountText,
   isBackupCountUnknown,
-  restoresFromVault,
-  vaultErrorLabel,
-  vaultLabels,
-} from '../../sheets/vault';
+  restoresFromBackupFolder,
+  backupFolderErrorLabel,
+  backupFolderLabels,
+} from '../../sheets/backupFolder';
 import { ageText } from '../../text/figures';
 import { sheetTreeItem } from '../ui/renderSheet';
 import type { ContentsStore, HostedStore } from '../store/onDemandStore';
@@ -26,7 +26,7 @@ import { BACK_UP, clusterProblemNodes, configProblemNodes } from './problemNodes
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
-/** The clusters, and below each one its objects, its backups on the platform and those in the vault. */
+/** The clusters, and below each one its objects, its backups on the platform and those in the backup folder. */
 export class ClusterTree extends Observable<Node | undefined> {
   readonly onDidChangeTreeData = this.onDidChange;
   /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
@@ -48,7 +48,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       policyStatus.onDidChange((entry) => entry && redraw(entry)),
       contents.onDidChange((entry) => redraw(entry, 'group')),
       hosted.onDidChange((entry) => {
-        // Without backups in a vault, the cluster's row shows the newest backup on the platform.
+        // Without backups in a backup folder, the cluster's row shows the newest backup on the platform.
         const isInRow = isHostedByDefault(entry.definition);
         redraw(entry, isInRow ? undefined : 'hostedGroup');
       }),
@@ -132,58 +132,62 @@ export class ClusterTree extends Observable<Node | undefined> {
   /** The backups get a heading only if there are other headings. */
   #contents(entry: ClusterEntry): Node[] {
     const { contents, hosted } = entry.definition.capabilities;
-    const words = vaultLabels(entry.definition);
+    const words = backupFolderLabels(entry.definition);
     const backups = () => {
       this.changes?.open(entry);
       const nodes = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
       return paginate(entry.key, nodes, words?.plural);
     };
-    if (!contents && !hosted) return hasEmptyVault(entry) ? [emptyNode(entry)] : backups();
+    if (!contents && !hosted) return hasEmptyBackupFolder(entry) ? [emptyNode(entry)] : backups();
     const headings = applicableEntries([
       ...(contents?.groups ?? []).map((group) => groupNode(entry, group, this.contents)),
       hosted && hostedGroupNode(entry, this.hosted),
-      words && vaultNode(entry, words.heading, backups),
+      words && backupFolderNode(entry, words.heading, backups),
     ]);
     this.#headings.set(entry.key, headings);
     return headings;
   }
 }
 
-function vaultNode(entry: ClusterEntry, title: string, backups: () => Node[]): SheetNode {
+function backupFolderNode(entry: ClusterEntry, title: string, backups: () => Node[]): SheetNode {
   return {
     kind: 'backups',
     id: `backups:${entry.key}`,
     entry,
-    menu: contextValue('backups', { restores: restoresFromVault(entry.definition) }),
+    menu: contextValue('backups', { restores: restoresFromBackupFolder(entry.definition) }),
     sheet(now) {
       const newest = entry.backups[0]?.manifest.created;
-      const vaultLabels = [backupCountText(entry), newest && `newest ${ageText(newest, now)}`];
+      const backupFolderLabels = [
+        backupCountText(entry),
+        newest && `newest ${ageText(newest, now)}`,
+      ];
       return {
         title,
         icon: 'archive',
         screenReaderTitle: `${title} of ${entry.config.name}`,
-        words: vaultLabels,
+        words: backupFolderLabels,
       };
     },
     children: () => (entry.backups.length > 0 ? backups() : [emptyNode(entry)]),
   };
 }
 
-function hasEmptyVault(entry: ClusterEntry): boolean {
+function hasEmptyBackupFolder(entry: ClusterEntry): boolean {
   return entry.listed === true && entry.backups.length === 0 && !isBackupCountUnknown(entry);
 }
 
 /** The row in place of the backups. A click makes the first one. */
 function emptyNode(entry: ClusterEntry): SheetNode {
   const row = noteNode(entry.key, 'empty', emptyText(entry));
-  if (!hasEmptyVault(entry) || !restoresFromVault(entry.definition)) return row;
+  if (!hasEmptyBackupFolder(entry) || !restoresFromBackupFolder(entry.definition)) return row;
   const { command, hint } = BACK_UP;
   return { ...row, entry, command, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
 }
 
 function emptyText(entry: ClusterEntry): string {
-  const { definition, vaultError } = entry;
-  if (vaultError !== undefined) return `Unknown: ${vaultErrorLabel(vaultError)}`;
+  const { definition, backupFolderError } = entry;
+  if (backupFolderError !== undefined)
+    return `Unknown: ${backupFolderErrorLabel(backupFolderError)}`;
   if (isBackupCountUnknown(entry)) return 'Unknown: manifests not readable';
   if (entry.listed !== true) return 'Loading…';
   return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;

@@ -80,12 +80,12 @@ async function recheck({ store, contents, hosted }: Services, entry: ClusterEntr
     store.refreshHealth(entry),
     ...failed.map((list) => list.refresh(entry)),
   ]);
-  const { health, vaultError, vaultProblems } =
+  const { health, backupFolderError, backupFolderProblems } =
     store.entries.find(({ key }) => key === entry.key) ?? entry;
   return applicableEntries([
     health.state === 'unreachable' && health.error,
-    vaultError,
-    ...vaultProblems,
+    backupFolderError,
+    ...backupFolderProblems,
     ...failed.map((list) => list.of(entry).error),
   ]);
 }

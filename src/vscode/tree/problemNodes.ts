@@ -6,7 +6,7 @@ import type { CommandId } from '../../ids';
 import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
-import { vaultErrorLabel } from '../../sheets/vault';
+import { backupFolderErrorLabel } from '../../sheets/backupFolder';
 import { capitalised } from '../../text/figures';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { errorNode, noteNode } from './nodes';
@@ -53,17 +53,23 @@ export function configProblemNodes({
 
 /** Returns the warnings and errors that are shown above a cluster's objects and backups. */
 export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState): SheetNode[] {
-  const { health, vaultError, copiesAt } = entry;
+  const { health, backupFolderError, copiesAt } = entry;
   const warning = (text: string) => noteNode(entry.key, 'warning', text);
   const isIdle = lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
   const error = health.state === 'unreachable' ? health.error : undefined;
   return applicableEntries([
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
-    vaultError &&
-      errorNode(entry, vaultErrorLabel(vaultError).replace('vault', 'Vault'), vaultError),
+    backupFolderError &&
+      errorNode(
+        entry,
+        backupFolderErrorLabel(backupFolderError).replace('backup', 'Backup'),
+        backupFolderError,
+      ),
     copiesAt !== undefined && warning(`Using the copies at ${locationText(copiesAt)}`),
-    ...entry.vaultProblems.map((problem) => errorNode(entry, 'Manifest not readable', problem)),
+    ...entry.backupFolderProblems.map((problem) =>
+      errorNode(entry, 'Manifest not readable', problem),
+    ),
     ...remedyNodes(entry, lines),
     ...clusterWarnings(entry).map(warning),
   ]);
@@ -96,6 +102,6 @@ function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): 
 
 function needsRow({ backups, definition }: ClusterEntry, code: string): boolean {
   if (code === 'noLeader') return definition.capabilities.recovery !== undefined;
-  // An empty vault has its own row.
+  // An empty backup folder has its own row.
   return code !== 'noBackup' || backups.length > 0 || isHostedByDefault(definition);
 }

@@ -146,7 +146,7 @@ function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposab
     ]);
     for (const file of store.configFiles()) {
       const text = await readConfigText(file);
-      const options = { systems, defaultVault: store.folders.vault };
+      const options = { systems, defaultBackupFolder: store.folders.backupFolder };
       const { problems, warnings = [] } = parseConfig(text, file, options);
       const { Error: error, Warning: warning } = vscode.DiagnosticSeverity;
       collection.set(vscode.Uri.file(file), [

@@ -17,7 +17,7 @@ export interface PolicySubject extends Partial<RetentionOfKind> {
 
 export function subjectsOf({ at, settings, own, inherited }: ShownPolicy): PolicySubject[] {
   if (at === undefined) return [];
-  if (!settings) return [{ id: 'cluster', storage: 'vault', own, inherited }];
+  if (!settings) return [{ id: 'cluster', storage: 'backupFolder', own, inherited }];
   return settings.kinds.map((kind) => ({ ...kind, storage: 'platform', own: kind.policy }));
 }
 
@@ -155,7 +155,7 @@ function fieldProblem(line: PolicyField, text: string): string | undefined {
       return /^([01]\d|2[0-3]):[0-5]\d$/.test(text) ? undefined : 'Enter a time such as 02:30.';
     case 'jitter':
     case 'every':
-      return intervalProblem(text, 'vault');
+      return intervalProblem(text, 'backupFolder');
     case 'smallerBy':
       return number >= 1 && number <= 100 ? undefined : 'Enter a number from 1 to 100.';
     case 'rate':
@@ -172,7 +172,7 @@ export function valueSourceText(
   shown: ShownPolicy,
 ): string {
   const modes = line === 'mode' ? (shown.modes ?? []) : [];
-  const inherited = toDraft({ own: shown.inherited, storage: 'vault' }).lines[line];
+  const inherited = toDraft({ own: shown.inherited, storage: 'backupFolder' }).lines[line];
   // The file's read speed does not apply to the cluster's own verification.
   const value = line === 'rate' && lines.every ? '' : inherited;
   const file = modes.find(({ id }) => id === value)?.title ?? value;

@@ -45,7 +45,7 @@ const GROUPS: readonly [title: string, lines: PolicyField[], hint?: string][] = 
   [
     'Verification',
     ['every', 'rate'],
-    'Each backup is read from the vault again at this interval: 30d is 30 days, 2w is two weeks.',
+    'Each backup is read from the backup folder again at this interval: 30d is 30 days, 2w is two weeks.',
   ],
   [
     'If the newest backup is much smaller',
@@ -188,7 +188,7 @@ function PolicyFieldInput(props: Props & { line: PolicyField }) {
   const value = draft.lines[line] ?? '';
   const onChange = (text: string) =>
     props.onChange({ ...draft, lines: { ...draft.lines, [line]: text.trim() } }, line);
-  const describedBy = subject.storage === 'vault' ? `source-${line}` : 'locked';
+  const describedBy = subject.storage === 'backupFolder' ? `source-${line}` : 'locked';
   const field = { name: line, label: POLICY_FIELDS[line][0], value, describedBy, onChange };
   const isFixed = !!(locked ?? shown.busy);
   const modes = [{ id: '', title: '(default)' }, ...(shown.modes ?? [])];
@@ -203,7 +203,7 @@ function PolicyFieldInput(props: Props & { line: PolicyField }) {
         <TextField {...field} inputMode={inputMode} readOnly={isFixed} problem={problems[line]} />
       )}
       <span class="second" id={`source-${line}`}>
-        {subject.storage === 'vault' && valueSourceText(line, draft, shown)}
+        {subject.storage === 'backupFolder' && valueSourceText(line, draft, shown)}
       </span>
     </div>
   );
@@ -233,7 +233,7 @@ function ScheduleFields({ shown, subject, draft, problems, locked, onChange, eff
     );
   }
   const units = Object.entries(UNIT_NAMES)
-    .filter(([unit]) => storage === 'vault' || !'sm'.includes(unit))
+    .filter(([unit]) => storage === 'backupFolder' || !'sm'.includes(unit))
     .map(([value, name]) => ({ value, label: `${name}s` }));
   const rowFields = (row: ScheduleRow, at: number) => {
     const id = `schedule-${at}`;
@@ -253,7 +253,7 @@ function ScheduleFields({ shown, subject, draft, problems, locked, onChange, eff
     const remove = () => {
       const remaining = rows.toSpliced(at, 1);
       // An empty list is written only if it replaces other schedules.
-      const isUnset = remaining.length === 0 && storage === 'vault' && !defaults;
+      const isUnset = remaining.length === 0 && storage === 'backupFolder' && !defaults;
       const focus = `#schedule-${Math.min(at, remaining.length - 1)} button, #add-schedule`;
       onChange({ ...draft, rows: isUnset ? undefined : remaining }, 'schedules', focus);
     };

@@ -2,7 +2,7 @@ import { useMemo, useState } from 'preact/hooks';
 import type { ShownPolicy } from '../../app/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../core/retention/forecast';
-import { forecastVault, storageAt } from '../../core/retention/forecastVault';
+import { forecastBackupFolder, storageAt } from '../../core/retention/forecastBackupFolder';
 import { addInterval } from '../../core/retention/interval';
 import { retentionPolicyOf } from '../../core/retention/settings';
 import { applicableEntries } from '../../core/sheet';
@@ -71,7 +71,7 @@ function noteText({ shown, subject, policies, isStale }: Props): string {
       : 'Existing backups could not be read, so only future backups are shown.',
     shown.platform?.settings && 'The platform’s own retention is not included.',
     isStale && 'Some fields are not valid: the last valid values are shown.',
-    subject.storage === 'vault' &&
+    subject.storage === 'backupFolder' &&
       zone !== local &&
       `Times are in your time zone (${local}). The days of the policy are in ${zone}.`,
   ]).join(' ');
@@ -83,13 +83,17 @@ function Timeline(props: Props & { span: Span; group: string }) {
   const range = timeRangeOf(from, span);
   const { until } = range;
   const versionOf = ([title, policy]: [string, EditedPolicy]) => {
-    const { backups: inVault = [], key = '' } = shown;
-    const vault = shown.settings ? undefined : forecastVault(policy, inVault, from, until, { key });
+    const { backups: inBackupFolder = [], key = '' } = shown;
+    const backupFolder = shown.settings
+      ? undefined
+      : forecastBackupFolder(policy, inBackupFolder, from, until, { key });
     const onPlatform = byGroup(subject.existing ?? []).get(group) ?? [];
     const backups =
-      vault?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
+      backupFolder?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
     const sizeText = (at: Date) =>
-      vault?.size.count ? `Total size: ${bytesText(storageAt(vault.backups, at))}.` : '';
+      backupFolder?.size.count
+        ? `Total size: ${bytesText(storageAt(backupFolder.backups, at))}.`
+        : '';
     return { title, backups, sizeText, lanes: lanesOf(backups, retentionPolicyOf(policy), range) };
   };
   const versions = useMemo(() => [...policies].map(versionOf), [policies, group]);

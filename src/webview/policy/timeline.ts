@@ -31,7 +31,7 @@ export type Span = (typeof SPANS)[number];
 export function spansFor(policies: readonly (EditedPolicy | undefined)[], from: Date): Span[] {
   const ms = (interval: Interval) => addInterval(from, interval).getTime() - from.getTime();
   const schedules = policies.flatMap((policy) => policy?.schedules ?? []);
-  const lengths = validSchedules({ schedules }, 'vault').map(({ parsedInterval }) =>
+  const lengths = validSchedules({ schedules }, 'backupFolder').map(({ parsedInterval }) =>
     ms(parsedInterval),
   );
   return SPANS.filter(({ length }) => ms(length) / Math.min(...lengths) <= MAX_BARS);

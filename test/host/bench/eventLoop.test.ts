@@ -33,7 +33,9 @@ describe('The extension host with a 1 GB backup', function () {
     });
     const [line] = (await once(endpoint.stdout ?? endpoint, 'data')) as [Buffer];
     await configure(services, {
-      clusters: { big: { system: 'consul', address: line.toString().trim(), vault: './vault' } },
+      clusters: {
+        big: { system: 'consul', address: line.toString().trim(), backupFolder: './vault' },
+      },
     });
   });
   after(async () => {

@@ -228,7 +228,7 @@ describe('The agent as a process', function () {
   });
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    it(`leaves the vault clean when ${signal} comes in the middle of a backup`, async () => {
+    it(`leaves the backup folder clean when ${signal} comes in the middle of a backup`, async () => {
       proxy.inject(
         { kind: 'stall', after: 300 },
         { when: (method, path) => method === 'GET' && path.startsWith('/v1/snapshot') },
@@ -237,12 +237,13 @@ describe('The agent as a process', function () {
       agent = startAgent(at);
       await waitFor(
         'a partial file',
-        async () => (await at.vaultFiles()).some((name) => name.includes('.partial')) || undefined,
+        async () =>
+          (await at.backupFolderFiles()).some((name) => name.includes('.partial')) || undefined,
         AGENT_WAIT,
       );
       assert.equal(await agent.metric('running'), 1);
       assert.equal(await agent.end(signal), 0);
-      assert.deepEqual(await at.vaultFiles(), []);
+      assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
       assert.equal((await at.run(['create', 'prod'])).code, 0, 'no lock may be left');
       const { activities } = outputSchemas.activities.parse(await at.json(['activities']));

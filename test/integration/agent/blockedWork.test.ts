@@ -94,14 +94,14 @@ describe('The agent when its work is blocked', function () {
   });
 
   it('reports a missing backup folder until it is back', async () => {
-    await rename(at.vault, `${at.vault}.away`);
+    await rename(at.backupFolder, `${at.backupFolder}.away`);
     agent.child.kill('SIGHUP');
     await hasProblem({ cluster: 'prod', code: 'vault.notMounted' });
     assert.equal(await agent.metric('backups'), 1);
-    await rename(`${at.vault}.away`, at.vault);
+    await rename(`${at.backupFolder}.away`, at.backupFolder);
     agent.child.kill('SIGHUP');
     await waitFor(
-      'the vault to be there again',
+      'the backup folder to be there again',
       async () => (await agent.metric('problem')) === 0 || undefined,
       AGENT_WAIT,
     );

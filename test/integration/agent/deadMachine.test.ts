@@ -31,9 +31,9 @@ describe('The agent that shares a backup folder with another machine', function 
     await folder.remove();
   });
 
-  /** Creates the lock of another machine that shares only the vault with this one. */
+  /** Creates the lock of another machine that shares only the backup folder with this one. */
   const lockFromElsewhere = async (): Promise<void> => {
-    const cluster = join(at.vault, 'prod');
+    const cluster = join(at.backupFolder, 'prod');
     await mkdir(join(cluster, '.lock'), { recursive: true });
     const owner = { host: 'elsewhere', pid: 4711, space: 'another', token: 'another' };
     const holder = { ...owner, purpose: 'scheduled backup', since: new Date().toISOString() };
@@ -51,7 +51,7 @@ describe('The agent that shares a backup folder with another machine', function 
     agent = startAgent(at);
     await agent.waitForOutput(/prod: .*in use by elsewhere:4711/);
     assert.deepEqual(
-      (await at.vaultFiles()).filter((name) => name.endsWith('.manifest.json')),
+      (await at.backupFolderFiles()).filter((name) => name.endsWith('.manifest.json')),
       [],
     );
     assert.equal((await agent.metric('failures_in_a_row')) ?? 0, 0, 'to wait is no failure');

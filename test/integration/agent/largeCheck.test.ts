@@ -8,7 +8,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { freePort } from '../../programs/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { waitFor } from '../../programs/wait';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { writeBigSnapshot } from '../../support/snapshots/bigSnapshot';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { AGENT_WAIT, startAgent } from './support/runningAgent';
@@ -38,10 +38,13 @@ describe('The agent while it verifies a large backup', function () {
   after(() => folder.remove());
 
   const store = async (at: CliWorkspace, isEncrypted: boolean): Promise<void> => {
-    const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
+    const backupFolder = openBackupFolder({
+      folder: at.backupFolder,
+      clock: { now: () => new Date() },
+    });
     const [id, created] = [ulid(), new Date()];
     const ending = isEncrypted ? '.snap.gpg' : '.snap';
-    const writer = await vault.create({ id, cluster: 'prod', created, ending });
+    const writer = await backupFolder.create({ id, cluster: 'prod', created, ending });
     let stream: Readable = createReadStream(snapshot);
     if (isEncrypted) {
       const request = { kind: 'passphrase' as const, passphrase: PASSPHRASE };
@@ -82,8 +85,11 @@ describe('The agent while it verifies a large backup', function () {
         },
       });
       await store(at, isEncrypted);
-      const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
-      const found = async () => (await vault.list('prod'))[0]?.manifest.verification;
+      const backupFolder = openBackupFolder({
+        folder: at.backupFolder,
+        clock: { now: () => new Date() },
+      });
+      const found = async () => (await backupFolder.list('prod'))[0]?.manifest.verification;
       agent = startAgent(at);
       // Waits for the server first. Otherwise the retry delay could outlast the verification.
       await agent.waitForOutput(/Metrics and health/);

@@ -84,7 +84,9 @@ describe('The agent with --once', function () {
       ['prod'],
     );
     assert.deepEqual(
-      (await readdir(at.vault, { recursive: true })).filter((name) => name.includes('.partial')),
+      (await readdir(at.backupFolder, { recursive: true })).filter((name) =>
+        name.includes('.partial'),
+      ),
       [],
     );
   });

@@ -7,7 +7,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { runDoctor, runSuggestedFix, assertReported } from './support/doctorChecks';
 import { startAgent, type RunningAgent } from './support/runningAgent';
 import { run } from '../../programs/processes';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 
 describe('doctor, metrics and /healthz', function () {
   this.timeout(180_000);
@@ -41,11 +41,11 @@ describe('doctor, metrics and /healthz', function () {
       assert.equal(well('schedules').runner, 'agent');
       assert.ok(Number(await agent.metric('vault_free_bytes')) > 0);
 
-      const [file = ''] = await at.vaultFiles();
+      const [file = ''] = await at.backupFolderFiles();
       await rm(join(copies, 'prod'), { recursive: true });
       await runSuggestedFix(at, (await assertReported(at, agent, { copies: 'warning' }))('copies'));
-      await truncate(join(at.vault, 'prod', file), 10);
-      await writeFile(join(at.vault, 'prod', 'prod.snap.partial'), 'x');
+      await truncate(join(at.backupFolder, 'prod', file), 10);
+      await writeFile(join(at.backupFolder, 'prod', 'prod.snap.partial'), 'x');
       const broken = await assertReported(at, agent, {
         backups: 'bad',
         leftovers: 'warning',
@@ -55,8 +55,8 @@ describe('doctor, metrics and /healthz', function () {
       await runSuggestedFix(at, broken('leftovers'));
       await assertReported(at, agent, { backups: 'ok', leftovers: 'ok', copies: 'ok' });
 
-      await rm(at.vault, { recursive: true });
-      await assertReported(at, agent, { vault: 'bad', copies: 'ok', restore: 'ok' });
+      await rm(at.backupFolder, { recursive: true });
+      await assertReported(at, agent, { backupFolder: 'bad', copies: 'ok', restore: 'ok' });
       assert.equal(await agent.end(), 0);
     } finally {
       await agent?.end('SIGKILL');
@@ -70,8 +70,8 @@ describe('doctor, metrics and /healthz', function () {
     const passphrase = join(folder.path, 'passphrase');
     const at = new CliWorkspace(folder.path, { PW_FILE: passphrase });
     await writeFile(passphrase, 'a long enough passphrase');
-    await mkdir(at.vault, { recursive: true });
-    await run('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', at.vault]);
+    await mkdir(at.backupFolder, { recursive: true });
+    await run('mount', ['-t', 'tmpfs', '-o', 'size=1m', 'tmpfs', at.backupFolder]);
     let agent: RunningAgent | undefined;
     try {
       const policy = { schedules: [{ interval: '1d', count: 9 }] };
@@ -81,13 +81,16 @@ describe('doctor, metrics and /healthz', function () {
       });
       await at.run(['agent', '--once']);
       await consul.stop();
-      const vault = openFolderVault({ folder: at.vault, clock: { now: () => new Date() } });
-      const { manifest, path } = (await vault.list())[0] ?? assert.fail();
+      const backupFolder = openBackupFolder({
+        folder: at.backupFolder,
+        clock: { now: () => new Date() },
+      });
+      const { manifest, path } = (await backupFolder.list())[0] ?? assert.fail();
       const created = new Date(Date.now() - 9 * 86_400_000).toISOString();
       const drill = { at: created, by: 'test', result: 'damaged' } as const;
-      await vault.update(manifest.id, (one) => ({ ...one, created, drill }));
+      await backupFolder.update(manifest.id, (one) => ({ ...one, created, drill }));
       await writeFile(passphrase, 'a mistyped passphrase');
-      const filler = join(at.vault, '.filler');
+      const filler = join(at.backupFolder, '.filler');
       await assert.rejects(writeFile(filler, Buffer.alloc(2 ** 21)), /ENOSPC/);
       agent = startAgent(at);
       await agent.waitForOutput(/prod/);
@@ -109,7 +112,7 @@ describe('doctor, metrics and /healthz', function () {
     } finally {
       await agent?.end('SIGKILL');
       await consul.stop();
-      await run('umount', [at.vault]);
+      await run('umount', [at.backupFolder]);
       await folder.remove();
     }
   });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effectivePolicy';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../src/core/retention/decide';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
@@ -12,13 +12,13 @@ import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { silentLog } from '../operations/support';
 import { AgentProcess } from './support/agentProcess';
-import { VaultObserver } from './support/vaultObserver';
+import { BackupFolderObserver } from './support/backupFolderObserver';
 
 /** The agent's total run time. Shorten it only while working on this test. */
 const SECONDS = Number(process.env.CLUSTER_BACKUP_TEST_AGENT_SECONDS ?? 300);
@@ -69,7 +69,7 @@ describe('The real agent', function () {
   let agent: AgentProcess | undefined;
   const lines: string[] = [];
   const ended = new AbortController();
-  let observer: VaultObserver | undefined;
+  let observer: BackupFolderObserver | undefined;
 
   before(async () => {
     consul = await startConsul({ acl: { masterToken: TOKEN } });
@@ -105,8 +105,8 @@ describe('The real agent', function () {
     const began = Date.now();
     const until = (part: number) => delay(Math.max(0, began + part * SECONDS * 1000 - Date.now()));
     const outages: Outage[] = [];
-    const vault = openFolderVault(vaultOptions(at.vault, silentLog));
-    const observed = new VaultObserver(vault, 'prod', SCHEDULES);
+    const backupFolder = openBackupFolder(backupFolderOptions(at.backupFolder, silentLog));
+    const observed = new BackupFolderObserver(backupFolder, 'prod', SCHEDULES);
     observer = observed;
 
     const start = async () => (agent = await AgentProcess.start(at, env, lines));
@@ -129,7 +129,8 @@ describe('The real agent', function () {
         );
         await waitFor(
           'a partial file',
-          async () => (await at.vaultFiles()).some((n) => n.includes('.partial')) || undefined,
+          async () =>
+            (await at.backupFolderFiles()).some((n) => n.includes('.partial')) || undefined,
           { timeoutMs: TIMEOUT_MS },
         );
         await agent?.kill();
@@ -193,8 +194,8 @@ describe('The real agent', function () {
     await observed.stop();
     assert.match(lines.at(-1) ?? '', /The agent has stopped/, lines.slice(-5).join('\n'));
 
-    // Compares the vault with the product's decision and with the reference model.
-    const there = await vault.list('prod');
+    // Compares the backup folder with the product's decision and with the reference model.
+    const there = await backupFolder.list('prod');
     assert.deepEqual(observed.violations, []);
     const { decisions } = decideRetention(POLICY, there.map(toPolicyBackup), new Date());
     const going = decisions.filter(({ keep }) => !keep).length;
@@ -218,7 +219,7 @@ describe('The real agent', function () {
 
     // Each scheduled time has one backup, except during outages of the agent or the cluster.
     const made = observed.scheduled();
-    const key = policyKey({ vault: at.vault, name: 'prod' });
+    const key = policyKey({ backupFolder: at.backupFolder, name: 'prod' });
     const moments = made.map(
       ({ created }) => backupDueOf(POLICY, key, [], new Date(created))?.since,
     );
@@ -271,7 +272,7 @@ describe('The real agent', function () {
 
     // No partial files and no secrets are left.
     const known = new Set(there.map(({ path }) => path.slice(path.lastIndexOf('/') + 1)));
-    const odd = (await at.vaultFiles()).filter(
+    const odd = (await at.backupFolderFiles()).filter(
       (name) => !known.has(name) && !/\.json$|^vault\.|^README/.test(name),
     );
     assert.deepEqual(odd, []);

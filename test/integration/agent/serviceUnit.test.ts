@@ -77,8 +77,13 @@ describe('The service definition that "agent unit" prints', function () {
         encryption: { passphrase: { env: 'PASS' } },
         policy,
       },
-      other: { system: 'consul', address: 'http://[::1]:8500', vault: '/srv/backups', policy },
-      byHand: { system: 'consul', vault: '/srv/not-looked-after', token: { env: 'UNUSED' } },
+      other: {
+        system: 'consul',
+        address: 'http://[::1]:8500',
+        backupFolder: '/srv/backups',
+        policy,
+      },
+      byHand: { system: 'consul', backupFolder: '/srv/not-looked-after', token: { env: 'UNUSED' } },
     });
   });
   after(() => folder.remove());
@@ -143,7 +148,7 @@ describe('The service definition that "agent unit" prints', function () {
         `${process.execPath} ${CLI} agent --config "${config}" --listen 127.0.0.1:9745`,
       ]);
       assert.deepEqual(line('ReadWritePaths'), [
-        `"${at.vault.replaceAll('%', '%%')}"`,
+        `"${at.backupFolder.replaceAll('%', '%%')}"`,
         '/srv/backups',
         `"${home}/activities"`,
         `"${home}/state"`,
@@ -174,7 +179,7 @@ describe('The service definition that "agent unit" prints', function () {
       assert.notEqual(home, homedir());
       const own = new CliWorkspace(join(folder.path, 'own'), { CLUSTER_BACKUP_HOME: '' });
       await own.configure({
-        prod: { system: 'consul', vault: '~/backups', policy },
+        prod: { system: 'consul', backupFolder: '~/backups', policy },
       });
       const unit = await own.run(['agent', 'unit', 'systemd', '--run-as', 'daemon']);
       assert.equal(unit.code, 0, unit.err);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { startConsul } from '../../programs/consul/server';
 import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { httpRequest } from '../../programs/http';
@@ -9,7 +9,7 @@ import { freePort } from '../../programs/ports';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
 import { parseMetrics } from '../../unit/cli/agent/exposition';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
 import { startSystemdMachine } from '../../support/machines/systemdMachine';
@@ -121,7 +121,8 @@ describe('The agent as a service of systemd', function () {
     });
   };
   const state = (name: string) => join(at.folder, 'home', 'state', name);
-  const partials = async () => (await at.vaultFiles()).filter((name) => name.includes('.partial'));
+  const partials = async () =>
+    (await at.backupFolderFiles()).filter((name) => name.includes('.partial'));
 
   it('starts and makes backups within the restrictions of the unit', async () => {
     const unit = await install('--run-as', ACCOUNT.name);
@@ -141,7 +142,9 @@ describe('The agent as a service of systemd', function () {
 
     const pid = await property('MainPID');
     assert.equal(await machine.run('stat', '-c', '%U', `/proc/${pid}`), `${ACCOUNT.name}\n`);
-    const backups = await openFolderVault(vaultOptions(at.vault, silentLog)).list('prod');
+    const backups = await openBackupFolder(backupFolderOptions(at.backupFolder, silentLog)).list(
+      'prod',
+    );
     const paths = backups.map(({ path }) => path).sort();
     const file = await stat(paths.at(-1) ?? '');
     assert.equal(file.uid, ACCOUNT.id);
@@ -191,7 +194,7 @@ describe('The agent as a service of systemd', function () {
     assert.match((await machine.journal()).trimEnd(), /The agent has stopped/);
   });
 
-  it('takes its secrets from credentials, and as root writes to the vault of another account', async () => {
+  it('takes its secrets from credentials, and as root writes to the backup folder of another account', async () => {
     await install('--credentials', '--run-as', 'root');
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup/secrets; printf %s "$2" > "/etc/cluster-backup/secrets/$1"`,

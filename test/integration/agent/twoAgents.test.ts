@@ -4,19 +4,19 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effectivePolicy';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { FaultProxy } from '../../support/faultProxy';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { silentLog } from '../operations/support';
 import { AgentProcess } from './support/agentProcess';
-import { VaultObserver } from './support/vaultObserver';
+import { BackupFolderObserver } from './support/backupFolderObserver';
 
 /** How long both agents run. */
 const DURATION_MS = 60_000;
@@ -45,15 +45,15 @@ const journal = z.object({
   ),
 });
 
-describe('Two agents on one vault', function () {
+describe('Two agents on one backup folder', function () {
   this.timeout(DURATION_MS + 5 * TIMEOUT_MS);
   let consul: RunningConsul;
   let proxy: FaultProxy;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  /** Two machines with a shared vault and separate activity logs. */
+  /** Two machines with a shared backup folder and separate activity logs. */
   let workspaces: [CliWorkspace, CliWorkspace];
   const agents: AgentProcess[] = [];
-  let observed: VaultObserver | undefined;
+  let observed: BackupFolderObserver | undefined;
   const lines: [string[], string[]] = [[], []];
 
   before(async () => {
@@ -85,8 +85,10 @@ describe('Two agents on one vault', function () {
       .activities.filter(({ by }) => by.endsWith('(agent)'));
 
   it('make one backup per scheduled time, and one continues when the other is killed', async () => {
-    const vault = openFolderVault(vaultOptions(workspaces[0].vault, silentLog));
-    const observer = (observed = new VaultObserver(vault, 'prod', SCHEDULES));
+    const backupFolder = openBackupFolder(
+      backupFolderOptions(workspaces[0].backupFolder, silentLog),
+    );
+    const observer = (observed = new BackupFolderObserver(backupFolder, 'prod', SCHEDULES));
     const [one, other] = await Promise.all(
       workspaces.map((at, index) => AgentProcess.start(at, {}, lines[index])),
     );
@@ -116,13 +118,13 @@ describe('Two agents on one vault', function () {
       proxy.requests.filter(({ method, path }) => isSnapshot(method, path)).length;
     const before = asked();
     proxy.inject({ kind: 'stall', after: 500 }, { when: isSnapshot });
-    const lock = join(workspaces[0].vault, 'prod', '.lock.json');
+    const lock = join(workspaces[0].backupFolder, 'prod', '.lock.json');
     const holder = await waitFor(
       'one of them to hold the lock in the middle of a backup',
       async () => {
         // A backup that had already started is not delayed, and would finish before the kill.
         if (asked() === before) return undefined;
-        const writing = (await workspaces[0].vaultFiles()).some((name) =>
+        const writing = (await workspaces[0].backupFolderFiles()).some((name) =>
           name.includes('.partial'),
         );
         const { pid, purpose } = holderShape.parse(JSON.parse(await readFile(lock, 'utf8')));
@@ -151,7 +153,7 @@ describe('Two agents on one vault', function () {
     await observer.stop();
 
     assert.deepEqual(observer.violations, []);
-    const key = policyKey({ vault: workspaces[0].vault, name: 'prod' });
+    const key = policyKey({ backupFolder: workspaces[0].backupFolder, name: 'prod' });
     const times = observer.scheduled().map(({ created }) => created);
     const moments = times.map((time) =>
       Number(backupDueOf(POLICY, key, [], new Date(time))?.since),
@@ -190,7 +192,7 @@ describe('Two agents on one vault', function () {
     );
     assert.ok(ofKilled.length <= 2, ofKilled.join(', '));
     assert.deepEqual(
-      (await workspaces[0].vaultFiles()).filter((name) => name.includes('.partial')),
+      (await workspaces[0].backupFolderFiles()).filter((name) => name.includes('.partial')),
       [],
     );
     console.log(

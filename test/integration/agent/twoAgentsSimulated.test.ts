@@ -10,8 +10,8 @@ import { scheduledBackup } from '../../../src/core/operations/scheduledRuns';
 import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { RunContext } from '../../../src/core/ports';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
-import { openFolderVault } from '../../../src/vault/folderVault';
-import { CLUSTER, clusterParts } from './year/cluster';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
+import { CLUSTER, clusterDependencies } from './year/cluster';
 import { seededRandom } from './year/seededRandom';
 import { Disk, folderInMemory } from './year/disk';
 import { Machine } from './year/machine';
@@ -24,7 +24,7 @@ const START = Date.parse('2027-03-01T00:00:00Z');
 const silent = { debug() {}, info() {}, warn() {}, error() {} };
 
 const cluster: AgentCluster = {
-  key: 'vault prod',
+  key: 'backup folder prod',
   name: CLUSTER,
   policy: { schedules: [{ interval: '6h', count: 500 }], jitter: '20m' },
 };
@@ -36,7 +36,7 @@ interface SimulatedAgent {
   disk: Disk;
 }
 
-/** A clock and any number of agents, each with its own vault instance on the same folder. */
+/** A clock and any number of agents, each with its own backup folder instance on the same folder. */
 class AgentGroup {
   readonly machine = new Machine(START);
   readonly living = new Map<string, SimulatedAgent>();
@@ -118,8 +118,8 @@ class AgentGroup {
   private workOf(name: string, { work, disk }: SimulatedAgent, isAlive: () => boolean): AgentWork {
     const { machine, folder } = this;
     const clock = { now: () => new Date(machine.now()) };
-    const vault = openFolderVault({ folder, clock, onStep: disk.hookOf(isAlive) });
-    const parts = clusterParts(vault, { reachable: () => true, size: () => 100 });
+    const backupFolder = openBackupFolder({ folder, clock, onStep: disk.hookOf(isAlive) });
+    const deps = clusterDependencies(backupFolder, { reachable: () => true, size: () => 100 });
     const context = (signal: AbortSignal): RunContext => {
       return { signal, clock, log: silent, progress: () => undefined };
     };
@@ -136,12 +136,12 @@ class AgentGroup {
       clusters: () => counted(() => Promise.resolve([cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => counted(async () => (await vault.list(CLUSTER)).map(toPolicyBackup)),
+      backups: () => counted(async () => (await backupFolder.list(CLUSTER)).map(toPolicyBackup)),
       backUp: (_, { schedule, since, before }, signal) =>
         counted(async () => {
           try {
             const run = { schedule, since: since.toISOString(), before };
-            const made = await scheduledBackup(parts, run, (c, make) => make(c), context(signal));
+            const made = await scheduledBackup(deps, run, (c, make) => make(c), context(signal));
             this.ended(name, made === undefined ? 'there already' : 'made');
             return made;
           } catch (error) {
@@ -150,11 +150,13 @@ class AgentGroup {
           }
         }),
       prune: (_, signal) =>
-        counted(() => prune({ vault, cluster: CLUSTER, policy: cluster.policy }, context(signal))),
+        counted(() =>
+          prune({ backupFolder, cluster: CLUSTER, policy: cluster.policy }, context(signal)),
+        ),
       check: () => Promise.resolve(undefined),
       cleanUp: () =>
         counted(async () => {
-          await vault.cleanUp();
+          await backupFolder.cleanUp();
         }),
     };
   }
@@ -217,7 +219,7 @@ describe('two agents on one backup folder for a simulated month', function () {
     await town.runUntil(at(31));
 
     const clock = { now: () => new Date(town.machine.now()) };
-    const backups = await openFolderVault({ folder: town.folder, clock }).list(CLUSTER);
+    const backups = await openBackupFolder({ folder: town.folder, clock }).list(CLUSTER);
     const made = backups.map(({ manifest }) => Date.parse(manifest.created)).reverse();
 
     const ends = [...town.ends.values()].flat();
@@ -249,14 +251,14 @@ describe('two agents on one backup folder for a simulated month', function () {
   it('do not repeat a backup after a restart, even if it was deleted or is dated in the future', async () => {
     const at = (day: number) => START + day * DAY + 3 * HOUR;
     const clock = { now: () => new Date(town.machine.now()) };
-    const vault = openFolderVault({ folder: town.folder, clock });
-    const count = async () => (await vault.list(CLUSTER)).length;
+    const backupFolder = openBackupFolder({ folder: town.folder, clock });
+    const count = async () => (await backupFolder.list(CLUSTER)).length;
     town.start('left');
     await town.runUntil(at(2));
     const all = await count();
     town.kill('left');
-    const [newest] = await vault.list(CLUSTER);
-    await vault.remove(newest?.manifest.id ?? '');
+    const [newest] = await backupFolder.list(CLUSTER);
+    await backupFolder.remove(newest?.manifest.id ?? '');
     town.start('left');
     await town.runUntil(at(2) + 5 * MINUTE);
     assert.equal(await count(), all - 1);

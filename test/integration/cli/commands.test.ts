@@ -46,7 +46,7 @@ describe('The command line against a real Consul', function () {
   const create = async (...args: string[]) =>
     outputSchemas.create.parse(await at.json(['create', 'prod', ...args])).backup;
 
-  it('lists the vault at most once after a backup', async () => {
+  it('lists the backup folder at most once after a backup', async () => {
     // Reports each listing of a folder that contains the new backup's manifest.
     const script = join(at.folder, 'count.js');
     await writeFile(
@@ -304,8 +304,8 @@ describe('The command line against a real Consul', function () {
 
   it('imports a file that was copied into the backup folder by hand', async () => {
     const { path } = await create();
-    await mkdir(join(at.vault, 'prod'), { recursive: true });
-    const dropped = join(at.vault, 'prod', 'from-elsewhere.snap');
+    await mkdir(join(at.backupFolder, 'prod'), { recursive: true });
+    const dropped = join(at.backupFolder, 'prod', 'from-elsewhere.snap');
     await copyFile(path, dropped);
     // Waits, because a file that may still be being copied is ignored.
     await delay(2_500);
@@ -324,6 +324,6 @@ describe('The command line against a real Consul', function () {
       assert.match(err, /consul\.\w+/);
       assert.ok(!err.includes(wrong));
     }
-    assert.deepEqual(await at.vaultFiles(), []);
+    assert.deepEqual(await at.backupFolderFiles(), []);
   });
 });

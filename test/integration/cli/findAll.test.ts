@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { temporaryFolder } from '../../programs/folders';
-import { keysContent, writeBackupOfDay } from '../../support/snapshots/inVault';
+import { keysContent, writeBackupOfDay } from '../../support/snapshots/inBackupFolder';
 import { swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { CliWorkspace } from './support/cliWorkspace';
 import { onTerminal } from './support/onTerminal';
@@ -46,17 +46,19 @@ describe('Searching all backups from the command line', function () {
     for (const [day, url] of ['db.old', 'db.old:1', 'db.new', 'db.old', 'db.new'].entries()) {
       const content = await keysContent({ 'app/url': url, 'db/password': PASSWORD });
       ids.push(
-        (await writeBackupOfDay([at.vault, 'prod'], day + 1, content)).id.slice(-6).toLowerCase(),
+        (await writeBackupOfDay([at.backupFolder, 'prod'], day + 1, content)).id
+          .slice(-6)
+          .toLowerCase(),
       );
     }
     const sealed = await keysContent({ dsn: `me:${PASSWORD}@db.old` });
-    await writeBackupOfDay([at.vault, 'sealed'], 1, sealed, { passphrase: UNLOCKED.PASS });
+    await writeBackupOfDay([at.backupFolder, 'sealed'], 1, sealed, { passphrase: UNLOCKED.PASS });
     const tar = await tarWith([
       { name: './app.conf', content: `db.old ${PASSWORD}` },
       { name: './data.bin', content: '\0' },
     ]);
     const bytes = await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] });
-    await writeBackupOfDay([at.vault, 'shop'], 1, { format: 'swarm', bytes });
+    await writeBackupOfDay([at.backupFolder, 'shop'], 1, { format: 'swarm', bytes });
   });
   after(() => folder.remove());
 

@@ -34,14 +34,14 @@ describe('A passphrase from the environment', function () {
       const weak = await create('x', ['--new-passphrase']);
       assert.equal(weak.code, 3);
       assert.match(weak.err, /Use at least 8 characters.*\[config\.weakPassphrase/s);
-      const before = await at.vaultFiles();
+      const before = await at.backupFolderFiles();
       const refused = await create('rihgt');
       assert.equal(refused.code, 3);
       assert.match(refused.err, /does not open the newest encrypted backup.*\[config\.other/s);
       const once = await at.run(['agent', '--once'], { CLUSTER_BACKUP_SECRET_KEY: 'rihgt' });
       assert.notEqual(once.code, 0);
       assert.match(once.err + once.out, /does not open the newest encrypted backup/);
-      assert.deepEqual(await at.vaultFiles(), before);
+      assert.deepEqual(await at.backupFolderFiles(), before);
       assert.equal((await create('changed', [], 'right')).code, 0);
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);

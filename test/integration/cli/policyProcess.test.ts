@@ -50,14 +50,14 @@ describe('The policy commands as a process', function () {
     );
     const unasked = await at.run(['prune', 'prod']);
     assert.equal(unasked.code, 2, 'nobody is there to be asked');
-    assert.equal((await at.vaultFiles()).length, 6);
+    assert.equal((await at.backupFolderFiles()).length, 6);
 
     const done = pruned.parse(await at.json(['prune', 'prod', '--yes'])).prunes[0];
     assert.deepEqual(
       done.removed?.map(({ id }) => id),
       [middle],
     );
-    assert.equal((await at.vaultFiles()).length, 4);
+    assert.equal((await at.backupFolderFiles()).length, 4);
     assert.equal((await at.run(['unpin', oldest])).code, 0);
     const again = pruned.parse(await at.json(['prune', 'prod', '--yes'])).prunes[0];
     assert.deepEqual(

@@ -52,7 +52,8 @@ describe('The command line as a process', function () {
   const isWriting = () =>
     waitFor(
       'a partial file',
-      async () => (await at.vaultFiles()).some((name) => name.includes('.partial')) || undefined,
+      async () =>
+        (await at.backupFolderFiles()).some((name) => name.includes('.partial')) || undefined,
       { timeoutMs: 60_000 },
     );
 
@@ -66,7 +67,7 @@ describe('The command line as a process', function () {
       assert.equal(code, 130);
       assert.equal(out, '');
       assert.equal(outputSchemas.errorLine.parse(JSON.parse(err)).category, 'cancelled');
-      assert.deepEqual(await at.vaultFiles(), []);
+      assert.deepEqual(await at.backupFolderFiles(), []);
       proxy.inject(undefined);
       const { activities } = outputSchemas.activities.parse(await at.json(['activities']));
       assert.equal(activities[0]?.state, 'cancelled');
@@ -93,7 +94,7 @@ describe('The command line as a process', function () {
     await at.configure({ prod: { system: 'consul', address: 'http://127.0.0.1:1' } });
     const gone = await at.run(['create', 'prod']);
     assert.equal(gone.code, 1, gone.err);
-    assert.deepEqual(await at.vaultFiles(), []);
+    assert.deepEqual(await at.backupFolderFiles(), []);
   });
 
   it('stores no backup if the response ends early, whatever its status was', async () => {
@@ -101,7 +102,7 @@ describe('The command line as a process', function () {
     const { code, err } = await at.run(['create', 'prod']);
     assert.notEqual(code, 0);
     assert.match(err, /\[(snapshot|consul|http)\.\w+\]/);
-    assert.deepEqual(await at.vaultFiles(), []);
+    assert.deepEqual(await at.backupFolderFiles(), []);
   });
 
   it('encrypts so that gpg can decrypt, and never takes a passphrase as an argument', async () => {
@@ -132,7 +133,7 @@ describe('The command line as a process', function () {
     );
     await run(consul.program, ['snapshot', 'inspect', plain]);
 
-    // Verifies the backup by ID, by path, and as a file outside the vault.
+    // Verifies the backup by ID, by path, and as a file outside the backup folder.
     for (const text of [backup.manifest.id, backup.path]) {
       assert.equal((await at.run(['verify', text], env)).code, 0);
     }
@@ -167,7 +168,7 @@ describe('The command line as a process', function () {
     assert.ok(!made.text.includes(PASSPHRASE));
     assert.ok(made.text.includes('\r\x1b[KBacking up  '), made.text);
     assert.match(made.text, /Backed up "prod"/);
-    const [file = ''] = await at.vaultFiles();
+    const [file = ''] = await at.backupFolderFiles();
 
     const confirm = /Type the cluster's name to confirm: /;
     const args = ['restore', file, '--to', 'prod', '--no-safety-backup'];
@@ -204,7 +205,10 @@ describe('The command line as a process', function () {
     assert.match(String(deleted.stderr), /^Error: The current folder no longer exists\..*\nNext: /);
     await writeFile(join(at.folder, 'plain.snap'), gunzipSync(await readFile(path)));
     assert.match((await at.run(['verify', './plain.snap'])).err, /without its gzip compression/);
-    await writeFile(join(at.vault, 'prod', `._${manifest.file}.manifest.json`), 'from a Mac');
+    await writeFile(
+      join(at.backupFolder, 'prod', `._${manifest.file}.manifest.json`),
+      'from a Mac',
+    );
     assert.equal((await at.run(['list'])).err, '');
   });
 

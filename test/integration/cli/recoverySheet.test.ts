@@ -30,7 +30,7 @@ function stepsOf(sheet: string): Step[] {
   return steps.map(([, title = '', commands = '']) => ({ title, commands }));
 }
 
-const SOURCES = ['vault', 'folder', 'SFTP', 'bucket'] as const;
+const SOURCES = ['backupFolder', 'folder', 'SFTP', 'bucket'] as const;
 const encryption = { passphrase: { secret: 'key' } };
 const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1]);
 
@@ -49,8 +49,8 @@ describe('The recovery sheet', function () {
     await folder.remove();
   });
 
-  /** A vault with three locations for copies. */
-  async function createVaultWithCopies(name: string) {
+  /** A backup folder with three locations for copies. */
+  async function createBackupFolderWithCopies(name: string) {
     const rclone = join(folder.path, `${name}.conf`);
     const nas = `type = sftp\nhost = 127.0.0.1\nport = ${ssh.port}\nuser = ${ssh.user}\nkey_file = ${ssh.key}`;
     await writeFile(rclone, `[nas]\n${nas}\n[box]\ntype = alias\nremote = nas:${folder.path}\n`);
@@ -63,7 +63,7 @@ describe('The recovery sheet', function () {
     const disk = join(folder.path, `${name} "folder" \`a\` $(b) *; ü!`);
     const copies = [disk, `rclone:box:${name}'s copies`, `s3://${s3.bucket}/${name}`];
     const access: Record<(typeof SOURCES)[number], Partial<BareMachine>> = {
-      vault: { mounts: { [at.vault]: at.vault } },
+      backupFolder: { mounts: { [at.backupFolder]: at.backupFolder } },
       folder: { mounts: { [disk]: disk } },
       SFTP: { ports: [ssh.port], mounts: { [ssh.key]: ssh.key } },
       bucket: { ports: [portOf(s3.endpoint)], env: s3.env },
@@ -107,7 +107,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
   });
 
   it('has commands that restore Consul from the backup folder, a copy folder, SFTP and a bucket', async () => {
-    const { at, copies, rclone, follow } = await createVaultWithCopies('consul');
+    const { at, copies, rclone, follow } = await createBackupFolderWithCopies('consul');
     const consul = await startConsul();
     const set = (value: string) => consul.request('PUT', '/v1/kv/a', { body: value });
     try {
@@ -156,7 +156,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       const damaged = await create();
       await writeFile(damaged.path, (await readFile(damaged.path)).reverse());
       assert.notEqual((await at.run(['verify', damaged.manifest.id])).code, 0);
-      const used = await follow((await at.run(['sheet'])).out, 'vault', cluster);
+      const used = await follow((await at.run(['sheet'])).out, 'backupFolder', cluster);
       assert.ok(used.out.includes(`Using ${basename(path)}`), used.out);
 
       await at.configure({ prod: { system: 'consul', address: consul.address, encryption } });
@@ -172,7 +172,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     try {
       await old.docker('swarm', 'init', '--advertise-addr', old.address);
       await old.importBusybox('shell:1');
-      const { at, copies, follow } = await createVaultWithCopies('swarm');
+      const { at, copies, follow } = await createBackupFolderWithCopies('swarm');
       await at.configure({ prod: { system: 'swarm', host: old.host, encryption, copies } });
       const compose = join(at.folder, 'shop.yaml');
       await writeFile(join(at.folder, 'settings'), 'colour = "blue"\n');
@@ -236,7 +236,7 @@ secrets:
   });
 
   it('restores the mock of UCP from a bucket', async () => {
-    const { at, copies, follow } = await createVaultWithCopies('ucp');
+    const { at, copies, follow } = await createBackupFolderWithCopies('ucp');
     const engine = await startEngine({ hostname: 'manager1' });
     try {
       const ucp = await UcpFixture.make(engine);

@@ -219,11 +219,11 @@ describe('A rehearsed restore of a swarm', function () {
       const id = await create();
       // From here on, the cluster is unreachable.
       await engine.stopDaemon();
-      const files = await at.vaultFiles();
+      const files = await at.backupFolderFiles();
       const { code, out, err } = await at.run(['rehearse', id]);
       assert.equal(code, 0, err);
       assert.match(out, /^OK .* s: .*\bvolume 1, service 1\.$/m);
-      assert.deepEqual(await at.vaultFiles(), files, 'a rehearsal makes no backup');
+      assert.deepEqual(await at.backupFolderFiles(), files, 'a rehearsal makes no backup');
       const nothing = await at.run(['rehearse', empty]);
       assert.notEqual(nothing.code, 0);
       assert.match(nothing.err, /Nothing was rehearsed/);

@@ -31,7 +31,8 @@ describe('Single objects of a Consul backup', function () {
   };
   const cluster = () =>
     clusterAt(place, consul.address, { token: { secret: 't' } }, { token: MANAGEMENT });
-  const source = () => ({ kind: 'backup', vault: place.vault, id: backup.manifest.id }) as const;
+  const source = () =>
+    ({ kind: 'backup', backupFolder: place.backupFolder, id: backup.manifest.id }) as const;
   const plan = async (choices: RestoreChoices) =>
     client.call('planRestore', {
       source: source(),

@@ -59,8 +59,8 @@ describe('Consul: the manual commands in the documentation', function () {
     const created = await place.run(['create', 'prod']);
     assert.equal(created.code, 0, created.err);
     await requestOk(consul, 'PUT', '/v1/kv/a', Buffer.from('changed'));
-    const vault = join(place.vault, 'prod');
-    const before = await readdir(vault);
+    const backupFolder = join(place.backupFolder, 'prod');
+    const before = await readdir(backupFolder);
     const backup = before.find((name) => name.endsWith('.snap.gpg')) ?? '';
 
     // The passphrase comes from a file, as nobody is there to type it.
@@ -74,7 +74,7 @@ describe('Consul: the manual commands in the documentation', function () {
     const blocks = await commandsOf('Restoring without Cluster Backup');
     const last = blocks.pop() ?? '';
     const script = replaceExamples([...blocks, 'stat -c "mode %a %n" . *\n', last].join(''), {
-      '/backups/prod': vault,
+      '/backups/prod': backupFolder,
       'prod-20260301T021000Z-nightly-7k3q9z.snap.gpg': backup,
       'https://consul.example.com:8501': consul.address,
       '…': MASTER_TOKEN,
@@ -92,7 +92,7 @@ describe('Consul: the manual commands in the documentation', function () {
       await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
     }
     assert.equal((await consul.request('GET', '/v1/kv/a?raw')).body.toString(), 'kept');
-    assert.deepEqual(await readdir(vault), before);
+    assert.deepEqual(await readdir(backupFolder), before);
     assert.ok(!(await readdir(folder)).some((name) => name.startsWith('tmp.')));
   });
 

@@ -84,7 +84,7 @@ describe('Consul: undo', function () {
     (await expectStored(operations.backup({ cluster }, context()))).manifest.id;
   const targetOf = ([from, to]: [string, string]) => {
     const backup = (id: string) => ({
-      source: { kind: 'backup', vault: cluster.vault, id } as const,
+      source: { kind: 'backup', backupFolder: cluster.backupFolder, id } as const,
     });
     return { cluster, from: backup(from), to: backup(to) };
   };
@@ -186,7 +186,7 @@ describe('Consul: undo', function () {
     operations = createOperations({ activities, state, by: 'test', env: {} });
     cli = new CliWorkspace(join(folder, 'cli'), { TOKEN: MASTER_TOKEN });
     prod = { system: 'consul', address, token: { env: 'TOKEN' } };
-    await cli.configure({ prod: { ...prod, vault: cluster.vault } });
+    await cli.configure({ prod: { ...prod, backupFolder: cluster.backupFolder } });
   });
 
   after(async () => {

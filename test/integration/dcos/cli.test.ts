@@ -84,7 +84,7 @@ describe('The command line against the mock of DC/OS', function () {
     assert.match(err, /Marathon restarts/);
     assert.match(err, /Running tasks continue/);
     assert.match(err, /Covers: Only Marathon’s state/);
-    assert.deepEqual(await at.vaultFiles(), []);
+    assert.deepEqual(await at.backupFolderFiles(), []);
 
     const list = async (...args: string[]) =>
       hostedOutputSchemas.list
@@ -189,12 +189,14 @@ describe('The command line against the mock of DC/OS', function () {
     assert.ok(!err.includes('a wrong password'));
   });
 
-  it('exports Marathon’s groups into the vault, and compares them with the live ones', async () => {
+  it('exports Marathon’s groups into the backup folder, and compares them with the live ones', async () => {
     const made = await call(['create', 'prod', '--mode', 'export', '--label', 'groups']);
     assert.match(made.out, /^Exported "prod"/);
     assert.equal(count(CREATE), 0);
-    const [file = ''] = (await at.vaultFiles()).filter((name) => name.endsWith('.marathon.json'));
-    assert.ok(file, 'no export lies in the vault');
+    const [file = ''] = (await at.backupFolderFiles()).filter((name) =>
+      name.endsWith('.marathon.json'),
+    );
+    assert.ok(file, 'no export lies in the backup folder');
     const { backups } = outputSchemas.list.parse(await json(['list', 'prod']));
     const id = backups[0]?.manifest.id ?? '';
     await call(['verify', id]);

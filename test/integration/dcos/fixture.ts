@@ -20,10 +20,10 @@ import { expectHosted, expectHostedPlan } from '../../support/expectResult';
 /** Long enough for a slow machine. */
 const IDLE_TIMEOUT_SECONDS = 20;
 
-/** A mock DC/OS, a vault, an activity log, and the operations as callers use them. */
+/** A mock DC/OS, a backup folder, an activity log, and the operations as callers use them. */
 export class DcosFixture {
   readonly operations: Operations;
-  readonly vault: string;
+  readonly backupFolder: string;
   /** All reported phases, log lines and errors. */
   readonly reported: string[] = [];
 
@@ -32,7 +32,7 @@ export class DcosFixture {
     readonly folder: string,
     env: Record<string, string>,
   ) {
-    this.vault = join(folder, 'vault');
+    this.backupFolder = join(folder, 'vault');
     this.operations = createOperations({
       activities: join(folder, 'activities'),
       by: 'test',
@@ -59,10 +59,16 @@ export class DcosFixture {
     const { address } = this.server;
     const { timeouts, ...more } = fields;
     const limits = { silence: IDLE_TIMEOUT_SECONDS, ...(timeouts as object | undefined) };
-    const entry = { system: 'dcos', address, vault: this.vault, timeouts: limits, ...more };
+    const entry = {
+      system: 'dcos',
+      address,
+      backupFolder: this.backupFolder,
+      timeouts: limits,
+      ...more,
+    };
     const text = JSON.stringify({ clusters: { prod: entry } });
     const file = join(this.folder, 'cluster-backup.jsonc');
-    const parsed = parseConfig(text, file, { systems, defaultVault: this.vault });
+    const parsed = parseConfig(text, file, { systems, defaultBackupFolder: this.backupFolder });
     const [config] = parsed.clusters;
     const system = systemById('dcos');
     if (config === undefined || system === undefined) {
@@ -131,7 +137,7 @@ export class DcosFixture {
     const ref = { id };
     const plan = await this.#heard(this.operations.planHostedRemove({ cluster, ref }, run));
     await this.#heard(
-      this.operations.remove({ cluster, plans: [plan], vault: cluster.vault }, run),
+      this.operations.remove({ cluster, plans: [plan], backupFolder: cluster.backupFolder }, run),
     );
   }
 
@@ -155,7 +161,7 @@ export class DcosFixture {
     await mkdir(this.folder);
   }
 
-  /** Returns all reported text and the content of the activity log, state and vault. */
+  /** Returns all reported text and the content of the activity log, state and backup folder. */
   async traces(): Promise<string> {
     const files = await readdir(this.folder, { recursive: true, withFileTypes: true });
     const texts = files

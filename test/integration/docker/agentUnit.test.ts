@@ -32,7 +32,7 @@ describe('The agent as a service of a real swarm', function () {
       },
       other: {
         system: 'consul',
-        vault: '/srv/backups',
+        backupFolder: '/srv/backups',
         policy: { schedules: [{ interval: '1d', count: 7 }] },
       },
     });

@@ -45,7 +45,7 @@ describe('The program on a server, with the documented commands', function () {
     await writeFile(
       join(top, 'etc/cluster-backup/cluster-backup.jsonc'),
       JSON.stringify({
-        vault: join(top, 'srv/backups'),
+        backupFolder: join(top, 'srv/backups'),
         policy: { schedules: [{ interval: '1h', count: 24 }] },
         clusters: { prod: { system: 'consul', address: consul.address } },
       }),
@@ -135,7 +135,7 @@ describe('The program on a server, with the documented commands', function () {
   it('moves to another machine, with its backups', async () => {
     await ensureDebianPackage('rsync', 'rsync', noLog);
     const was = await sh('cluster-backup list prod --quiet');
-    // Simulates another machine: the old one’s folders are reached by name, and no vault is known yet.
+    // Simulates another machine: the old one’s folders are reached by name, and no backup folder is known yet.
     const script = (await commandsOf('Move to another machine')).replaceAll('old:/', `${top}.old/`);
     const other = { CLUSTER_BACKUP_HOME: join(folder.path, 'other-home') };
     await sh(`mkdir ${top}.old; mv ${top}/etc ${top}/srv ${top}.old/; mkdir ${top}/srv ${top}/etc`);
@@ -153,11 +153,11 @@ describe('The program on a server, with the documented commands', function () {
     assert.match(await sh('cluster-backup list production'), /kept/);
   });
 
-  it('lets several operators use one vault', async () => {
+  it('lets several operators use one backup folder', async () => {
     if (process.getuid?.() !== 0) throw new MissingPart('several users', 'That needs root.');
     const users = [2001, 2002].map((uid) => ({ uid, home: join(folder.path, `home-${uid}`) }));
     const group = 2100;
-    const page = (await commandsOf('Several operators, one vault'))
+    const page = (await commandsOf('Several operators, one backup folder'))
       .replaceAll('/srv/backups', '/srv/shared')
       .replace('operators', String(group));
     await sh(page);
@@ -165,7 +165,7 @@ describe('The program on a server, with the documented commands', function () {
     const cluster = { system: 'consul', address: consul.address };
     await writeFile(
       config,
-      JSON.stringify({ vault: join(top, 'srv/shared'), clusters: { prod: cluster } }),
+      JSON.stringify({ backupFolder: join(top, 'srv/shared'), clusters: { prod: cluster } }),
     );
     const as = ({ uid, home }: (typeof users)[number], command: string) =>
       sh(

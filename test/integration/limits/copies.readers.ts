@@ -10,10 +10,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { CopyStore, Log } from '../../../src/core/ports';
-import { openCopiesAsVault, listCopies } from '../../../src/vault/copies/copyVault';
-import { withCopyTimeouts } from '../../../src/vault/copies/timeouts';
-import { openCopies } from '../../../src/vault/copies/openCopies';
-import { manifestFor } from '../../unit/vault/fixtures';
+import {
+  openCopiesAsBackupFolder,
+  listCopies,
+} from '../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { withCopyTimeouts } from '../../../src/backupFolder/copies/timeouts';
+import { openCopies } from '../../../src/backupFolder/copies/openCopies';
+import { manifestFor } from '../../unit/backupFolder/fixtures';
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
 
@@ -141,7 +144,7 @@ function awsFile(
       oversized: tooLarge,
     },
     async prepare(trial) {
-      const { readAwsSettings } = await import('../../../src/vault/copies/awsSettings');
+      const { readAwsSettings } = await import('../../../src/backupFolder/copies/awsSettings');
       useAwsFolder(trial.folder);
       const path = join(trial.folder, file);
       if (trial.fault === 'endless') await symlink('/dev/zero', path);
@@ -206,10 +209,10 @@ export const readers: Reader[] = [
         read: (name) =>
           Promise.resolve(Readable.from(faulty(texts.get(name) ?? Buffer.of(), trial, 4 << 20))),
       };
-      const vault = openCopiesAsVault(mock, 's3://box', log);
+      const backupFolder = openCopiesAsBackupFolder(mock, 's3://box', log);
       return async () => {
-        const { length } = await vault.list();
-        const [problem] = vault.problems();
+        const { length } = await backupFolder.list();
+        const [problem] = backupFolder.problems();
         if (problem !== undefined) throw fromErrorInfo(problem.error);
         return `${length} copies`;
       };
@@ -236,12 +239,12 @@ export const readers: Reader[] = [
           response.writeHead(200, { 'content-length': content.length, connection: 'close' });
         return faulty(trial.fault === 'slow' ? content.subarray(0, 9) : content, trial, 1);
       });
-      const vault = openCopiesAsVault(store, 's3://box', log);
-      const backups = await vault.list();
+      const backupFolder = openCopiesAsBackupFolder(store, 's3://box', log);
+      const backups = await backupFolder.list();
       return async () => {
         let bytes = 0;
         for (const backup of backups) {
-          for await (const chunk of (await vault.read(backup)) as AsyncIterable<Buffer>)
+          for await (const chunk of (await backupFolder.read(backup)) as AsyncIterable<Buffer>)
             bytes += chunk.length;
         }
         return `${bytes} bytes`;
@@ -292,7 +295,7 @@ export const readers: Reader[] = [
     usual: '1,000 files',
     timeFactor: 600,
     expected: {
-      truncated: /^vault.\w+: Listing copies/,
+      truncated: /^backup folder.\w+: Listing copies/,
       endless: /^copies.incompleteList: .* more than 128 MiB of file names/,
       slow: SILENT,
       duplicated: /^read: 1000 files/,

@@ -12,7 +12,7 @@ import { readConfigFile } from '../../../src/app/config/configFiles';
 import { readEnvironmentSecret } from '../../../src/app/config/environmentSecret';
 import { readKeyFile } from '../../../src/app/config/resolvedCluster';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
-import { openKnownVaults } from '../../../src/app/state/knownVaults';
+import { openKnownBackupFolders } from '../../../src/app/state/knownBackupFolders';
 import { ListingBuilder } from '../../../src/core/index/listing';
 import { encryptIndex, decryptIndex } from '../../../src/core/index/encryptedIndex';
 import { IndexTable } from '../../../src/core/index/table';
@@ -26,9 +26,9 @@ import {
   readCurrentContext,
   readBundleHost,
 } from '../../../src/systems/shared/docker/engine/dockerFiles';
-import { openFolderVault } from '../../../src/vault/folderVault';
-import { readIndexFile } from '../../../src/vault/indexFile';
-import { enforceMinimumRate } from '../../../src/vault/reader';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
+import { readIndexFile } from '../../../src/backupFolder/indexFile';
+import { enforceMinimumRate } from '../../../src/backupFolder/reader';
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
 
@@ -225,8 +225,8 @@ export const readers: Reader[] = [
     },
   },
   {
-    name: 'list of known vaults',
-    usual: '50 vaults',
+    name: 'list of known backup folders',
+    usual: '50 backup folders',
     timeFactor: 50,
     expected: {
       truncated: /: 0$/,
@@ -237,9 +237,13 @@ export const readers: Reader[] = [
     },
     async prepare(trial) {
       const name = createHash('sha256').update('/vault').digest('hex').slice(0, 16);
-      const known = { version: 1, folder: '/vault', vaults: times(50 * trial.scale, String) };
+      const known = {
+        version: 1,
+        folder: '/vault',
+        backupFolders: times(50 * trial.scale, String),
+      };
       await faultyFile(trial, `vaults/${name}.json`, JSON.stringify(known));
-      return async () => `${(await openKnownVaults(trial.folder).ids('/vault')).length}`;
+      return async () => `${(await openKnownBackupFolders(trial.folder).ids('/vault')).length}`;
     },
   },
   {
@@ -270,7 +274,7 @@ export const readers: Reader[] = [
     },
   },
   {
-    name: 'manifests of a vault',
+    name: 'manifests of a backup folder',
     usual: '150 backups',
     timeFactor: 1000,
     expected: {
@@ -286,9 +290,9 @@ export const readers: Reader[] = [
         await writeFile(join(trial.folder, 'prod', `${file}.manifest.json`), manifestOf(file));
       }
       if (trial.fault === 'slow') slowShare(trial, 'opendir');
-      const vault = openFolderVault({ folder: trial.folder, clock });
+      const backupFolder = openBackupFolder({ folder: trial.folder, clock });
       return async () =>
-        `${(await vault.list()).length} backups; ${vault.problems()[0]?.error.message ?? ''}`;
+        `${(await backupFolder.list()).length} backups; ${backupFolder.problems()[0]?.error.message ?? ''}`;
     },
   },
   {

@@ -6,7 +6,7 @@ import { agentErrors } from '../../../src/core/agent/clusterProblem';
 import { coreErrors } from '../../../src/core/errors';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { expectStored } from '../../support/expectResult';
 import { assertFails } from '../../unit/core/mocks';
@@ -33,7 +33,7 @@ describe('an operation with callbacks', function () {
   });
 
   const clock = { now: () => new Date() };
-  const vault = () => openFolderVault({ folder: place.vault, clock });
+  const backupFolder = () => openBackupFolder({ folder: place.backupFolder, clock });
   const run = async (since: Date, before: (signal: AbortSignal) => Promise<void>) => ({
     cluster: await clusterAt(place, consul.address),
     schedule: '1d',
@@ -46,8 +46,8 @@ describe('an operation with callbacks', function () {
     const calls: string[] = [];
     const before = (name: string) => async () => {
       calls.push(name);
-      await assertFails(vault().lock('prod', 'test'), 'vault.locked');
-      assert.deepEqual(await vault().list('prod'), []);
+      await assertFails(backupFolder().lock('prod', 'test'), 'vault.locked');
+      assert.deepEqual(await backupFolder().list('prod'), []);
     };
     const windows = [client, other].map(async (one, index) =>
       one.call('scheduledBackup', await run(since, before(String(index))), { own: true }),
@@ -57,7 +57,7 @@ describe('an operation with callbacks', function () {
     assert.deepEqual(calls, [String(made.indexOf(true))]);
     assert.equal(await client.call('scheduledBackup', await run(since, before('late'))), undefined);
     assert.equal(calls.length, 1);
-    assert.equal((await vault().list('prod')).length, 1);
+    assert.equal((await backupFolder().list('prod')).length, 1);
   });
 
   it('makes no backup if the before callback fails, and reports that error', async () => {
@@ -68,8 +68,8 @@ describe('an operation with callbacks', function () {
       'agent.hookFailed',
       /exit code 7/,
     );
-    assert.deepEqual(await vault().list('prod'), []);
-    await (await vault().lock('prod', 'test')).release();
+    assert.deepEqual(await backupFolder().list('prod'), []);
+    await (await backupFolder().lock('prod', 'test')).release();
   });
 
   it('waits for the before callback to end when it is cancelled', async () => {
@@ -86,7 +86,7 @@ describe('an operation with callbacks', function () {
     const cancelled = client.call('scheduledBackup', await run(new Date(), before), options);
     await assertFails(cancelled, 'core.cancelled');
     assert.ok(hasEnded, 'what comes after it must not meet it');
-    assert.deepEqual(await vault().list('prod'), []);
+    assert.deepEqual(await backupFolder().list('prod'), []);
   });
 
   it('moves the files of a deleted backup to the trash through a callback', async () => {
@@ -95,12 +95,16 @@ describe('an operation with callbacks', function () {
       client.call('backup', { cluster, origin: { kind: 'manual' } }, { own: true }),
     );
     const remove = (discard: (path: string) => Promise<void>) =>
-      client.call('remove', { plans: [{ backup, items: [] }], vault: place.vault, discard });
+      client.call('remove', {
+        plans: [{ backup, items: [] }],
+        backupFolder: place.backupFolder,
+        discard,
+      });
     await assertFails(
       remove(() => Promise.reject(new Error('The trash is full.'))),
       'vault.notRemoved',
     );
-    assert.equal((await vault().list('prod')).length, 1);
+    assert.equal((await backupFolder().list('prod')).length, 1);
     const trash: string[] = [];
     await remove(async (path) => {
       trash.push(basename(path));
@@ -108,6 +112,6 @@ describe('an operation with callbacks', function () {
     });
     const { file } = backup.manifest;
     assert.deepEqual(trash, [file, `${file}.manifest.json`]);
-    assert.deepEqual(await vault().list('prod'), []);
+    assert.deepEqual(await backupFolder().list('prod'), []);
   });
 });

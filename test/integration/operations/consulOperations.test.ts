@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { Backup, Verification } from '../../../src/core/model';
 import type { ProgressUpdate, SnapshotReport } from '../../../src/core/ports';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { startFaultProxy } from '../../support/faultProxy';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
@@ -43,15 +43,16 @@ describe('an operation on a real Consul', function () {
     await place.remove();
   });
 
-  const list = () => openFolderVault(vaultOptions(place.vault, silentLog)).list('prod');
-  const files = () => readdir(join(place.vault, 'prod')).catch((): string[] => []);
+  const list = () =>
+    openBackupFolder(backupFolderOptions(place.backupFolder, silentLog)).list('prod');
+  const files = () => readdir(join(place.backupFolder, 'prod')).catch((): string[] => []);
   const codeOf = (promise: Promise<unknown>): Promise<string> =>
     promise.then(
       () => 'no error',
       (error: unknown) => toErrorInfo(error).code,
     );
   const source = (backup: Backup) =>
-    ({ kind: 'backup', vault: place.vault, id: backup.manifest.id }) as const;
+    ({ kind: 'backup', backupFolder: place.backupFolder, id: backup.manifest.id }) as const;
 
   it('backs up, verifies while writing, and makes the file readable only by its owner', async () => {
     const updates: ProgressUpdate[] = [];
@@ -266,22 +267,28 @@ describe('an operation on a real Consul', function () {
     const backup = await expectStored(
       client.call('backup', { cluster, origin: manual }, { own: true }),
     );
-    const folder = join(place.vault, 'prod');
+    const folder = join(place.backupFolder, 'prod');
     const clusters = [{ name: 'prod', system: 'consul' }];
     // Starts the worker before creating the files. On a busy machine, its start takes as long as a file needs to
     // settle.
-    await client.call('cleanUpVault', { vault: place.vault, clusters });
+    await client.call('cleanUpBackupFolder', { backupFolder: place.backupFolder, clusters });
     const bytes = await readFile(backup.path);
-    const dropped = [join(place.vault, 'by-hand.snap'), join(folder, 'half.snap')] as const;
+    const dropped = [join(place.backupFolder, 'by-hand.snap'), join(folder, 'half.snap')] as const;
     await copyFile(backup.path, dropped[0]);
     await writeFile(dropped[1], bytes.subarray(0, bytes.length / 2));
     const soon = new Date(Date.now() + 1_900);
     for (const file of dropped) await utimes(file, soon, soon);
 
-    const early = await client.call('cleanUpVault', { vault: place.vault, clusters });
+    const early = await client.call('cleanUpBackupFolder', {
+      backupFolder: place.backupFolder,
+      clusters,
+    });
     assert.deepEqual(early.adopted, [], 'a file that may still be copied is left alone');
     await sleep(4_500);
-    const { adopted } = await client.call('cleanUpVault', { vault: place.vault, clusters });
+    const { adopted } = await client.call('cleanUpBackupFolder', {
+      backupFolder: place.backupFolder,
+      clusters,
+    });
     assert.deepEqual(adopted.map((p) => basename(p)).sort(), ['by-hand.snap', 'half.snap']);
     const all = await list();
     const by = (name: string) => all.find((b) => b.manifest.file === name)?.manifest;
@@ -289,7 +296,10 @@ describe('an operation on a real Consul', function () {
     assert.equal(by('by-hand.snap')?.origin.kind, 'adopted');
     assert.equal(by('by-hand.snap')?.snapshot?.id, backup.manifest.snapshot?.id);
     assert.equal(by('half.snap')?.verification?.result, 'damaged');
-    const again = await client.call('cleanUpVault', { vault: place.vault, clusters });
+    const again = await client.call('cleanUpBackupFolder', {
+      backupFolder: place.backupFolder,
+      clusters,
+    });
     assert.deepEqual(again.adopted, []);
   });
 
@@ -299,7 +309,7 @@ describe('an operation on a real Consul', function () {
       client.call('backup', { cluster, origin: manual }, { own: true }),
     );
     const to = join(place.folder, 'out.snap');
-    const params = { vault: place.vault, id: backup.manifest.id, to };
+    const params = { backupFolder: place.backupFolder, id: backup.manifest.id, to };
     await client.call('exportBackup', params);
     assert.deepEqual(await readFile(to), await readFile(backup.path));
     await writeFile(backup.path, 'something else');

@@ -4,10 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createOperations } from '../../../src/app/operations';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
 import { context } from '../consul/support';
@@ -55,10 +55,10 @@ describe('an operation killed at any step', function () {
 
   /** Returns the state after the cleanup at the next start. */
   async function afterwards() {
-    const vault = openFolderVault(vaultOptions(place.vault, silentLog));
-    await vault.cleanUp();
-    const backups = await vault.list('prod');
-    const files = await readdir(join(place.vault, 'prod')).catch((): string[] => []);
+    const backupFolder = openBackupFolder(backupFolderOptions(place.backupFolder, silentLog));
+    await backupFolder.cleanUp();
+    const backups = await backupFolder.list('prod');
+    const files = await readdir(join(place.backupFolder, 'prod')).catch((): string[] => []);
     const { activities, folder } = place;
     const operations = createOperations({
       activities,
@@ -67,7 +67,11 @@ describe('an operation killed at any step', function () {
       env: {},
     });
     for (const backup of backups) {
-      const source = { kind: 'backup', vault: place.vault, id: backup.manifest.id } as const;
+      const source = {
+        kind: 'backup',
+        backupFolder: place.backupFolder,
+        id: backup.manifest.id,
+      } as const;
       const { verification } = await operations.verify({ source, decryption: {} }, context());
       assert.equal(verification.result, 'ok', 'what is listed is whole');
     }
@@ -75,7 +79,7 @@ describe('an operation killed at any step', function () {
       (f) => /\.snap$/.test(f) && !backups.some((b) => b.manifest.file === f),
     );
     return {
-      vault,
+      backupFolder,
       backups,
       findUnmanagedFiles: strays,
       partial: files.filter((f) => f.endsWith('.partial')),
@@ -128,15 +132,15 @@ describe('an operation killed at any step', function () {
     for (let step = 1; ; step++) {
       assert.ok(step < MOST_STEPS, 'the steps come to an end');
       const done = await runUntil(place, '', 'take', step);
-      const vault = openFolderVault(vaultOptions(place.vault, silentLog));
-      await vault.cleanUp();
-      const files = await readdir(join(place.vault, 'prod'));
+      const backupFolder = openBackupFolder(backupFolderOptions(place.backupFolder, silentLog));
+      await backupFolder.cleanUp();
+      const files = await readdir(join(place.backupFolder, 'prod'));
       seen.add(files.filter((file) => file.startsWith('large')).join());
       if (!files.includes('large.snap')) continue;
-      assert.deepEqual(await readFile(join(place.vault, 'prod', 'large.snap')), large);
+      assert.deepEqual(await readFile(join(place.backupFolder, 'prod', 'large.snap')), large);
       if (done) break;
-      // Not a backup yet. The next scan of the vault would import it.
-      await rm(join(place.vault, 'prod', 'large.snap'));
+      // Not a backup yet. The next scan of the backup folder would import it.
+      await rm(join(place.backupFolder, 'prod', 'large.snap'));
     }
     assert.deepEqual([...seen], ['', 'large.snap', 'large.snap,large.snap.manifest.json']);
   });
@@ -157,13 +161,13 @@ describe('an operation killed at any step', function () {
       await consul.waitForLeader();
       assert.equal((await consul.request('GET', '/v1/kv/a')).status, 200, `step ${step}`);
       if ((await consul.request('GET', '/v1/kv/late')).status === 404) restored++;
-      const { vault, backups, partial } = await afterwards();
+      const { backupFolder, backups, partial } = await afterwards();
       assert.deepEqual(partial, []);
       // Keeps only the first backup, because the newest one is restored.
       for (const { manifest } of backups) {
         if (manifest.id !== first.manifest.id) {
           assert.equal(manifest.origin.kind, 'safety');
-          await vault.remove(manifest.id);
+          await backupFolder.remove(manifest.id);
         }
       }
       if (done) break;

@@ -27,7 +27,7 @@ describe('A file that is imported into a backup folder', () => {
 
   const take = (progress: RunContext['progress'], { signal } = new AbortController()) =>
     operations.importFile(
-      { vault: place.vault, cluster: { name: 'prod', system: 'consul' }, path },
+      { backupFolder: place.backupFolder, cluster: { name: 'prod', system: 'consul' }, path },
       { signal, progress, log: silentLog, clock: { now: () => new Date() } },
     );
   const codeOf = (taking: Promise<unknown>) =>
@@ -35,7 +35,7 @@ describe('A file that is imported into a backup folder', () => {
       () => 'no error',
       (error: unknown) => toErrorInfo(error).code,
     );
-  const files = () => readdir(join(place.vault, 'prod'));
+  const files = () => readdir(join(place.backupFolder, 'prod'));
 
   it('becomes a backup of that cluster at once, and never replaces another backup', async () => {
     await copyFile(STORED, path);

@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import type { RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../programs/folders';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { createTestFolders, silentLog } from './support';
 import type { TestFolders } from './support';
 
@@ -30,8 +30,8 @@ describe('A snapshot in the backup folder that another program overwrites each n
 
   beforeEach(async () => {
     place = await createTestFolders();
-    await cp(STORED, place.vault, { recursive: true, preserveTimestamps: true });
-    latest = join(place.vault, 'prod/latest.snap');
+    await cp(STORED, place.backupFolder, { recursive: true, preserveTimestamps: true });
+    latest = join(place.backupFolder, 'prod/latest.snap');
     const { activities, folder } = place;
     operations = createOperations({ activities, state: `${folder}/state`, by: 'test', env: {} });
     const [nightly] = (await listed()).filter(({ manifest }) => manifest.label === 'nightly');
@@ -39,24 +39,28 @@ describe('A snapshot in the backup folder that another program overwrites each n
   });
   afterEach(() => place.remove());
 
-  const listed = () => openFolderVault(vaultOptions(place.vault, silentLog)).list('prod');
+  const listed = () =>
+    openBackupFolder(backupFolderOptions(place.backupFolder, silentLog)).list('prod');
   const dropped = async () => {
     const found = (await listed()).find(({ path }) => path === latest);
     assert.ok(found);
     return found.manifest;
   };
   const tidy = () =>
-    operations.cleanUpVault(
-      { vault: place.vault, clusters: [{ name: 'prod', system: 'consul' }] },
+    operations.cleanUpBackupFolder(
+      { backupFolder: place.backupFolder, clusters: [{ name: 'prod', system: 'consul' }] },
       context,
     );
 
   it('becomes a new backup, with a note about the backup it replaced', async () => {
     const before = await dropped();
-    await openFolderVault(vaultOptions(place.vault, silentLog)).update(before.id, (manifest) => ({
-      ...manifest,
-      pin: true,
-    }));
+    await openBackupFolder(backupFolderOptions(place.backupFolder, silentLog)).update(
+      before.id,
+      (manifest) => ({
+        ...manifest,
+        pin: true,
+      }),
+    );
     await copyFile(other, latest);
     assert.equal((await dropped()).verification, undefined, 'nothing is known of it yet');
     await delay(SETTLE_MS);
@@ -73,7 +77,7 @@ describe('A snapshot in the backup folder that another program overwrites each n
     const { id } = await dropped();
     await copyFile(other, latest);
     await delay(SETTLE_MS);
-    const source = { kind: 'backup', vault: place.vault, id } as const;
+    const source = { kind: 'backup', backupFolder: place.backupFolder, id } as const;
     const { verification } = await operations.verify({ source, decryption: {} }, context);
     assert.equal(verification.result, 'ok');
     assert.equal((await dropped()).verification?.result, 'ok');

@@ -2,16 +2,16 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as openpgp from 'openpgp';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { prune } from '../../../src/core/operations/prune/prune';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
 import { runChild } from '../../support/crash/child';
 import { coreContext, assertFails } from '../../unit/core/mocks';
-import { temporaryVault, writeBackup } from '../../unit/vault/fixtures';
+import { temporaryBackupFolder, writeBackup } from '../../unit/backupFolder/fixtures';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
 import type { TestFolders } from './support';
 import { expectStored } from '../../support/expectResult';
@@ -23,13 +23,14 @@ describe('a prune killed at any step', function () {
     const policy = { manualCount: 2 };
     for (let step = 1; ; step++) {
       assert.ok(step < 40, 'the steps come to an end');
-      const { vault, folder, remove } = await temporaryVault();
+      const { backupFolder, folder, remove } = await temporaryBackupFolder();
       try {
         const ids: string[] = [];
         for (let age = 5; age > 0; age--) {
           const created = new Date(Date.now() - age * 3_600_000);
-          const { id } = (await writeBackup(vault, Buffer.from(`${age}`), { created })).manifest;
-          await vault.update(id, (manifest) => ({
+          const { id } = (await writeBackup(backupFolder, Buffer.from(`${age}`), { created }))
+            .manifest;
+          await backupFolder.update(id, (manifest) => ({
             ...manifest,
             verification: { at: created.toISOString(), by: '0', result: 'ok' },
           }));
@@ -38,12 +39,12 @@ describe('a prune killed at any step', function () {
         const child = await runChild(folder, 'prune', step, 2);
         const isDone = child.signal === null;
         assert.equal(isDone ? child.code : child.signal, isDone ? 0 : 'SIGKILL', child.errors);
-        await vault.cleanUp();
-        const left = (await vault.list('prod')).map(({ manifest }) => manifest.id).reverse();
+        await backupFolder.cleanUp();
+        const left = (await backupFolder.list('prod')).map(({ manifest }) => manifest.id).reverse();
         // The oldest backups were deleted first, and none that should be kept.
         assert.deepEqual(left, ids.slice(ids.length - left.length), `step ${step}`);
         assert.ok(left.length >= 2, `step ${step}`);
-        const { removed } = await prune({ vault, cluster: 'prod', policy }, coreContext());
+        const { removed } = await prune({ backupFolder, cluster: 'prod', policy }, coreContext());
         assert.equal(removed.length, left.length - 2);
         const files = (await readdir(join(folder, 'prod'))).filter((name) => !name.startsWith('.'));
         assert.equal(files.length, 4, `step ${step}: ${files.join(' ')}`);
@@ -75,7 +76,7 @@ describe('a policy on a real Consul', function () {
     await place.remove();
   });
 
-  const vault = () => openFolderVault(vaultOptions(place.vault, silentLog));
+  const backupFolder = () => openBackupFolder(backupFolderOptions(place.backupFolder, silentLog));
   const activities = () =>
     openActivityFolder({ folder: place.activities, clock: { now: () => new Date() } }).list();
   const run = async (since: Date) => ({
@@ -97,7 +98,7 @@ describe('a policy on a real Consul', function () {
       }
     }
     assert.equal(await client.call('scheduledBackup', await run(since)), undefined);
-    const backups = await vault().list('prod');
+    const backups = await backupFolder().list('prod');
     assert.equal(backups.length, 1);
     assert.deepEqual(backups[0]?.manifest.origin, { kind: 'schedule', schedule: '1d' });
     const kinds = (await activities()).map(({ kind, state, scheduled, subject }) => [
@@ -118,7 +119,7 @@ describe('a policy on a real Consul', function () {
     for (let n = 0; n < 3; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
     }
-    const where = { vault: place.vault, cluster: 'prod', policy: { manualCount: 1 } };
+    const where = { backupFolder: place.backupFolder, cluster: 'prod', policy: { manualCount: 1 } };
     const plan = await client.call('planPrune', where);
     assert.equal(plan.items.filter(({ keep }) => !keep).length, 2);
     assert.equal((await client.call('prune', { ...where, plan })).removed.length, 2);
@@ -128,7 +129,10 @@ describe('a policy on a real Consul', function () {
       prunes.map(({ state, subject }) => [state, subject]),
       [['done', '2 backups']],
     );
-    const known = await client.call('policyBackups', { vault: place.vault, cluster: 'prod' });
+    const known = await client.call('policyBackups', {
+      backupFolder: place.backupFolder,
+      cluster: 'prod',
+    });
     assert.deepEqual(
       known.map(({ check, scheduled }) => [check, scheduled]),
       [['ok', false]],
@@ -140,9 +144,9 @@ describe('a policy on a real Consul', function () {
     for (let n = 0; n < 3; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
     }
-    const [newest] = await vault().list('prod');
-    await vault().update(newest?.manifest.id ?? '', ({ verification: _, ...rest }) => rest);
-    const where = { vault: place.vault, cluster: 'prod', policy: { maxBackups: 1 } };
+    const [newest] = await backupFolder().list('prod');
+    await backupFolder().update(newest?.manifest.id ?? '', ({ verification: _, ...rest }) => rest);
+    const where = { backupFolder: place.backupFolder, cluster: 'prod', policy: { maxBackups: 1 } };
     const { removed, stopped } = await client.call('prune', where);
     assert.deepEqual([removed, stopped?.code], [[], 'newestUnverified']);
     const [told] = await activities();
@@ -163,8 +167,8 @@ describe('a policy on a real Consul', function () {
     for (let n = 0; n < 2; n++) {
       await client.call('backup', { cluster, origin: { kind: 'manual' } });
     }
-    const working = await vault().lock('prod', 'backup');
-    const where = { vault: place.vault, cluster: 'prod', policy: { manualCount: 1 } };
+    const working = await backupFolder().lock('prod', 'backup');
+    const where = { backupFolder: place.backupFolder, cluster: 'prod', policy: { manualCount: 1 } };
     await assertFails(client.call('prune', where), 'vault.locked');
     await working.release();
     assert.ok((await activities()).every(({ kind }) => kind === 'backup'));
@@ -177,7 +181,7 @@ describe('a policy on a real Consul', function () {
       client.call('backup', { cluster, origin: { kind: 'manual' } }),
     );
     const check = {
-      vault: place.vault,
+      backupFolder: place.backupFolder,
       cluster: 'prod',
       id: manifest.id,
       decryption: {},
@@ -190,7 +194,7 @@ describe('a policy on a real Consul', function () {
     assert.deepEqual([damaged?.state, whole?.state], ['failed', 'done']);
     assert.match(damaged?.error?.code ?? '', /^(snapshot|verify)\./);
     assert.equal(damaged?.backupId, manifest.id);
-    assert.equal((await vault().get(manifest.id))?.manifest.verification?.result, 'damaged');
+    assert.equal((await backupFolder().get(manifest.id))?.manifest.verification?.result, 'damaged');
   });
 
   it('verifies the stored bytes if the private key is not available', async () => {
@@ -205,7 +209,12 @@ describe('a policy on a real Consul', function () {
     );
     assert.equal(manifest.encryption.kind, 'openpgp');
     const { decryption } = cluster;
-    const check = { vault: place.vault, cluster: 'prod', id: manifest.id, decryption };
+    const check = {
+      backupFolder: place.backupFolder,
+      cluster: 'prod',
+      id: manifest.id,
+      decryption,
+    };
     const found = await client.call('scheduledCheck', check);
     assert.deepEqual([found?.result, found?.of], ['ok', 'stored']);
     const bytes = await readFile(path);

@@ -18,17 +18,17 @@ export const silentLog: Log = {
 
 export interface TestFolders {
   folder: string;
-  vault: string;
+  backupFolder: string;
   activities: string;
   remove(): Promise<void>;
 }
 
-/** Creates a temporary folder for a vault and an activity log. */
+/** Creates a temporary folder for a backup folder and an activity log. */
 export async function createTestFolders(): Promise<TestFolders> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-operations-'));
   return {
     folder,
-    vault: join(folder, 'vault'),
+    backupFolder: join(folder, 'vault'),
     activities: join(folder, 'activities'),
     remove: () => rm(folder, { recursive: true, force: true }),
   };
@@ -51,10 +51,10 @@ export async function clusterAt(
   secrets: Record<string, string> = {},
   name = 'prod',
 ): Promise<ResolvedCluster> {
-  const entry = { system: 'consul', address, vault: place.vault, ...fields };
+  const entry = { system: 'consul', address, backupFolder: place.backupFolder, ...fields };
   const text = JSON.stringify({ clusters: { [name]: entry } });
   const file = join(place.folder, 'cluster-backup.jsonc');
-  const parsed = parseConfig(text, file, { systems, defaultVault: place.vault });
+  const parsed = parseConfig(text, file, { systems, defaultBackupFolder: place.backupFolder });
   const [config] = parsed.clusters;
   const system = systemById('consul');
   if (config === undefined || system === undefined)

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import { vaultOptions } from '../../../src/app/vaultOptions';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { Verification } from '../../../src/core/model';
 import type { ArchiveFindings } from '../../../src/systems/swarm/sheet';
 import type { RunContext } from '../../../src/core/ports';
@@ -119,7 +119,7 @@ describe('swarm backups in the operations', function () {
   });
 
   it('are imported and verified in their own format', async () => {
-    const folder = join(place.vault, 'prod');
+    const folder = join(place.backupFolder, 'prod');
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, 'dropped.swarm.tar'), archive);
     const snap = join(folder, 'dropped.snap');
@@ -133,9 +133,14 @@ describe('swarm backups in the operations', function () {
     // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'swarm' }];
-    const { adopted } = await operations.cleanUpVault({ vault: place.vault, clusters }, context);
+    const { adopted } = await operations.cleanUpBackupFolder(
+      { backupFolder: place.backupFolder, clusters },
+      context,
+    );
     assert.equal(adopted.length, 2);
-    const backups = await openFolderVault(vaultOptions(place.vault, silentLog)).list();
+    const backups = await openBackupFolder(
+      backupFolderOptions(place.backupFolder, silentLog),
+    ).list();
     assert.deepEqual(
       backups.map(({ manifest: m }) => [m.file, m.format, m.verification?.result]).sort(),
       [
@@ -144,7 +149,7 @@ describe('swarm backups in the operations', function () {
       ],
     );
     const id = backups.find(({ manifest }) => manifest.format === 'swarm')?.manifest.id ?? '';
-    const source = { kind: 'backup' as const, vault: place.vault, id };
+    const source = { kind: 'backup' as const, backupFolder: place.backupFolder, id };
     const { verification, report } = await operations.verify({ source, decryption: {} }, context);
     assert.equal(verification.result, 'ok');
     assert.equal(report.counts['Volume'], 2);

@@ -7,11 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import type { Manifest, Verification } from '../../../src/core/model';
 import type { RunContext, SnapshotReport } from '../../../src/core/ports';
 import { ensureGpg } from '../../programs/tools/gpg';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { UcpCertificate, UcpRule, UcpVolume } from '../../../src/systems/ucp/archive/layout';
 import { smallCluster, swarmArchive, tarWith } from '../../support/snapshots/swarm';
 import { ucpArchive, ucpMembers } from '../../support/snapshots/ucp';
@@ -153,7 +153,7 @@ describe('UCP and MKE backup files', function () {
   });
 
   it('are imported from the backup folder, and other files are ignored', async () => {
-    const folder = join(place.vault, 'prod');
+    const folder = join(place.backupFolder, 'prod');
     await mkdir(folder, { recursive: true });
     for (const [name, bytes] of stored) await writeFile(join(folder, name), bytes);
     const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
@@ -162,9 +162,14 @@ describe('UCP and MKE backup files', function () {
     // Waits, because a file that just changed may still be being copied.
     await sleep(2_500);
     const clusters = [{ name: 'prod', system: 'ucp' }];
-    const { adopted } = await operations.cleanUpVault({ vault: place.vault, clusters }, context);
+    const { adopted } = await operations.cleanUpBackupFolder(
+      { backupFolder: place.backupFolder, clusters },
+      context,
+    );
     assert.equal(adopted.length, stored.size);
-    const backups = await openFolderVault(vaultOptions(place.vault, silentLog)).list();
+    const backups = await openBackupFolder(
+      backupFolderOptions(place.backupFolder, silentLog),
+    ).list();
     const shown = backups.map(({ manifest: m }) =>
       [m.file, m.format, m.system.kind, m.encryption.kind, m.verification?.result].join(' '),
     );
@@ -172,7 +177,7 @@ describe('UCP and MKE backup files', function () {
       ([name, bytes]) => `${name} ucp ucp ${bytes === archive ? 'none ok' : 'passphrase '}`,
     );
     assert.deepEqual(shown.sort(), expected.sort());
-    // A vault's file that is opened by path uses the manifest next to it.
+    // A backup folder's file that is opened by path uses the manifest next to it.
     const path = join(folder, 'plain.tar');
     const { manifest } = await openPath(path);
     assert.deepEqual([manifest?.cluster, manifest?.origin.kind], ['prod', 'adopted']);
@@ -181,12 +186,15 @@ describe('UCP and MKE backup files', function () {
   });
 
   it('take product, version and origin from the manifest', async () => {
-    const vault = join(place.folder, 'kept');
-    const path = join(vault, 'prod', 'a.ucp.tar');
-    await mkdir(join(vault, 'prod'), { recursive: true });
+    const backupFolder = join(place.folder, 'kept');
+    const path = join(backupFolder, 'prod', 'a.ucp.tar');
+    await mkdir(join(backupFolder, 'prod'), { recursive: true });
     await writeFile(path, archive);
     await sleep(2_500);
-    await operations.cleanUpVault({ vault, clusters: [{ name: 'prod', system: 'ucp' }] }, context);
+    await operations.cleanUpBackupFolder(
+      { backupFolder, clusters: [{ name: 'prod', system: 'ucp' }] },
+      context,
+    );
     const beside = `${path}.manifest.json`;
     const told = {
       ...(JSON.parse(await readFile(beside, 'utf8')) as object),

@@ -17,7 +17,7 @@ import type { TestFolders } from '../operations/support';
 /** The last installation on each engine. */
 const installed = new WeakMap<RunningEngine, string>();
 
-/** An engine with the mock UCP, and a vault. */
+/** An engine with the mock UCP, and a backup folder. */
 export class UcpFixture {
   readonly operations: Operations;
   readonly #opened: WholeAdapter[] = [];
@@ -60,12 +60,12 @@ export class UcpFixture {
   cluster(
     fields: Record<string, unknown> = {},
     encryption: EncryptionRequest = { kind: 'none' },
-    vault = this.place.vault,
+    backupFolder = this.place.backupFolder,
   ): ResolvedCluster {
     const passphrase = encryption.kind === 'passphrase' ? encryption.passphrase : undefined;
     return {
       connected: this.connected(fields),
-      vault,
+      backupFolder,
       encryption,
       decryption: passphrase === undefined ? {} : { passphrase },
     };
@@ -86,7 +86,7 @@ export class UcpFixture {
     assert.ok(!volumes.includes('ucp-kv-backup'), 'a copy of the store');
     const { stopped } = await this.parts();
     assert.deepEqual(stopped, [], 'stopped containers of UCP');
-    const files = await filesUnder(this.place.vault);
+    const files = await filesUnder(this.place.backupFolder);
     assert.equal(
       files.filter((name) => name.includes('.ucp.tar')).length,
       backups * 2,

@@ -101,7 +101,7 @@ describe('UCP: a backup that is stored on another manager', function () {
     assert.equal(manifest.source?.['node'], other.hostname);
     assert.equal(manifest.source['hostedId'], made.id);
     assert.ok((manifest.notes ?? []).some((note) => note.includes(made.name)));
-    const source = { kind: 'backup', vault: site.vault, id: manifest.id } as const;
+    const source = { kind: 'backup', backupFolder: site.backupFolder, id: manifest.id } as const;
     const decryption = { passphrase: OURS };
     const { verification } = await site.operations.verify({ source, decryption }, context());
     assert.equal(verification.result, 'ok');
@@ -205,8 +205,8 @@ describe('UCP: a backup that is stored on another manager', function () {
       'core.cancelled',
     );
     assert.equal(before.length, server.backups.length);
-    const { removed } = await site.operations.cleanUpVault(
-      { vault: site.vault, clusters: [] },
+    const { removed } = await site.operations.cleanUpBackupFolder(
+      { backupFolder: site.backupFolder, clusters: [] },
       context(),
     );
     assert.deepEqual(removed, []);
@@ -216,7 +216,7 @@ describe('UCP: a backup that is stored on another manager', function () {
     const of = await cluster();
     const made = await make(of);
     await onManager('head -c 50000000 /dev/zero >> "$1/$2"', made.name);
-    const backups = () => vaultFiles(site.vault);
+    const backups = () => backupFolderFiles(site.backupFolder);
     const before = await backups();
     const job = JSON.stringify({ options: site.options, cluster: of, id: made.id });
     const child = spawn(process.execPath, [CHILD, job], { stdio: 'ignore' });
@@ -231,14 +231,17 @@ describe('UCP: a backup that is stored on another manager', function () {
     );
     assert.equal(await leftoverIds(other), '');
     assert.deepEqual(await site.operations.resume({ cluster: of }, context()), []);
-    await site.operations.cleanUpVault({ vault: site.vault, clusters: [] }, context());
+    await site.operations.cleanUpBackupFolder(
+      { backupFolder: site.backupFolder, clusters: [] },
+      context(),
+    );
     assert.deepEqual(await backups(), before);
   });
 });
 
-/** Lists the vault's files, except locks. */
-async function vaultFiles(vault: string): Promise<string[]> {
-  const files = await readdir(vault, { recursive: true, withFileTypes: true });
+/** Lists the backup folder's files, except locks. */
+async function backupFolderFiles(backupFolder: string): Promise<string[]> {
+  const files = await readdir(backupFolder, { recursive: true, withFileTypes: true });
   return files
     .filter(
       (file) => file.isFile() && !/lock/.test(file.name) && !/\/\.[^/]*$/.test(file.parentPath),

@@ -133,7 +133,7 @@ describe('UCP: the backup client for the HTTP API', function () {
     const running = create();
     running.catch(() => undefined);
     await until('it to be begun', () => server.backups.length === 1);
-    // Uses another vault, so that our own lock does not block the backup.
+    // Uses another backup folder, so that our own lock does not block the backup.
     const other = await HostedFixture.make();
     try {
       const of = await other.cluster(entry(), { password: server.admin.password });

@@ -8,14 +8,14 @@ import { resolveCluster } from '../../../src/app/config/resolvedCluster';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
-/** A folder with a vault and an activity log, and the operations as callers use them. */
+/** A folder with a backup folder and an activity log, and the operations as callers use them. */
 export class HostedFixture {
   readonly operations: Operations;
-  readonly vault: string;
+  readonly backupFolder: string;
   readonly options: OperationsOptions;
 
   private constructor(readonly folder: string) {
-    this.vault = join(folder, 'vault');
+    this.backupFolder = join(folder, 'vault');
     this.options = {
       activities: join(folder, 'activities'),
       by: 'test',
@@ -34,10 +34,10 @@ export class HostedFixture {
     fields: Record<string, unknown>,
     secrets: Record<string, string> = {},
   ): Promise<ResolvedCluster> {
-    const entry = { system: 'ucp', vault: this.vault, ...fields };
+    const entry = { system: 'ucp', backupFolder: this.backupFolder, ...fields };
     const text = JSON.stringify({ clusters: { prod: entry } });
     const file = join(this.folder, 'cluster-backup.jsonc');
-    const parsed = parseConfig(text, file, { systems, defaultVault: this.vault });
+    const parsed = parseConfig(text, file, { systems, defaultBackupFolder: this.backupFolder });
     const [config] = parsed.clusters;
     const system = systemById('ucp');
     if (config === undefined || system === undefined) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/app/createClusterParts';
+import type { SourceRef } from '../../../src/app/createClusterDependencies';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type { ClusterBackupError } from '../../../src/core/errors';
 import { startEngine } from '../../programs/docker/engine';
@@ -62,7 +62,7 @@ describe('A restore of UCP', function () {
   };
   const remove = (): Promise<void> => removeUcp(engine);
 
-  /** Lists the user's and the vault's files that contain the text. */
+  /** Lists the user's and the backup folder's files that contain the text. */
   const filesWith = (text: string): Promise<string> =>
     run('sh', ['-c', 'grep -rlF -e "$1" "$2" || [ $? -eq 1 ]', 'sh', text, place.folder]);
 

@@ -302,7 +302,10 @@ describe('Upsun: the adapter for backups on the platform', function () {
       plan.items.map(({ code }) => code),
       ['upsun.removed', 'upsun.lastRestorable'],
     );
-    await site.operations.remove({ cluster, plans: [plan], vault: cluster.vault }, site.context());
+    await site.operations.remove(
+      { cluster, plans: [plan], backupFolder: cluster.backupFolder },
+      site.context(),
+    );
     assert.ok(!(await site.list()).some(({ id }) => id === one.id));
     const again = site.operations.planHostedRemove({ cluster, ref }, site.context());
     await site.refused(again, 'upsun.unknownBackup');
@@ -328,7 +331,10 @@ describe('Upsun: the adapter for backups on the platform', function () {
       other.restorable = false;
     }
     await site.refused(
-      site.operations.remove({ cluster, plans: [plan], vault: cluster.vault }, site.context()),
+      site.operations.remove(
+        { cluster, plans: [plan], backupFolder: cluster.backupFolder },
+        site.context(),
+      ),
       'core.planChanged',
     );
     assert.ok(state.backups.includes(added));

@@ -209,7 +209,7 @@ describe('Upsun: the adapter with faults of the platform', function () {
     site.mockServer.hold(true);
     const stop = new AbortController();
     const removing = site.operations.remove(
-      { cluster, plans: [plan], vault: cluster.vault },
+      { cluster, plans: [plan], backupFolder: cluster.backupFolder },
       site.context(stop.signal),
     );
     removing.catch(() => undefined);

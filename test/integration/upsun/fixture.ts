@@ -46,10 +46,10 @@ export class UpsunFixture {
     fields: Record<string, unknown> = {},
     token = this.mockServer.apiToken,
   ): Promise<ResolvedCluster> {
-    const vault = join(this.folder, 'vault');
+    const backupFolder = join(this.folder, 'vault');
     const entry = {
       system: 'upsun',
-      vault,
+      backupFolder,
       token: { secret: 'token' },
       project: this.mockServer.project().project.id,
       apiAddress: this.mockServer.apiAddress,
@@ -58,7 +58,7 @@ export class UpsunFixture {
     };
     const text = JSON.stringify({ clusters: { shop: entry } });
     const file = join(this.folder, 'cluster-backup.jsonc');
-    const parsed = parseConfig(text, file, { systems, defaultVault: vault });
+    const parsed = parseConfig(text, file, { systems, defaultBackupFolder: backupFolder });
     const [config] = parsed.clusters;
     const system = systemById('upsun');
     if (config === undefined || system === undefined) {

@@ -47,7 +47,7 @@ describe('Upsun: the retention settings', function () {
         connection: upsun.schema.parse(connection),
         secrets: { token: mockServer.apiToken },
       },
-      vault: join(folder, 'vault'),
+      backupFolder: join(folder, 'vault'),
       encryption: { kind: 'none' },
       decryption: {},
     };

@@ -79,7 +79,7 @@ describe('The page of a backup on a platform, in a browser', function () {
     await show();
     const button = (name: string) => page.page.getByRole('button', { name });
     assert.ok(await button('Restore…').isDisabled());
-    assert.equal(await button('Download to Vault…').count(), 0);
+    assert.equal(await button('Download to Backup Folder…').count(), 0);
     await show({ hosted: { ...backup, state: 'ready', restore: true } });
     for (const name of ['Restore…', 'Show Plan', 'Copy Id', 'Refresh', 'Delete…']) {
       await button(name).click();

@@ -88,10 +88,10 @@ describe('A new fact about a backup that is defined in one place', function () {
 
     at = new CliWorkspace(folder.path, {}, cli);
     await at.configure({ prod: { system: 'consul', address: `unix://${folder.path}/none.sock` } });
-    await cp(join(repositoryRoot, 'test/support/stored/version1/vault'), at.vault, {
+    await cp(join(repositoryRoot, 'test/support/stored/version1/vault'), at.backupFolder, {
       recursive: true,
     });
-    const path = join(at.vault, 'prod', 'latest.snap');
+    const path = join(at.backupFolder, 'prod', 'latest.snap');
     const manifest = JSON.parse(await readFile(`${path}.manifest.json`, 'utf8')) as object;
     await writeFile(`${path}.manifest.json`, JSON.stringify({ ...manifest, rack: 'north 7' }));
     const request = {

@@ -46,8 +46,8 @@ describe('Untrusted text on the policy page', function () {
     await show();
     assert.equal(await screen.page.locator('img, a, script:not([nonce])').count(), 0);
     assert.equal(await screen.page.locator('[onerror]').count(), 0);
-    const vault = screen.page.getByRole('row', { name: /^Vault/ });
-    assert.ok((await vault.innerText()).includes(MARKUP));
+    const backupFolder = screen.page.getByRole('row', { name: /^Backup folder/ });
+    assert.ok((await backupFolder.innerText()).includes(MARKUP));
     assert.equal(await hacked(), false);
     assert.deepEqual(screen.browserErrors, []);
   });

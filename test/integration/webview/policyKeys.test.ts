@@ -77,7 +77,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
       'refresh',
       'add-schedule',
       'date',
-      'Open vault in the configuration',
+      'Open backup folder in the configuration',
       'Open notifications in the configuration',
     ];
     assert.deepEqual(

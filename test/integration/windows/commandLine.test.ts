@@ -29,11 +29,11 @@ describe('The command line on Windows', function () {
   });
 
   /** A configuration as Notepad saves it. */
-  function configure(name: string, vault: string, policy = {}): void {
+  function configure(name: string, backupFolder: string, policy = {}): void {
     const { address } = consul;
     const prod = { system: 'consul', address, token: { env: 'CONSUL_TOKEN' }, policy };
     const clusters = { [name]: prod };
-    const text = JSON.stringify({ vault, clusters }, undefined, 2).replaceAll('\n', '\r\n');
+    const text = JSON.stringify({ backupFolder, clusters }, undefined, 2).replaceAll('\n', '\r\n');
     writeFileSync(join(folder.path, 'clusters.jsonc'), `\ufeff${text}`, 'utf16le');
   }
   const run = (...args: string[]) =>
@@ -50,10 +50,10 @@ describe('The command line on Windows', function () {
   }
 
   it('backs up, lists, verifies and restores, whatever the case of drive and cluster name', async () => {
-    const vault = asWindowsPath(join(folder.path, 'vault'));
-    configure('Prod', vault);
+    const backupFolder = asWindowsPath(join(folder.path, 'vault'));
+    configure('Prod', backupFolder);
     await ok('create', 'Prod');
-    configure('PROD', vault.replace('Z:', 'z:').replaceAll('\\', '/'));
+    configure('PROD', backupFolder.replace('Z:', 'z:').replaceAll('\\', '/'));
     await ok('create', 'PROD');
     const { backups } = JSON.parse(await ok('list', '--json')) as Listed;
     assert.deepEqual(
@@ -72,12 +72,12 @@ describe('The command line on Windows', function () {
     const seen = join(folder.path, 'seen.txt');
     writeFileSync(join(folder.path, 'hook.cmd'), '@echo off\r\nset > seen.txt\r\n');
     writeFileSync(join(folder.path, 'hook.ps1'), 'Write-Output hello\r\n');
-    const vault = asWindowsPath(join(folder.path, 'vault'));
+    const backupFolder = asWindowsPath(join(folder.path, 'vault'));
     const schedules = [{ interval: '1h', count: 5 }];
-    configure('hooks', vault, { schedules, before: [{ command: ['.\\hook.cmd'] }] });
+    configure('hooks', backupFolder, { schedules, before: [{ command: ['.\\hook.cmd'] }] });
     await ok('agent', '--once');
     assert.ok(!(await readFile(seen, 'utf8')).includes('geheim'), 'the hook got the token');
-    configure('scripts', vault, { schedules, before: [{ command: ['.\\hook.ps1'] }] });
+    configure('scripts', backupFolder, { schedules, before: [{ command: ['.\\hook.ps1'] }] });
     const { code, err } = await run('agent', '--once');
     assert.notEqual(code, 0);
     assert.match(err, /"command": \["powershell","-File","hook\.ps1"\]/);

@@ -9,9 +9,9 @@ export interface ChildResult {
   errors: string;
 }
 
-const script = join(__dirname, 'vaultChild.js');
+const script = join(__dirname, 'backupFolderChild.js');
 
-/** Starts the child; see vaultChild.ts for its arguments. */
+/** Starts the child; see backupFolderChild.ts for its arguments. */
 export function startChild(...args: (string | number)[]): ChildProcess {
   return spawn(process.execPath, [script, ...args.map(String)], {
     stdio: ['ignore', 'pipe', 'pipe'],

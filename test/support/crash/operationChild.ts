@@ -1,16 +1,16 @@
 import { createOperations } from '../../../src/app/operations';
-import { withClusterParts } from '../../../src/app/createClusterParts';
-import { vaultOptions } from '../../../src/app/vaultOptions';
+import { withClusterDependencies } from '../../../src/app/createClusterDependencies';
+import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { backUp } from '../../../src/core/operations/backup/backup';
 import { planRestore } from '../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../src/core/operations/restore/restore';
-import type { ClusterParts } from '../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../src/core/operations/clusterDependencies';
 import type { RunContext } from '../../../src/core/ports';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { clusterAt } from '../../integration/operations/support';
 
 // Runs one operation and kills itself before its Nth step. Arguments: folder, address, operation, N. A step is any call
-// of the vault, its writer or the cluster, or any progress report of an import.
+// of the backup folder, its writer or the cluster, or any progress report of an import.
 
 const [, , folder = '', address = '', operation = '', limit = '0'] = process.argv;
 let stepsLeft = Number(limit);
@@ -40,7 +40,7 @@ function countCalls<T extends object>(target: T): T {
 async function main(): Promise<void> {
   const place = {
     folder,
-    vault: `${folder}/vault`,
+    backupFolder: `${folder}/vault`,
     activities: `${folder}/activities`,
     remove: () => Promise.resolve(),
   };
@@ -55,7 +55,7 @@ async function main(): Promise<void> {
     const options = { activities: place.activities, state: `${folder}/state`, by: 'test', env: {} };
     await createOperations(options).importFile(
       {
-        vault: place.vault,
+        backupFolder: place.backupFolder,
         cluster: { name: 'prod', system: 'consul' },
         path: `${folder}/large.snap`,
       },
@@ -65,34 +65,39 @@ async function main(): Promise<void> {
     return;
   }
   const cluster = await clusterAt(place, address);
-  await withClusterParts(cluster, { env: {}, state: `${folder}/state` }, log, async (parts) => {
-    const watched: ClusterParts = {
-      ...parts,
-      vault: countCalls(parts.vault),
-      adapter: countCalls(parts.adapter),
-    };
-    if (operation === 'backup') {
-      await backUp(watched, { origin: { kind: 'manual' } }, context);
-      return;
-    }
-    const vault = openFolderVault(vaultOptions(place.vault, log));
-    const [backup] = await vault.list('prod');
-    if (backup === undefined) throw new Error('no backup');
-    if (operation === 'delete') {
-      const lock = await watched.vault.lock('prod', 'delete');
-      await watched.vault.remove(backup.manifest.id);
-      await lock.release();
-      return;
-    }
-    const source = {
-      name: backup.manifest.file,
-      size: backup.manifest.bytes,
-      backup,
-      open: () => watched.vault.read(backup),
-    };
-    const plan = await planRestore(source, parts, { safetyBackup: true }, context);
-    await restore(source, watched, { plan }, context);
-  });
+  await withClusterDependencies(
+    cluster,
+    { env: {}, state: `${folder}/state` },
+    log,
+    async (deps) => {
+      const watched: ClusterDependencies = {
+        ...deps,
+        backupFolder: countCalls(deps.backupFolder),
+        adapter: countCalls(deps.adapter),
+      };
+      if (operation === 'backup') {
+        await backUp(watched, { origin: { kind: 'manual' } }, context);
+        return;
+      }
+      const backupFolder = openBackupFolder(backupFolderOptions(place.backupFolder, log));
+      const [backup] = await backupFolder.list('prod');
+      if (backup === undefined) throw new Error('no backup');
+      if (operation === 'delete') {
+        const lock = await watched.backupFolder.lock('prod', 'delete');
+        await watched.backupFolder.remove(backup.manifest.id);
+        await lock.release();
+        return;
+      }
+      const source = {
+        name: backup.manifest.file,
+        size: backup.manifest.bytes,
+        backup,
+        open: () => watched.backupFolder.read(backup),
+      };
+      const plan = await planRestore(source, deps, { safetyBackup: true }, context);
+      await restore(source, watched, { plan }, context);
+    },
+  );
   // The operation finished before the Nth step.
   process.stdout.write('done');
 }

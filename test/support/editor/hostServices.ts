@@ -30,8 +30,8 @@ export async function configure(services: Services, config: unknown): Promise<vo
 }
 
 /**
- * Removes the configuration, the vault and the remembered vault identity, so that the next test can use the same path.
- * The order matters: a listing that is still running would remember the vault again.
+ * Removes the configuration, the backup folder and the remembered backup folder identity, so that the next test can use
+ * the same path. The order matters: a listing that is still running would remember the backup folder again.
  */
 export async function unconfigure(services: Services): Promise<void> {
   await rm(join(workspaceFolder(), 'cluster-backup.jsonc'), { force: true });

@@ -45,9 +45,9 @@ export function shownPolicy(changes: Partial<ShownPolicy> = {}): ShownPolicy {
     },
     inherited: { maxBackups: 60, timeZone: 'Europe/Berlin' },
     fileSettings: fileSettingsOf(
-      { vault: '/backups', encryption: { passphrase: { env: 'KEY' } } } as ClusterConfig,
+      { backupFolder: '/backups', encryption: { passphrase: { env: 'KEY' } } } as ClusterConfig,
       {
-        vault: 'file',
+        backupFolder: 'file',
         encryption: 'cluster',
         own: { before: [{ command: ['sync'] }] },
         inherited: { notices: [{ webhook: 'https://hooks.example.com/secret' }] },

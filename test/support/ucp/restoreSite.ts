@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
 import { resolveCluster } from '../../../src/app/config/resolvedCluster';
-import type { SourceRef } from '../../../src/app/createClusterParts';
+import type { SourceRef } from '../../../src/app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { RestoreChoices } from '../../../src/core/model';
@@ -19,7 +19,7 @@ import { expectFilePlan, expectStored } from '../expectResult';
 
 export const PASSPHRASE = 'correct horse battery';
 
-/** A backup of the vault, and its file. */
+/** A backup of the backup folder, and its file. */
 export type StoredBackup = SourceRef & { kind: 'backup'; path: string };
 
 export interface TestRestoreOptions {
@@ -31,7 +31,7 @@ export interface TestRestoreOptions {
   told?: CallReport;
 }
 
-/** Engines, a vault, and operations that run in the engines' network. */
+/** Engines, a backup folder, and operations that run in the engines' network. */
 export class RestoreSite {
   readonly lab: LabOperations;
 
@@ -59,14 +59,17 @@ export class RestoreSite {
       system: 'ucp',
       host: main?.host,
       engines: others.map((e) => ({ node: e.hostname, host: e.host })),
-      vault: this.place.vault,
+      backupFolder: this.place.backupFolder,
       encryption: 'none',
       timeouts: { silence: 120, uninstall: 120, healthy: 120 },
       ...fields,
     };
     const text = JSON.stringify({ clusters: { prod: entry } });
     const file = join(this.place.folder, 'cluster-backup.jsonc');
-    const parsed = parseConfig(text, file, { systems, defaultVault: this.place.vault });
+    const parsed = parseConfig(text, file, {
+      systems,
+      defaultBackupFolder: this.place.backupFolder,
+    });
     const [config] = parsed.clusters;
     assert.ok(config !== undefined && system !== undefined, JSON.stringify(parsed.problems));
     return resolveCluster(config, system, () => Promise.resolve(PASSPHRASE));
@@ -79,7 +82,7 @@ export class RestoreSite {
       this.lab.call('backup', { cluster, origin: { kind: 'manual' } }),
     );
     const { id } = backup.manifest;
-    return { kind: 'backup', vault: this.place.vault, id, path: backup.path };
+    return { kind: 'backup', backupFolder: this.place.backupFolder, id, path: backup.path };
   }
 
   async plan(

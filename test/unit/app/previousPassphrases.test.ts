@@ -8,13 +8,13 @@ import { buffer } from 'node:stream/consumers';
 import { generateKey } from 'openpgp';
 import { ulid } from 'ulid';
 import { createPassphraseOperations } from '../../../src/app/operations/passphraseOperations';
-import { loadEncryptor } from '../../../src/app/createClusterParts';
+import { loadEncryptor } from '../../../src/app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { Backup } from '../../../src/core/model';
 import type { RunContext } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
-import { openFolderVault } from '../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 
 const context: RunContext = {
   signal: new AbortController().signal,
@@ -30,7 +30,7 @@ const operations = createPassphraseOperations();
 describe('the passphrases of a cluster', function () {
   this.timeout(60_000);
   let folder: string;
-  const vault = () => openFolderVault({ folder, clock: context.clock });
+  const backupFolder = () => openBackupFolder({ folder, clock: context.clock });
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'cluster-backup-passphrases-'));
   });
@@ -40,7 +40,7 @@ describe('the passphrases of a cluster', function () {
     const time = new Date(created);
     const id = ulid(time.getTime());
     const ending = passphrase === undefined ? '.snap' : '.snap.gpg';
-    const writer = await vault().create({
+    const writer = await backupFolder().create({
       id,
       cluster: 'prod',
       created: time,
@@ -71,14 +71,14 @@ describe('the passphrases of a cluster', function () {
 
   const cluster = (passphrase: string, ...formerPassphrases: string[]): ResolvedCluster => ({
     connected: { name: 'prod', system: 'consul', connection: {}, secrets: {} },
-    vault: folder,
+    backupFolder: folder,
     encryption: { kind: 'passphrase', passphrase },
     decryption: { passphrase, previousPassphrases: formerPassphrases },
   });
   const tried = async (decryption: ResolvedCluster['decryption'], newest = false) =>
     (
       await operations.tryPassphrases(
-        { vault: folder, cluster: 'prod', decryption, newest },
+        { backupFolder: folder, cluster: 'prod', decryption, newest },
         context,
       )
     ).map(({ opens }) => opens);
@@ -122,7 +122,7 @@ describe('the passphrases of a cluster', function () {
       result.left.map(({ file, error }) => [file, error.code]),
       [[strange.manifest.file, 'openpgp.wrongPassphrase']],
     );
-    const [newest, kept, again] = await vault().list('prod');
+    const [newest, kept, again] = await backupFolder().list('prod');
     assert.equal(newest?.manifest.id, now.manifest.id);
     assert.equal(kept?.manifest.id, strange.manifest.id);
     assert.ok(again);
@@ -141,7 +141,7 @@ describe('the passphrases of a cluster', function () {
     const twin = await store('the second one', '2026-01-01T00:00:00Z');
     await operations.encryptAgain({ cluster: cluster('the second one', 'the first one') }, context);
     assert.deepEqual(
-      (await vault().list('prod')).map(({ manifest }) => manifest.id),
+      (await backupFolder().list('prod')).map(({ manifest }) => manifest.id),
       [twin.manifest.id],
     );
   });
@@ -154,7 +154,7 @@ describe('the passphrases of a cluster', function () {
       context,
     );
     assert.deepEqual([done.length, left.length], [0, 1]);
-    const backups = await vault().list('prod');
+    const backups = await backupFolder().list('prod');
     assert.deepEqual(
       backups.map((backup) => backup.manifest.id),
       [manifest.id],
@@ -166,13 +166,13 @@ describe('the passphrases of a cluster', function () {
     const encrypt = (target = cluster('the first one'), run = context) =>
       operations.encryptExisting({ cluster: target }, run);
     const kinds = async () =>
-      (await vault().list('prod')).map(({ manifest }) => manifest.encryption.kind);
+      (await backupFolder().list('prod')).map(({ manifest }) => manifest.encryption.kind);
     const hasCode = (code: string) => (error: unknown) => toErrorInfo(error).code === code;
 
     it('encrypt them, and leave no unencrypted file', async () => {
       const { manifest } = await store(undefined, JANUARY);
       assert.deepEqual(await encrypt(), { done: [manifest.file], left: [] });
-      const [backup] = await vault().list('prod');
+      const [backup] = await backupFolder().list('prod');
       assert.ok(backup);
       assert.deepEqual(await opened(backup.path, 'the first one'), CONTENT);
       const { created, label, pin, file } = backup.manifest;
@@ -190,9 +190,11 @@ describe('the passphrases of a cluster', function () {
       await store(undefined, JANUARY);
       const encryption = { kind: 'openpgp' as const, publicKeys: [publicKey] };
       await encrypt({ ...cluster(''), encryption, decryption: {} });
-      const [backup] = await vault().list('prod');
+      const [backup] = await backupFolder().list('prod');
       assert.equal(backup?.manifest.encryption.keyIds?.length, 1);
-      const plain = await quick.decrypt(await vault().read(backup), { privateKeys: [privateKey] });
+      const plain = await quick.decrypt(await backupFolder().read(backup), {
+        privateKeys: [privateKey],
+      });
       assert.deepEqual(await buffer(plain), CONTENT);
     });
 
@@ -229,7 +231,7 @@ describe('the passphrases of a cluster', function () {
       await writeFile(damaged.path, (await readFile(damaged.path)).fill(0, 200_000, 200_100));
       await encrypt();
       const known = [intact.path, damaged.path];
-      const added = (await vault().list('prod')).filter(({ path }) => !known.includes(path));
+      const added = (await backupFolder().list('prod')).filter(({ path }) => !known.includes(path));
       assert.deepEqual(
         added.map(({ manifest }) => manifest.created),
         [damaged.manifest.created],

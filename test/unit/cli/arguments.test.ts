@@ -6,7 +6,7 @@ import { Command } from 'commander';
 import { COMMAND_GROUPS } from '../../../src/cli/commandGroups';
 import { configErrors } from '../../../src/core/config/configErrors';
 import { coreErrors } from '../../../src/core/errors';
-import { vaultErrors } from '../../../src/vault/errors';
+import { backupFolderErrors } from '../../../src/backupFolder/errors';
 import { paramsOfCall, backup, cluster, ID, run } from './mocks';
 
 const done = { backup: () => Promise.resolve({ backup: backup() }) };
@@ -101,10 +101,10 @@ describe('The argument parser of the command line', () => {
     const failing = (error: Error) =>
       run(['create', 'prod'], { operations: { backup: () => Promise.reject(error) } });
     const message = 'Something.';
-    assert.equal((await failing(vaultErrors.diskFull({ message }))).code, 1);
+    assert.equal((await failing(backupFolderErrors.diskFull({ message }))).code, 1);
     assert.equal((await failing(new TypeError('a bug'))).code, 1);
     assert.equal((await failing(coreErrors.unsupported({ message }))).code, 2);
-    assert.equal((await failing(vaultErrors.locked({ message }))).code, 3);
+    assert.equal((await failing(backupFolderErrors.locked({ message }))).code, 3);
     assert.equal((await failing(configErrors.secretMissing({ message }))).code, 3);
     assert.equal((await failing(coreErrors.cancelled({ message }))).code, 130);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Operations } from '../../../src/app/operations';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { Activity } from '../../../src/core/operations/activity';
-import { copyErrors } from '../../../src/vault/copies/errors';
+import { copyErrors } from '../../../src/backupFolder/copies/errors';
 import { backup, cluster, ID, NOW, run } from './mocks';
 import type { CliScenario } from './mocks';
 
@@ -68,7 +68,7 @@ describe('copies of a new backup', () => {
     const told = JSON.parse(err) as { code: string; message: string; next: string };
     assert.equal(told.code, 'core.cancelled');
     assert.match(told.message, new RegExp(`^Cancelled.* ${ID} .*"prod" is kept`));
-    assert.match(told.message, /vault.* was copied to \/mnt\/usb\b.* not to s3:\/\/box/);
+    assert.match(told.message, /backup folder.* was copied to \/mnt\/usb\b.* not to s3:\/\/box/);
     assert.match(told.next, /"cluster-backup copy prod"/);
   });
 

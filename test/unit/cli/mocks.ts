@@ -9,8 +9,8 @@ import type { Activity } from '../../../src/core/operations/activity';
 import type {
   SnapshotReport,
   SystemDefinition,
-  Vault,
-  VaultProblem,
+  BackupFolder,
+  BackupFolderProblem,
 } from '../../../src/core/ports';
 import type { RestorePlan } from '../../../src/core/plan';
 import { runCli } from '../../../src/cli/runCli';
@@ -59,7 +59,7 @@ export function cluster(changes: Partial<ClusterConfig> = {}): ClusterConfig {
     name: 'prod',
     system: 'consul',
     file: '/home/me/cluster-backup.jsonc',
-    vault: '/vault',
+    backupFolder: '/vault',
     encryption: 'none',
     connection: {},
     ...changes,
@@ -194,7 +194,7 @@ export const platform: SystemDefinition = {
   },
 };
 
-/** A platform that stores its own backups, and also has exports for the vault. */
+/** A platform that stores its own backups, and also has exports for the backup folder. */
 const exportingPlatform: SystemDefinition = {
   ...platform,
   id: 'exporting',
@@ -217,8 +217,8 @@ export interface CliScenario {
   /** Replaces the usual cluster types. */
   systems?: SystemDefinition[];
   backups?: Backup[];
-  /** Unreadable entries of the vault. */
-  problems?: VaultProblem[];
+  /** Unreadable entries of the backup folder. */
+  problems?: BackupFolderProblem[];
   operations?: Partial<Operations>;
   activities?: Activity[];
   encryption?: EncryptionKind;
@@ -282,7 +282,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
   const backups = world.backups ?? [];
   const folders: UserFolders = {
     configFile: '/home/me/cluster-backup.jsonc',
-    vault: '/vault',
+    backupFolder: '/vault',
     activities: '/activities',
     state: '/state',
   };
@@ -297,7 +297,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       };
     },
   });
-  const vault = {
+  const backupFolder = {
     read: () => Promise.resolve(Readable.from([CONTENT])),
     problems: () => world.problems ?? [],
     list: (name?: string) =>
@@ -314,7 +314,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       calls.push({ name: 'update', p: changed });
       return Promise.resolve({ ...found, manifest: changed });
     },
-  } as unknown as Vault;
+  } as unknown as BackupFolder;
   return {
     clock: { now: () => NOW },
     folders: () => Promise.resolve(folders),
@@ -336,7 +336,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       );
     },
     operations: () => Promise.resolve(operations),
-    openVault: () => Promise.resolve(vault),
+    openFolderOrCopies: () => Promise.resolve(backupFolder),
     activities: () =>
       Promise.resolve({
         start: (activity) => {

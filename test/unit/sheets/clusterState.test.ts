@@ -8,7 +8,7 @@ import type { ClusterState, ClusterStateInput } from '../../../src/sheets/cluste
 const AT = new Date('2026-05-03T10:00:00Z');
 const problem = toErrorInfo(coreErrors.unexpected({ message: 'The disk said no.' }));
 
-const well: ClusterStateInput = { health: { state: 'unknown' }, vaultProblems: [] };
+const well: ClusterStateInput = { health: { state: 'unknown' }, backupFolderProblems: [] };
 
 function answered(status: Partial<ClusterStatus>): ClusterStateInput['health'] {
   const whole: ClusterStatus = { health: 'healthy', servers: [], warnings: [], ...status };
@@ -60,20 +60,20 @@ describe('The state of a cluster', () => {
   });
 
   it('is bad if its backup folder cannot be read', () => {
-    const { severity, lines } = clusterState({ ...well, vaultError: problem }, undefined);
+    const { severity, lines } = clusterState({ ...well, backupFolderError: problem }, undefined);
     assert.equal(severity, 'bad');
     const { message: text, next } = problem;
     assert.deepEqual(lines, [
-      { severity: 'bad', code: 'vault', label: 'vault not readable', text, next },
+      { severity: 'bad', code: 'vault', label: 'backup folder not readable', text, next },
     ]);
   });
 
   it('warns once about unreadable manifests', () => {
-    const state = clusterState({ ...well, vaultProblems: [problem, problem] }, standing([]));
+    const state = clusterState({ ...well, backupFolderProblems: [problem, problem] }, standing([]));
     assert.deepEqual(wordsOf(state), ['warning', ['manifest not readable']]);
     assert.equal(state.lines[0]?.text, problem.message);
     const unread = clusterState(
-      { ...well, vaultProblems: [problem] },
+      { ...well, backupFolderProblems: [problem] },
       standing([line('noBackup')]),
     );
     assert.deepEqual(wordsOf(unread), ['warning', ['manifest not readable']]);
@@ -124,15 +124,15 @@ describe('The state of a cluster', () => {
     const state = clusterState(
       {
         health: { state: 'unreachable', error: problem, at: AT },
-        vaultError: problem,
-        vaultProblems: [problem],
+        backupFolderError: problem,
+        backupFolderProblems: [problem],
       },
       standing([line('checkOverdue', 'warning'), line('missed')]),
     );
     assert.deepEqual(wordsOf(state), [
       'bad',
       [
-        'vault not readable',
+        'backup folder not readable',
         'backup missed',
         'verification overdue',
         'manifest not readable',

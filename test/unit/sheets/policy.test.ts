@@ -15,7 +15,7 @@ import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../support/pages/s
 
 const shown = shownPolicy();
 const { own, inherited } = shown;
-const bare: PolicySubject = { id: 'cluster', storage: 'vault' };
+const bare: PolicySubject = { id: 'cluster', storage: 'backupFolder' };
 const subject = { ...bare, own, inherited };
 const from = new Date(POLICY_READ_AT);
 const changed = (change: (draft: PolicyDraft) => void): PolicyDraft => {

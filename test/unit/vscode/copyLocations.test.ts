@@ -17,15 +17,18 @@ describe('the editor’s message about copies', () => {
   const text = (...of: Parameters<typeof entry>) => copiedText(entry(...of), ['s3://box?x=1']);
 
   it('fits each cluster type, and says that backups on a platform are never copied', () => {
-    assert.match(text('consul', 2), /backups of prod .*vault .*also stored at s3:\/\/box\.$/);
+    assert.match(
+      text('consul', 2),
+      /backups of prod .*backup folder .*also stored at s3:\/\/box\.$/,
+    );
     assert.match(text('consul', 0), /^Nothing was copied.* no backups of prod .*vault\.$/);
-    assert.match(text('dcos', 0), /^Nothing was copied.* no exports of prod .*vault/);
+    assert.match(text('dcos', 0), /^Nothing was copied.* no exports of prod .*backup folder/);
     assert.match(
       text('dcos', 0),
       /DC\/OS Enterprise .*platform .*not .*download.* can't be copied/,
     );
     assert.match(text('dcos', 1), /^The exports of prod .* so they can't be copied/);
-    assert.match(text('ucp', 0, 'api'), /download the backups to the vault\.$/);
+    assert.match(text('ucp', 0, 'api'), /download the backups to the backup folder\.$/);
     assert.doesNotMatch(text('ucp', 1), /platform/);
   });
 

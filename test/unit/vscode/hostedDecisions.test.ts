@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { systemById } from '../../../src/systems/registry';
 import type { PolicyConfig } from '../../../src/core/config/policy';
 import type { HostedBackup, HostedState } from '../../../src/core/model';
-import type { ClusterParts } from '../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../src/core/operations/clusterDependencies';
 import { planPrune } from '../../../src/core/operations/prune/prune';
 import { scheduledLabel } from '../../../src/core/policy/hostedPolicy';
 import { HostedRetentionCache } from '../../../src/vscode/pruning';
@@ -67,10 +67,10 @@ describe('The retention decision for a backup on a platform', () => {
         ...dcos,
         capabilities: { ...capabilities, hosted: { ...capabilities.hosted, list } },
       };
-      const parts = { name: 'prod', definition, adapter: {} } as unknown as ClusterParts;
+      const deps = { name: 'prod', definition, adapter: {} } as unknown as ClusterDependencies;
       const context = { ...coreContext(), clock: { now: () => NOW } };
       const { items } = await planPrune(
-        { vault: parts.vault, cluster: parts.name, platform: parts, policy },
+        { backupFolder: deps.backupFolder, cluster: deps.name, platform: deps, policy },
         context,
       );
       assert.deepEqual(

@@ -20,7 +20,7 @@ describe('The place where a policy prunes', () => {
     ['consul', undefined, { prunes: true, onPlatform: false }],
     ['swarm', undefined, { prunes: true, onPlatform: false }],
     ['ucp', undefined, { prunes: true, onPlatform: false }],
-    // UCP's backups on the managers are not pruned, and the vault does not reflect them.
+    // UCP's backups on the managers are not pruned, and the backup folder does not reflect them.
     ['ucp', 'api', { prunes: false, onPlatform: true }],
     ['dcos', undefined, { prunes: true, onPlatform: true }],
     ['dcos', 'export', { prunes: true, onPlatform: false }],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { coreErrors } from '../../../src/core/errors';
-import { vaultErrors } from '../../../src/vault/errors';
+import { backupFolderErrors } from '../../../src/backupFolder/errors';
 import { resumeInterruptedRuns } from '../../../src/vscode/resumeInterrupted';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
@@ -58,7 +58,7 @@ describe('An interrupted run', () => {
   });
 
   it('is retried silently while the cluster is locked', async () => {
-    const locked = vaultErrors.locked({ message: 'Another run works on it.' });
+    const locked = backupFolderErrors.locked({ message: 'Another run works on it.' });
     const { told, checked, calls } = mockServices([locked, ['Brought it back.']]);
     await checked('known');
     assert.deepEqual(told, []);

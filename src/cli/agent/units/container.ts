@@ -9,7 +9,7 @@ import type { AgentRequirements } from './requirements';
 /** The paths, port and user inside the agent's container. */
 export const CONTAINER = {
   config: '/etc/cluster-backup/cluster-backup.jsonc',
-  /** Contains the activity log, the state and the default vault. `~` expands to this folder. */
+  /** Contains the activity log, the state and the default backup folder. `~` expands to this folder. */
   home: '/var/lib/cluster-backup',
   secrets: '/run/secrets',
   program: '/opt/cluster-backup',
@@ -56,14 +56,14 @@ export function containerEnvironment({ secrets }: AgentRequirements): Record<str
   };
 }
 
-/** Returns the agent's home folder, and the vaults outside it. */
-export function persistentFolders({ vaults }: AgentRequirements): PersistentFolder[] {
-  const externalVaults = vaults.filter(
+/** Returns the agent's home folder, and the backup folders outside it. */
+export function persistentFolders({ backupFolders }: AgentRequirements): PersistentFolder[] {
+  const externalBackupFolders = backupFolders.filter(
     (path) => path !== CONTAINER.home && !path.startsWith(`${CONTAINER.home}/`),
   );
   return [
     { name: 'home', path: CONTAINER.home },
-    ...externalVaults.map((path, index) => ({ name: `vault-${index + 1}`, path })),
+    ...externalBackupFolders.map((path, index) => ({ name: `vault-${index + 1}`, path })),
   ];
 }
 
@@ -109,7 +109,7 @@ export async function readContainerOptions(
   const config = await requireConfigText(hostConfig.file);
   const containerConfig = parseConfig(config, CONTAINER.config, {
     systems,
-    defaultVault: join(CONTAINER.home, 'vault'),
+    defaultBackupFolder: join(CONTAINER.home, 'vault'),
     home: CONTAINER.home,
   });
   return {

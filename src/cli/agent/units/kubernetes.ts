@@ -70,7 +70,7 @@ data:
 }
 
 function volumeClaimYaml({ storage }: KubernetesOptions): string {
-  return `# Activity log, state and vaults. Choose reliable storage: the backups are stored here.
+  return `# Activity log, state and backup folders. Choose reliable storage: the backups are stored here.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -123,7 +123,7 @@ function deploymentYaml(options: KubernetesOptions): string {
     `        runAsUser: ${CONTAINER.uid}`,
     `        runAsGroup: ${CONTAINER.uid}`,
     `        fsGroup: ${CONTAINER.uid}`,
-    '        # Avoids changing the owner of every file in the vault at each start.',
+    '        # Avoids changing the owner of every file in the backup folder at each start.',
     '        fsGroupChangePolicy: OnRootMismatch',
     '        seccompProfile: { type: RuntimeDefault }',
     '      containers:',

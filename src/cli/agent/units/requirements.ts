@@ -31,8 +31,8 @@ export interface RequiredSecret {
 export interface AgentRequirements {
   /** The names of the clusters with a policy. */
   clusters: string[];
-  /** The folders that the agent writes to: vaults and copy locations. */
-  vaults: string[];
+  /** The folders that the agent writes to: backup folders and copy locations. */
+  backupFolders: string[];
   /** The certificate and key files that the agent reads, including duplicates. */
   files: string[];
   secrets: RequiredSecret[];
@@ -71,7 +71,9 @@ export function agentRequirements(
   );
   return {
     clusters: withPolicy.map(({ name }) => name),
-    vaults: [...new Set([...relevantClusters.map(({ vault }) => vault), ...folders])],
+    backupFolders: [
+      ...new Set([...relevantClusters.map(({ backupFolder }) => backupFolder), ...folders]),
+    ],
     files,
     secrets: [...secrets.values(), ...bucketSecrets(locations)],
     hostOnly: relevantClusters.flatMap((cluster) =>
@@ -196,14 +198,18 @@ export async function readUserSetup(cli: Cli, user: string): Promise<UserSetup> 
   const text = await requireConfigText(file);
   const data = join(home, '.local/share/cluster-backup');
   const ownHome = cli.terminal.env.CLUSTER_BACKUP_HOME || serviceHome;
-  const { vault, activities, state } = ownHome
+  const { backupFolder, activities, state } = ownHome
     ? userFolders({ CLUSTER_BACKUP_HOME: ownHome })
     : {
-        vault: join(data, 'vault'),
+        backupFolder: join(data, 'vault'),
         activities: join(home, '.local/state/cluster-backup/activities'),
         state: join(data, 'state'),
       };
-  const { clusters } = parseConfig(text, file, { systems, defaultVault: vault, home });
+  const { clusters } = parseConfig(text, file, {
+    systems,
+    defaultBackupFolder: backupFolder,
+    home,
+  });
   return { clusters, folders: [activities, state], serviceHome };
 }
 

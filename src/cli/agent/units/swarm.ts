@@ -14,7 +14,7 @@ import { commentText, shellWord, yamlText } from '../../../text/escape';
 export interface SwarmOptions extends ContainerOptions {
   /** The path of the configuration on this machine, where `docker stack deploy` reads it. */
   configHere: string;
-  /** The host name of the node that stores the vault. Default: the node with the label. */
+  /** The host name of the node that stores the backup folder. Default: the node with the label. */
   node?: string | undefined;
 }
 
@@ -42,10 +42,10 @@ export function renderSwarmStack(options: SwarmOptions): string {
         ]),
     ...(node === undefined
       ? [
-          '#   3. Choose the node that stores the vault:',
+          '#   3. Choose the node that stores the backup folder:',
           `#        docker node update --label-add ${LABEL}=true NODE`,
         ]
-      : ['#   3. The vault is stored on the node named below.']),
+      : ['#   3. The backup folder is stored on the node named below.']),
     '#   4. docker stack deploy -c THIS-FILE cluster-backup. Repeat it after each change of the configuration.',
     ...clusterCommentLines(needs),
     'version: "3.8"',

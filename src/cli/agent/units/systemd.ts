@@ -9,7 +9,7 @@ export interface SystemdOptions {
   config: string;
   /** The `host:port` for metrics and health, or undefined for no server. */
   listen: string | undefined;
-  /** The folders that the agent writes to besides the vaults: activity log and state. */
+  /** The folders that the agent writes to besides the backup folders: activity log and state. */
   folders: readonly string[];
   /** The service's environment variables, such as `CLUSTER_BACKUP_HOME`. Must not contain secrets. */
   environment: Readonly<Record<string, string>>;
@@ -30,7 +30,7 @@ const NAME = 'cluster-backup-agent';
 /** Returns a systemd unit file, with installation instructions as comments. */
 export function renderSystemdUnit(options: SystemdOptions): string {
   const { needs, program, config, listen, user, runAs, environment } = options;
-  const writableFolders = [...new Set([...needs.vaults, ...options.folders])];
+  const writableFolders = [...new Set([...needs.backupFolders, ...options.folders])];
   const address = listen === undefined ? ['--no-listen'] : ['--listen', listen];
   const command = [...program, 'agent', '--config', config, ...address];
   const lines = [
@@ -166,7 +166,7 @@ function hardeningLines(
     'ProtectKernelTunables=yes',
     'RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK',
     'RestrictNamespaces=yes',
-    // Without capabilities, root could not read the files of other users, such as their vault.
+    // Without capabilities, root could not read the files of other users, such as their backup folder.
     `CapabilityBoundingSet=${runAs === 'root' ? 'CAP_DAC_OVERRIDE CAP_FOWNER CAP_CHOWN' : ''}`,
     'SystemCallFilter=@system-service',
     'SystemCallErrorNumber=EPERM',

@@ -21,7 +21,7 @@ import {
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, invalidConfigError } from '../../configuration';
-import { containerVaultWarning } from '../../doctor/containerVault';
+import { containerBackupFolderWarning } from '../../doctor/containerBackupFolder';
 import { cancelledAfterBackupsError, copyNewBackups } from '../../copyNewBackups';
 import type { NewBackup } from '../../copyNewBackups';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -68,7 +68,7 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option(
       '--new-vault',
-      'create a new vault here, although an earlier one is missing (its disk may not be mounted)',
+      'create a new backup folder here, although an earlier one is missing (its disk may not be mounted)',
     )
     .option(
       '--new-passphrase',
@@ -196,8 +196,13 @@ export async function backUpCluster(
     }
     return { config, id: hosted.id, isHosted: true };
   }
-  printNewBackup(cli, backedUpTitle(`"${name}"`, system?.capabilities), backup, config.vault);
-  const containerWarning = await containerVaultWarning(cli.terminal, config);
+  printNewBackup(
+    cli,
+    backedUpTitle(`"${name}"`, system?.capabilities),
+    backup,
+    config.backupFolder,
+  );
+  const containerWarning = await containerBackupFolderWarning(cli.terminal, config);
   if (containerWarning !== undefined)
     cli.out.alert(`${containerWarning.message} ${containerWarning.next}`);
   return { config, id: backup.manifest.id, isHosted: false };

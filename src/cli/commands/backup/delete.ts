@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { planRemoval, assertRemovable } from '../../../core/operations/prune/deleteBackup';
 import type { Notice } from '../../../core/sheet';
-import { findAnyBackup } from '../../lookup/vaultBackups';
-import type { FoundBackup } from '../../lookup/vaultBackups';
+import { findAnyBackup } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { Cli, WithCli } from '../../cli';
 import { hostedRefOf } from '../../lookup/hostedBackups';
@@ -29,7 +29,7 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Shows what will be deleted, asks for confirmation, and deletes a backup from its vault or platform. */
+/** Shows what will be deleted, asks for confirmation, and deletes a backup from its backup folder or platform. */
 export async function confirmAndDeleteBackup(
   cli: Cli,
   found: FoundBackup | FoundHosted,
@@ -48,7 +48,7 @@ export async function confirmAndDeleteBackup(
     const { config, cluster, capabilities, hosted } = found;
     const plan = await operations.planHostedRemove({ cluster, ref: hostedRefOf(hosted) }, context);
     const { id, name } = plan.backup;
-    const terminal = { vault: config.vault, group: capabilities.group, now };
+    const terminal = { backupFolder: config.backupFolder, group: capabilities.group, now };
     const { verdict, ...sheet } = removalSheet([{ ...plan, name, cluster: config.name }], terminal);
     out.sheet(sheet, now);
     const blocked = plan.items.some(({ severity }) => severity === 'blocker');
@@ -57,19 +57,19 @@ export async function confirmAndDeleteBackup(
       assertRemovable(plan);
       return;
     }
-    await remove(id, verdict, { plans: [plan], cluster, vault: config.vault });
+    await remove(id, verdict, { plans: [plan], cluster, backupFolder: config.backupFolder });
     out.document({ plan, deleted: true });
     out.text(`\nDeleted ${id} (${name}).\n`);
     return;
   }
   const { id, file, cluster } = found.backup.manifest;
-  const vault = await cli.services.openVault(found.vault, context.log);
-  const plans = planRemoval([found.backup], await vault.list(cluster), now);
+  const backupFolder = await cli.services.openFolderOrCopies(found.backupFolder, context.log);
+  const plans = planRemoval([found.backup], await backupFolder.list(cluster), now);
   const name = backupDisplayName(found.backup.manifest);
   const named = plans.map((plan) => ({ ...plan, name, cluster }));
-  const { verdict, ...sheet } = removalSheet(named, { vault: found.vault, now });
+  const { verdict, ...sheet } = removalSheet(named, { backupFolder: found.backupFolder, now });
   if (!yes) out.note(out.sheetText(sheet, now));
-  await remove(id, verdict, { plans, vault: found.vault });
+  await remove(id, verdict, { plans, backupFolder: found.backupFolder });
   out.document({ deleted: backupDocument(found) });
   out.text(`Deleted ${id} (${file}).\n`);
 }

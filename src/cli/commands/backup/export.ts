@@ -5,9 +5,9 @@ import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { throwIfCancelled } from '../../../core/errors';
 import { assertMatchesManifest } from '../../../core/operations/verify/verifySource';
-import { vaultError } from '../../../vault/errors';
-import { findBackup } from '../../lookup/vaultBackups';
-import type { FoundBackup } from '../../lookup/vaultBackups';
+import { backupFolderError } from '../../../backupFolder/errors';
+import { findBackup } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
@@ -27,7 +27,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
   withDecryptionOptions(
     program
       .command('export')
-      .description('copy a backup file, or part of its contents, out of the vault')
+      .description('copy a backup file, or part of its contents, out of the backup folder')
       .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
       .argument('<target>', 'folder or file to export to, or - for standard output')
       .option('--only <path>', 'export only this file or folder of the backup, as shown by "ls"'),
@@ -59,7 +59,9 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       if (existsSync(to)) {
         throw cliErrors.fileExists({ message: `${to} already exists.` });
       }
-      await (await cli.operations()).exportBackup({ vault: found.vault, id, to }, cli.context);
+      await (
+        await cli.operations()
+      ).exportBackup({ backupFolder: found.backupFolder, id, to }, cli.context);
       cli.out.document({ backup: backupDocument(found), exported: to });
       cli.out.text(`${to}\n`);
     }),
@@ -69,8 +71,10 @@ export function exportCommand(program: Command, withCli: WithCli): void {
 const isExistingFolder = (path: string) => existsSync(path) && statSync(path).isDirectory();
 
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
-async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise<void> {
-  const stored = await (await cli.services.openVault(vault, cli.context.log)).read(backup);
+async function exportToStdout(cli: Cli, { backupFolder, backup }: FoundBackup): Promise<void> {
+  const stored = await (
+    await cli.services.openFolderOrCopies(backupFolder, cli.context.log)
+  ).read(backup);
   const hash = createHash('sha256');
   let bytes = 0;
   for await (const chunk of stored as AsyncIterable<Uint8Array>) {
@@ -86,7 +90,7 @@ async function exportToStdout(cli: Cli, { vault, backup }: FoundBackup): Promise
 function writeChunk(out: Writable, chunk: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
     out.write(chunk, (error) => {
-      if (error) reject(vaultError(error, 'Writing the backup', 'standard output', 'write'));
+      if (error) reject(backupFolderError(error, 'Writing the backup', 'standard output', 'write'));
       else resolve();
     });
   });

@@ -90,7 +90,7 @@ export function hostedCommand(program: Command, withCli: WithCli): void {
   );
   // "fetch" is the released name, which scripts use.
   for (const name of ['download', 'fetch']) {
-    command(name, 'download a backup to the vault, if the platform allows it')
+    command(name, 'download a backup to the backup folder, if the platform allows it')
       .argument('<id>', ID_HELP)
       .option('--label <label>', 'any text that describes the backup')
       .option(
@@ -134,7 +134,9 @@ function unusableReasons(backup: HostedBackup): string[] {
   return [
     ...problems,
     ...(typeof restore === 'string' ? [`${name} can't be restored: ${restore}`] : []),
-    ...(typeof fetch === 'string' ? [`${name} can't be downloaded to the vault: ${fetch}`] : []),
+    ...(typeof fetch === 'string'
+      ? [`${name} can't be downloaded to the backup folder: ${fetch}`]
+      : []),
   ];
 }
 
@@ -176,7 +178,12 @@ async function downloadHostedBackup(
   const decryption = passphrase === undefined ? undefined : { passphrase };
   const params = { cluster, id: hosted.id, ...defined({ label, decryption }) };
   const backup = await (await cli.operations()).fetchHosted(params, cli.context);
-  printNewBackup(cli, `Downloaded "${hosted.name}" to the vault`, backup, config.vault);
+  printNewBackup(
+    cli,
+    `Downloaded "${hosted.name}" to the backup folder`,
+    backup,
+    config.backupFolder,
+  );
   if (givenPassphrase !== undefined && hosted.encrypted) {
     cli.out.note(
       'Keep the passphrase of this backup: it differs from the one in the configuration.',

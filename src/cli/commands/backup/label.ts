@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
-import { findBackup } from '../../lookup/vaultBackups';
+import { findBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { WithCli } from '../../cli';
 
@@ -18,12 +18,15 @@ export function labelCommand(program: Command, withCli: WithCli): void {
           throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
         }
         const found = await findBackup(cli, text);
-        const vault = await cli.services.openVault(found.vault, cli.context.log);
-        const backup = await vault.update(
+        const backupFolder = await cli.services.openFolderOrCopies(
+          found.backupFolder,
+          cli.context.log,
+        );
+        const backup = await backupFolder.update(
           found.backup.manifest.id,
           ({ label: _old, ...manifest }) => (label === '' ? manifest : { ...manifest, label }),
         );
-        cli.out.document({ backup: backupDocument({ backup, vault: found.vault }) });
+        cli.out.document({ backup: backupDocument({ backup, backupFolder: found.backupFolder }) });
         cli.out.text(
           label === ''
             ? `${backup.manifest.id} no longer has a label.\n`

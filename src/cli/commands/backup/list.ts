@@ -1,13 +1,13 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { backupsTable } from '../../../sheets/backup';
-import { listBackups } from '../../lookup/vaultBackups';
-import type { FoundBackup } from '../../lookup/vaultBackups';
+import { listBackups } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/folderBackups';
 import { backupDocument, unreadableDocument } from '../../terminal/backupOutput';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import { listAllHostedBackups } from '../../lookup/hostedBackups';
 import type { HostedList } from '../../lookup/hostedBackups';
-import type { VaultProblem } from '../../../core/ports';
+import type { BackupFolderProblem } from '../../../core/ports';
 import { hostedTable } from '../../../sheets/hosted';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
 import type { WithCli, Cli } from '../../cli';
@@ -67,17 +67,17 @@ export function listCommand(program: Command, withCli: WithCli): void {
         const { out } = cli;
         if (at !== undefined) {
           const address = parseLocationOption(cli, at);
-          const vault = await cli.services.openVault(address, cli.context.log);
-          const copies = (await vault.list(cluster))
+          const backupFolder = await cli.services.openFolderOrCopies(address, cli.context.log);
+          const copies = (await backupFolder.list(cluster))
             .filter(({ manifest }) => matchesFilters(manifest.created, manifest.label))
             .slice(0, limit)
-            .map((backup) => ({ vault: address, backup }));
-          printCopies(cli, copies, vault.problems());
+            .map((backup) => ({ backupFolder: address, backup }));
+          printCopies(cli, copies, backupFolder.problems());
           return;
         }
         const configuration = await cli.configuration();
-        // Platforms are queried in parallel, so that they don't delay the vaults' backups. With --quiet, scripts get
-        // only the vaults' backups.
+        // Platforms are queried in parallel, so that they don't delay the backup folders' backups. With --quiet,
+        // scripts get only the backup folders' backups.
         const platforms = out.options.quiet
           ? Promise.resolve([])
           : listAllHostedBackups(cli, cluster).then((lists) =>
@@ -117,7 +117,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
         } else if (out.options.quiet) {
           out.text(found.map(({ backup }) => `${backup.manifest.id}\n`).join(''));
         } else if (found.length === 0) {
-          // A vault or platform that could not be read may contain backups.
+          // A backup folder or platform that could not be read may contain backups.
           const mayHaveHosted = (await platforms).some(
             ({ backups = [], error }) => backups.length > 0 || error,
           );
@@ -138,7 +138,7 @@ export function listCommand(program: Command, withCli: WithCli): void {
 function printCopies(
   { out, services }: Cli,
   copies: readonly FoundBackup[],
-  problems: readonly VaultProblem[],
+  problems: readonly BackupFolderProblem[],
 ): void {
   const pathLines = (paths: readonly string[]) => paths.map((path) => `  ${path}\n`).join('');
   out.document({
@@ -158,7 +158,7 @@ function printCopies(
     out.text(`Copies that can't be read:\n${pathLines(problems.map(({ path }) => path))}`);
 }
 
-/** Prints a platform's backups, below those of the vaults. */
+/** Prints a platform's backups, below those of the backup folders. */
 function printHostedList(
   cli: Cli,
   { config, system, backups = [], warnings = [], error }: HostedList,

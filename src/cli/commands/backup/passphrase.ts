@@ -23,7 +23,7 @@ import { ageText, counted } from '../../../text/figures';
 import { editConfig } from '../../../core/config/edit';
 import { encodeText } from '../../../core/config/textFile';
 import { readConfigText } from '../../../app/config/configFiles';
-import { writeFileAtomic } from '../../../vault/fs/retryingFs';
+import { writeFileAtomic } from '../../../backupFolder/fs/retryingFs';
 
 interface Options {
   encryptAgain?: boolean;
@@ -41,7 +41,7 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--turn-on',
       'encrypt new backups with a passphrase: writes this into the configuration',
     )
-    .option('--encrypt-existing', 'encrypt the unencrypted backups in the vault')
+    .option('--encrypt-existing', 'encrypt the unencrypted backups in the backup folder')
     .option(
       '--encrypt-again',
       're-encrypt backups that need a previous passphrase with the current one',
@@ -106,17 +106,17 @@ async function encryptExistingBackups(
   config: ClusterConfig,
   yes: boolean | undefined,
 ): Promise<ReencryptResult> {
-  const { name, vault } = config;
+  const { name, backupFolder } = config;
   if (config.encryption === 'none') {
     throw coreErrors.unsupported({
       message: `Encryption is off for "${name}".`,
       next: 'Add --turn-on, or set "encryption" for this cluster in the configuration.',
     });
   }
-  const folder = await cli.services.openVault(vault, cli.context.log);
+  const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
   const backups = (await folder.list(name)).filter(isUnencrypted);
   if (backups.length === 0) {
-    cli.out.note(`The vault has no unencrypted backups of "${name}".`);
+    cli.out.note(`The backup folder has no unencrypted backups of "${name}".`);
     return { done: [], left: [] };
   }
   const connection = connectionWithoutSecrets(config);
@@ -156,10 +156,13 @@ function connectionWithoutSecrets({ connection }: ClusterConfig): Record<string,
 
 async function tryPassphrasesOnBackups(
   cli: Cli,
-  { vault, connected, decryption }: ResolvedCluster,
+  { backupFolder, connected, decryption }: ResolvedCluster,
 ) {
   const operations = await cli.operations();
-  return operations.tryPassphrases({ vault, cluster: connected.name, decryption }, cli.context);
+  return operations.tryPassphrases(
+    { backupFolder, cluster: connected.name, decryption },
+    cli.context,
+  );
 }
 
 /** In a terminal, prompts for previous passphrases until all backups can be opened. */

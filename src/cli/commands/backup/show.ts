@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { backupSheet } from '../../../sheets/backup';
-import { findAnyBackup } from '../../lookup/vaultBackups';
+import { findAnyBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
 import type { WithCli } from '../../cli';
@@ -18,18 +18,18 @@ export function showCommand(program: Command, withCli: WithCli): void {
           printHostedBackup(cli, found);
           return;
         }
-        const { vault, backup } = found;
+        const { backupFolder, backup } = found;
         // The policy's decision depends on all backups of the cluster.
-        const opened = await cli.services.openVault(vault, cli.context.log);
+        const opened = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
         const all = (await opened.list(backup.manifest.cluster)).map((one) => ({
-          vault,
+          backupFolder,
           backup: one,
         }));
         const policy = (await loadPolicyFacts(cli, all)).get(backup.manifest.id);
         cli.out.document({ backup: backupDocument(found, policy) });
         const { kind } = backup.manifest.system;
         const system = (await cli.services.systems()).find(({ id }) => id === kind);
-        const sheet = backupSheet(backup, { vault, policy, system, fullAddresses: true });
+        const sheet = backupSheet(backup, { backupFolder, policy, system, fullAddresses: true });
         cli.out.sheet(sheet, cli.services.clock.now());
       }),
     );

@@ -121,30 +121,32 @@ async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean
 
 async function* verifyDueOfCluster(
   cli: Cli,
-  { name, vault: folder, ...config }: ClusterConfig,
+  { name, backupFolder: folder, ...config }: ClusterConfig,
   schedule: VerifySchedule,
 ): AsyncGenerator<VerifiedBackup> {
   const operations = await cli.operations();
-  const vault = await cli.services.openVault(folder, cli.context.log);
-  const decryption = await availableDecryption(cli, { name, vault: folder, ...config });
+  const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+  const decryption = await availableDecryption(cli, { name, backupFolder: folder, ...config });
   // A backup that was left to another process, or can't be read, is not tried again in this run.
   const tried = new Set<string>();
   for (;;) {
     throwIfCancelled(cli.context.signal);
-    const backups = (await vault.list(name)).filter(({ manifest }) => !tried.has(manifest.id));
+    const backups = (await backupFolder.list(name)).filter(
+      ({ manifest }) => !tried.has(manifest.id),
+    );
     const next = nextToVerify(schedule, backups.map(toPolicyBackup), cli.services.clock.now());
     const manifest = backups.find((one) => one.manifest.id === next?.id)?.manifest;
     if (manifest === undefined) return;
     const { id, file } = manifest;
     tried.add(id);
     const rate = (schedule.rate ?? DEFAULT_MB_PER_SECOND) * 1_000_000;
-    const target = { vault: folder, cluster: name };
+    const target = { backupFolder: folder, cluster: name };
     const verification = await operations
       .scheduledCheck({ ...target, id, decryption, rate, schedule }, cli.context)
       .catch(async (error: unknown) => {
         if (!isUnwritable(error)) throw error;
-        // A read-only vault can still be verified. The result is shown, but not recorded.
-        const source = { kind: 'backup', vault: folder, id } as const;
+        // A read-only backup folder can still be verified. The result is shown, but not recorded.
+        const source = { kind: 'backup', backupFolder: folder, id } as const;
         return (await operations.verify({ source, decryption }, cli.context)).verification;
       });
     if (verification === undefined)

@@ -109,7 +109,7 @@ async function liveSide(
   const name = clusterOption ?? before.backup?.backup.manifest.cluster;
   if (name === undefined) {
     throw cliErrors.usage({
-      message: `${before.name} is not in a vault, so its cluster is unknown.`,
+      message: `${before.name} is not in a backup folder, so its cluster is unknown.`,
       next: 'Name the cluster with --to, or a second backup.',
     });
   }

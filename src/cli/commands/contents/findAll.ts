@@ -58,9 +58,9 @@ export async function findInAllBackups(
   const results: ClusterResult[] = [];
   const clusters: SearchedCluster[] = [];
   for (const config of configs) {
-    const { name, vault, system } = config;
+    const { name, backupFolder, system } = config;
     const { decryption, ...locked } = await findDecryption(cli, config, options);
-    clusters.push({ vault, cluster: name, system, decryption });
+    clusters.push({ backupFolder, cluster: name, system, decryption });
     results.push({ ...emptyResult(name), ...locked });
   }
   for (const problem of only === undefined ? configuration.problems : []) {
@@ -127,9 +127,14 @@ async function readSearchText(cli: Cli, argument: string | undefined): Promise<s
 }
 
 /** A cluster without its secrets is still searched, because some of its backups may not be encrypted. */
-async function findDecryption(cli: Cli, { vault, name }: ClusterConfig, options: FindOptions) {
-  const listing = async () => (await cli.services.openVault(vault, cli.context.log)).list(name);
-  // The search reports a vault that can't be read.
+async function findDecryption(
+  cli: Cli,
+  { backupFolder, name }: ClusterConfig,
+  options: FindOptions,
+) {
+  const listing = async () =>
+    (await cli.services.openFolderOrCopies(backupFolder, cli.context.log)).list(name);
+  // The search reports a backup folder that can't be read.
   const backups = await listing().catch(() => []);
   const decryption: DecryptionSecrets = {};
   const lockErrors = new Map<string, ErrorInfo>();
@@ -141,7 +146,7 @@ async function findDecryption(cli: Cli, { vault, name }: ClusterConfig, options:
     const [backup] = encrypted;
     if (backup === undefined) continue;
     try {
-      const source = backupSource({ vault, backup });
+      const source = backupSource({ backupFolder, backup });
       // The options name one secret, which must not replace those of all other clusters.
       const configured =
         options.cluster === undefined

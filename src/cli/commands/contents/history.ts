@@ -3,7 +3,7 @@ import { formatValue } from '../../../core/contents/formatValue';
 import type { ObjectVersion } from '../../../core/contents/history';
 import type { Table } from '../../../core/sheet';
 import { bytesText } from '../../../text/figures';
-import { listBackups } from '../../lookup/vaultBackups';
+import { listBackups } from '../../lookup/folderBackups';
 import { requireCluster } from '../../configuration';
 import type { WithCli } from '../../cli';
 import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
@@ -29,7 +29,7 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       .option('-p, --patch', 'show each change as a diff'),
   ).action(
     withCli<Options>(async (cli, [name = '', path = ''], options) => {
-      const { vault, name: cluster } = requireCluster(await cli.configuration(), name);
+      const { backupFolder, name: cluster } = requireCluster(await cli.configuration(), name);
       const { found } = await listBackups(cli, { cluster, adopt: false });
       const encryptedBackup = found.find(
         ({ backup }) => backup.state === 'present' && backup.manifest.encryption.kind !== 'none',
@@ -41,7 +41,10 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       const { patch: withPatches = false } = options;
       const { versions, unread } = await (
         await cli.operations()
-      ).contentsHistory({ vault, cluster, path, texts: withPatches, decryption }, cli.context);
+      ).contentsHistory(
+        { backupFolder, cluster, path, texts: withPatches, decryption },
+        cli.context,
+      );
       cli.out.document({ cluster, path, versions: versions.map(versionDocument), unread });
       const patch = (version: ObjectVersion, at: number) =>
         patchText(path, version, versions[at - 1]);

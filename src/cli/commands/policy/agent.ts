@@ -119,7 +119,7 @@ export function unitCommand(agent: Command, withCli: WithCli): void {
     .option(...IMAGE_OPTION)
     .option(
       '--node <name>',
-      'node that stores the vault (default: the node with the label in the file)',
+      'node that stores the backup folder (default: the node with the label in the file)',
     )
     .action(
       withCli<ContainerCommandOptions>(async (cli, _, { image, node }) => {
@@ -132,7 +132,7 @@ export function unitCommand(agent: Command, withCli: WithCli): void {
     .command('kubernetes')
     .description('manifests for Kubernetes')
     .option(...IMAGE_OPTION)
-    .option('--storage <size>', 'size of the volume for the vault', '20Gi')
+    .option('--storage <size>', 'size of the volume for the backup folder', '20Gi')
     .action(
       withCli<ContainerCommandOptions>(async (cli, _, { image, storage }) => {
         if (!/^[1-9]\d*(Mi|Gi|Ti|M|G|T)$/.test(storage)) {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { findBackup } from '../../lookup/vaultBackups';
-import type { FoundBackup } from '../../lookup/vaultBackups';
+import { findBackup } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { BackupDocument } from '../../terminal/backupOutput';
 import type { WithCli } from '../../cli';
@@ -30,10 +30,10 @@ function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
     for (const text of [texts ?? []].flat()) found.push(await findBackup(cli, text));
     const operations = await cli.operations();
     const backups: BackupDocument[] = [];
-    for (const { vault, backup } of found) {
+    for (const { backupFolder, backup } of found) {
       const { id, cluster } = backup.manifest;
-      const changed = await operations.pin({ vault, cluster, id, pin }, cli.context);
-      backups.push(backupDocument({ backup: changed, vault }));
+      const changed = await operations.pin({ backupFolder, cluster, id, pin }, cli.context);
+      backups.push(backupDocument({ backup: changed, backupFolder }));
       cli.out.text(`${id} is ${pin ? 'pinned: no policy will delete it' : 'no longer pinned'}.\n`);
     }
     cli.out.document({ backups });

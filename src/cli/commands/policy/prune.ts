@@ -9,7 +9,7 @@ import { forecastCopies } from '../../../core/policy/copyForecast';
 import type { CopyForecast } from '../../../core/policy/copyForecast';
 import { policyKey } from '../../../core/policy/effectivePolicy';
 import { isHostedMode } from '../../../core/policy/hostedPolicy';
-import type { VaultRetention } from '../../../core/config/policy';
+import type { FolderRetention } from '../../../core/config/policy';
 import { policyProblems } from '../../../core/retention/settings';
 import { pruneResultText, pruneSummary, pruneTable, itemsToDelete } from '../../../sheets/prune';
 import { copiesText, counted } from '../../../text/figures';
@@ -40,7 +40,7 @@ export function pruneCommand(program: Command, withCli: WithCli): void {
     .option('--all', 'prune all clusters that have a policy')
     .option('--dry-run', 'show what would be deleted and what would be kept, then exit')
     .option('--yes', 'do not ask for confirmation');
-  withPolicyOptions(command, 'vault').action(
+  withPolicyOptions(command, 'backupFolder').action(
     withCli<Options>(async (cli, [name], options) => {
       const { dryRun, yes } = options;
       assertPolicyOptionsAreDryRun(options);
@@ -81,7 +81,7 @@ async function pruneCluster(cli: Cli, cluster: ClusterConfig, options: Options) 
     tables: [pruneTable(plan, utcTimeText)],
     notices: [summary, ...(forecasts ?? [])].map((title) => ({ tone: 'info', title })),
   });
-  const planResult = { vault: cluster.vault, plan, copies };
+  const planResult = { vault: cluster.backupFolder, plan, copies };
   const count = itemsToDelete(plan).length;
   if (options.dryRun || count === 0) return planResult;
   const question = `${summary} Type ${count} to delete ${counted(count, 'backup')} permanently: `;
@@ -95,16 +95,16 @@ async function pruneCluster(cli: Cli, cluster: ClusterConfig, options: Options) 
 async function forecastClusterCopies(
   { services, context }: Cli,
   operations: Operations,
-  { name, vault, policy: configured }: ClusterConfig,
-  { place: target, policy }: { place: PolicyLocation; policy: VaultRetention },
+  { name, backupFolder, policy: configured }: ClusterConfig,
+  { place: target, policy }: { place: PolicyLocation; policy: FolderRetention },
 ): Promise<CopyForecast[] | undefined> {
   const copies = configured?.copies ?? [];
-  if (copies.length === 0 || !('vault' in target)) return undefined;
+  if (copies.length === 0 || !('backupFolder' in target)) return undefined;
   const backups = await operations.policyBackups(target, context);
   const from = services.clock.now();
   const until = new Date(from);
   until.setUTCFullYear(from.getUTCFullYear() + 1);
-  const key = policyKey({ vault, name });
+  const key = policyKey({ backupFolder, name });
   return forecastCopies(copies, { ...configured, ...policy }, backups, { from, until, key });
 }
 
@@ -113,7 +113,7 @@ async function resolvePruneTarget(cli: Cli, cluster: ClusterConfig): Promise<Pol
   const definition = (await cli.services.systems()).find(({ id }) => id === cluster.system);
   const mode = cluster.policy?.mode;
   if (definition === undefined || !isHostedMode({ definition }, mode)) {
-    return { vault: cluster.vault, cluster: cluster.name };
+    return { backupFolder: cluster.backupFolder, cluster: cluster.name };
   }
   return { cluster: await resolveClusterSecrets(cli, cluster), mode };
 }
@@ -122,11 +122,13 @@ async function resolvePruneTarget(cli: Cli, cluster: ClusterConfig): Promise<Pol
 function effectiveRetention(
   { policy = {} }: ClusterConfig,
   options: PolicyOptions,
-): VaultRetention {
+): FolderRetention {
   const { schedules = [], manualCount, maxBackups, timeZone, smallerBy } = policy;
   const counts = defined({ manualCount, maxBackups });
   const merged = applyPolicyOptions({ schedules, ...counts }, options);
-  const problem = policyProblems(merged, 'vault').find(({ severity }) => severity === 'blocker');
+  const problem = policyProblems(merged, 'backupFolder').find(
+    ({ severity }) => severity === 'blocker',
+  );
   if (problem !== undefined) {
     throw cliErrors.usage({ message: problem.text, next: 'Correct the policy options.' });
   }

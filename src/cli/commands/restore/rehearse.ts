@@ -5,7 +5,7 @@ import type { HostedRef } from '../../../core/model';
 import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { listBackups } from '../../lookup/vaultBackups';
+import { listBackups } from '../../lookup/folderBackups';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { restoreSheet } from '../../../sheets/restore';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -78,7 +78,7 @@ interface HostedSource {
   ref?: HostedRef;
 }
 
-/** Returns the named backup, or the newest backup of the named cluster, from a vault or a platform. */
+/** Returns the named backup, or the newest backup of the named cluster, from a backup folder or a platform. */
 async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSource | HostedSource> {
   const { clusters } = await cli.configuration();
   const config = clusters.find(({ name }) => name === text);

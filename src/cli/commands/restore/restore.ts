@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { SourceRef } from '../../../app/createClusterParts';
+import type { SourceRef } from '../../../app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { STDIN } from '../../../app/stdinSource';
 import { coreErrors, toErrorInfo } from '../../../core/errors';
@@ -100,7 +100,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
       );
       const system = (await cli.services.systems()).find(({ id }) => id === config.system);
       if (system !== undefined && isHostedByDefault(system)) {
-        assertNoVaultOptions(system.title, options);
+        assertNoBackupFolderOptions(system.title, options);
         await restoreHostedBackup(
           cli,
           await findHostedInCluster(cli, to, text, 'restore'),
@@ -228,7 +228,7 @@ async function confirmAndRestore(
 }
 
 /** The options that have no effect if a platform restores its own backups. */
-const VAULT_ONLY_OPTIONS = {
+const BACKUP_FOLDER_ONLY_OPTIONS = {
   only: '--only',
   except: '--except',
   conflict: '--conflict',
@@ -242,10 +242,13 @@ const VAULT_ONLY_OPTIONS = {
 } as const satisfies Partial<Record<keyof Options, string>>;
 
 /** @throws `cli.usage` */
-function assertNoVaultOptions(system: string, options: Options): void {
-  const names = Object.keys(VAULT_ONLY_OPTIONS) as (keyof typeof VAULT_ONLY_OPTIONS)[];
+function assertNoBackupFolderOptions(system: string, options: Options): void {
+  const names = Object.keys(
+    BACKUP_FOLDER_ONLY_OPTIONS,
+  ) as (keyof typeof BACKUP_FOLDER_ONLY_OPTIONS)[];
   const given = names.find((name) => options[name] !== undefined);
-  const flag = given === undefined ? givenAnswerFlags(options)[0]?.flag : VAULT_ONLY_OPTIONS[given];
+  const flag =
+    given === undefined ? givenAnswerFlags(options)[0]?.flag : BACKUP_FOLDER_ONLY_OPTIONS[given];
   if (flag === undefined) return;
   throw cliErrors.usage({
     message: `${system} restores its backups itself: ${flag} has no effect on it.`,
@@ -265,7 +268,7 @@ export function assertRoomForSafetyBackup({
   if (noRoom === undefined) return;
   throw coreErrors.notRestorable({
     message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
-    next: 'Free up space for the vault. To restore without a safety backup, add --no-safety-backup.',
+    next: 'Free up space for the backup folder. To restore without a safety backup, add --no-safety-backup.',
   });
 }
 

@@ -5,8 +5,8 @@ import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterStatus } from '../../../core/model';
 import { policyKey } from '../../../core/policy/effectivePolicy';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
-import { listBackups } from '../../lookup/vaultBackups';
-import type { FoundBackup } from '../../lookup/vaultBackups';
+import { listBackups } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { BackupDocument } from '../../terminal/backupOutput';
 import { assertAllClustersValid } from '../../configuration';
@@ -47,13 +47,13 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
           ? await queryClusterStatuses(cli, clusters, options.timeout, { testAccess: false })
           : [];
         const backups = groupByCluster(found);
-        const documents = clusters.map(({ name, system, vault }, index): ClusterDocument => {
-          const clusterBackups = backups.get(policyKey({ vault, name })) ?? [];
+        const documents = clusters.map(({ name, system, backupFolder }, index): ClusterDocument => {
+          const clusterBackups = backups.get(policyKey({ backupFolder, name })) ?? [];
           const [last] = clusterBackups;
           return {
             name,
             system,
-            vault,
+            vault: backupFolder,
             ...statusResults[index],
             backups: clusterBackups.length,
             ...defined({ lastBackup: last && backupDocument(last) }),
@@ -84,7 +84,7 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
 function groupByCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[]> {
   const backups = new Map<string, FoundBackup[]>();
   for (const one of found) {
-    const key = policyKey({ vault: one.vault, name: one.backup.manifest.cluster });
+    const key = policyKey({ backupFolder: one.backupFolder, name: one.backup.manifest.cluster });
     const clusterBackups = backups.get(key);
     if (clusterBackups === undefined) backups.set(key, [one]);
     else clusterBackups.push(one);

@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import type { Command, Option } from 'commander';
-import { listBackups } from '../../lookup/vaultBackups';
+import { listBackups } from '../../lookup/folderBackups';
 import type { Cli, WithCli } from '../../cli';
 import { loadConfiguration } from '../../configuration';
 

@@ -6,8 +6,8 @@ import { checkCluster } from '../../doctor/checkCluster';
 import type { Check } from '../../doctor/check';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
-import { invalidConfigError, configuredVaults } from '../../configuration';
-import { checkVault } from '../../doctor/checkVault';
+import { invalidConfigError, configuredBackupFolders } from '../../configuration';
+import { checkBackupFolder } from '../../doctor/checkBackupFolder';
 import { printable } from '../../../text/escape';
 import { parsePositiveInteger } from './activities';
 import { findDamage } from '../../doctor/checkRestore';
@@ -22,7 +22,7 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
   program
     .command('doctor')
     .description(
-      'check the configuration, vaults, connections, backups and copies, and suggest fixes',
+      'check the configuration, backup folders, connections, backups and copies, and suggest fixes',
     )
     .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
@@ -31,8 +31,10 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
         const statusResults = queryClusterStatuses(cli, clusters, timeout);
         const checks = await checkConfiguration(cli);
         for (const cluster of clusters) checks.push(...(await findDamage(cli, cluster)));
-        for (const vault of configuredVaults(await cli.configuration())) {
-          checks.push(...(await checkVault(cli, vault.folder, vault.clusters)));
+        for (const backupFolder of configuredBackupFolders(await cli.configuration())) {
+          checks.push(
+            ...(await checkBackupFolder(cli, backupFolder.folder, backupFolder.clusters)),
+          );
         }
         for (const [at, statusResult] of (await statusResults).entries()) {
           checks.push(...(await checkCluster(cli, clusters[at] as ClusterConfig, statusResult)));
@@ -50,7 +52,8 @@ export function doctorCommand(program: Command, withCli: WithCli): void {
 }
 
 function checkText({ of, what, state, message, next }: Check): string {
-  const subject = of === what ? of : `${of}, ${what}`;
+  const name = what === 'vault' ? 'backup folder' : what;
+  const subject = of === what ? of : `${of}, ${name}`;
   const advice = next === undefined || next === '' ? '' : `      Next: ${printable(next)}\n`;
   return `${STATE_LABELS[state]}  ${printable(subject)}: ${printable(message)}\n${advice}`;
 }

@@ -15,8 +15,8 @@ import type {
 } from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
-import type { ClusterParts } from '../clusterParts';
-import { hostedAction, hostedBackupsOf } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
+import { hostedAction, hostedBackupsOf } from '../clusterDependencies';
 import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
@@ -30,7 +30,7 @@ export interface BackupOptions extends BackupChoices {
 }
 
 /**
- * Backs up a cluster into its vault. The bytes stream once from the cluster through hashing, verification and
+ * Backs up a cluster into its backup folder. The bytes stream once from the cluster through hashing, verification and
  * encryption to the disk, and become a backup only if all steps succeed. In a `hosted` mode, the platform makes and
  * stores the backup, and this waits for it to finish.
  *
@@ -38,44 +38,44 @@ export interface BackupOptions extends BackupChoices {
  *   damaged
  */
 export async function backUp(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: BackupOptions,
   context: RunContext,
 ): Promise<MadeBackup> {
-  const { vault, name } = parts;
-  const inVault = !isHostedMode(parts, toBackupRequest(parts, options).mode);
-  // A full vault does not stop a backup on the platform.
-  const lock = inVault
-    ? vault.lock(name, 'backup')
-    : lockIfPossible(vault, name, 'backup', context.log);
+  const { backupFolder, name } = deps;
+  const inBackupFolder = !isHostedMode(deps, toBackupRequest(deps, options).mode);
+  // A full backup folder does not stop a backup on the platform.
+  const lock = inBackupFolder
+    ? backupFolder.lock(name, 'backup')
+    : lockIfPossible(backupFolder, name, 'backup', context.log);
   return runWithLock(await lock, context, async (c) => {
-    if (inVault) await cleanUpKilledBackup(parts, c);
-    await finishInterrupted(parts, c);
-    if (inVault && options.knownPassphrase === true) await assertPassphraseFollowsRule(parts);
-    else if (inVault) await assertPassphraseOpensNewest(parts);
-    return backUpLocked(parts, options, c);
+    if (inBackupFolder) await cleanUpKilledBackup(deps, c);
+    await finishInterrupted(deps, c);
+    if (inBackupFolder && options.knownPassphrase === true) await assertPassphraseFollowsRule(deps);
+    else if (inBackupFolder) await assertPassphraseOpensNewest(deps);
+    return backUpLocked(deps, options, c);
   });
 }
 
 /** Like `backUp`, for a caller that already has the cluster's lock. */
 export async function backUpLocked(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: BackupOptions,
   context: RunContext,
 ): Promise<MadeBackup> {
-  const request = toBackupRequest(parts, options);
+  const request = toBackupRequest(deps, options);
   const { mode } = request;
-  if (isHostedMode(parts, mode))
+  if (isHostedMode(deps, mode))
     return {
-      hosted: await hostedBackupsOf(parts).create(parts.adapter.connections, request, context),
+      hosted: await hostedBackupsOf(deps).create(deps.adapter.connections, request, context),
     };
-  const openSource = () => parts.adapter.backup?.(request, context);
-  return { backup: await streamToVault(parts, { ...options, mode }, openSource, context) };
+  const openSource = () => deps.adapter.backup?.(request, context);
+  return { backup: await streamToBackupFolder(deps, { ...options, mode }, openSource, context) };
 }
 
-/** Stores the stream of `openSource` in the vault. The caller has the cluster's lock. */
-async function streamToVault(
-  parts: ClusterParts,
+/** Stores the stream of `openSource` in the backup folder. The caller has the cluster's lock. */
+async function streamToBackupFolder(
+  deps: ClusterDependencies,
   options: BackupOptions,
   openSource: () => Promise<BackupSource> | undefined,
   context: RunContext,
@@ -83,11 +83,11 @@ async function streamToVault(
   throwIfCancelled(context.signal);
   const id = ulid(context.clock.now().getTime());
   const created = context.clock.now();
-  for (const { message, next } of (await parts.encryptor.warnings?.(parts.encryption)) ?? []) {
+  for (const { message, next } of (await deps.encryptor.warnings?.(deps.encryption)) ?? []) {
     context.log.warn(`${message} ${next}`);
   }
   context.progress({ phase: 'Asking the cluster' });
-  // Not awaited: the vault and the encryption are prepared while the cluster makes its snapshot.
+  // Not awaited: the backup folder and the encryption are prepared while the cluster makes its snapshot.
   const pendingSource = openSource();
   if (pendingSource === undefined)
     throw coreErrors.unexpected({ message: 'Nothing was selected for the backup.' });
@@ -98,7 +98,7 @@ async function streamToVault(
     void pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
   context.signal.addEventListener('abort', stop, { once: true });
   try {
-    return await writeAndCommit(parts, { ...options, id, created }, pendingSource, context);
+    return await writeAndCommit(deps, { ...options, id, created }, pendingSource, context);
   } finally {
     context.signal.removeEventListener('abort', stop);
     await pendingSource.then((source) => source.stream.destroy()).catch(() => undefined);
@@ -106,29 +106,29 @@ async function streamToVault(
 }
 
 async function writeAndCommit(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: BackupOptions & { id: string; created: Date },
   pendingSource: Promise<BackupSource>,
   context: RunContext,
 ): Promise<Backup> {
-  const { vault, encryption, definition } = parts;
+  const { backupFolder, encryption, definition } = deps;
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
   const isPreEncrypted =
     capabilities.mayEncryptItself === true && (await pendingSource).preEncrypted === true;
-  const index = prepareIndexUpdate(parts, context.log);
+  const index = prepareIndexUpdate(deps, context.log);
   const kind = isPreEncrypted ? 'passphrase' : encryption.kind;
-  const writer = await vault.create({
+  const writer = await backupFolder.create({
     id: options.id,
-    cluster: parts.name,
+    cluster: deps.name,
     created: options.created,
     label: options.label,
     ending: (format?.ending ?? '') + (kind === 'none' ? '' : '.gpg'),
   });
   try {
     const { report, content, keyIds } = isPreEncrypted
-      ? await writePreEncrypted(parts, await pendingSource, writer, index, context)
-      : await writePlain(parts, pendingSource, writer, index, context);
+      ? await writePreEncrypted(deps, await pendingSource, writer, index, context)
+      : await writePlain(deps, pendingSource, writer, index, context);
     const source = await pendingSource;
     source.validate?.(report);
     context.progress({ phase: 'Syncing to disk' });
@@ -136,7 +136,7 @@ async function writeAndCommit(
     const backup = await writer.commit({
       version: 1,
       id: options.id,
-      cluster: parts.name,
+      cluster: deps.name,
       system: { kind: definition.id, ...defined({ version: source.systemVersion }) },
       format: report.format,
       ...defined({ mode: options.mode }),
@@ -180,21 +180,21 @@ function manifestScope(
  *
  * @throws `core.badLabel`, `core.unsupported`
  */
-export function toBackupRequest(parts: ClusterParts, choices: BackupChoices): BackupRequest {
+export function toBackupRequest(deps: ClusterDependencies, choices: BackupChoices): BackupRequest {
   const { label, scope, on, answers } = choices;
-  assertValidLabel(label, parts.definition);
-  const { modes } = parts.definition.capabilities;
+  assertValidLabel(label, deps.definition);
+  const { modes } = deps.definition.capabilities;
   const mode = choices.mode ?? modes[0]?.id;
   if (mode === undefined || !modes.some((m) => m.id === mode)) {
     const supported = modes.map((m) => m.id).join(', ');
     throw coreErrors.unsupported({
-      message: `${parts.definition.title} has no backup mode "${mode ?? ''}".`,
+      message: `${deps.definition.title} has no backup mode "${mode ?? ''}".`,
       next: `Use one of: ${supported}.`,
     });
   }
-  assertValidScope(parts, scope);
-  assertRequiredEncryption(parts, scope);
-  return { mode, ...defined({ label }), scope, on, encryption: parts.encryption, answers };
+  assertValidScope(deps, scope);
+  assertRequiredEncryption(deps, scope);
+  return { mode, ...defined({ label }), scope, on, encryption: deps.encryption, answers };
 }
 
 /** @throws `core.badLabel` */
@@ -206,7 +206,7 @@ export function assertValidLabel(label = '', system?: SystemDefinition): void {
 
 /** @throws `core.needsEncryption` if a chosen part requires encryption and the backups are not encrypted */
 function assertRequiredEncryption(
-  { name, definition, encryption }: ClusterParts,
+  { name, definition, encryption }: ClusterDependencies,
   scope?: BackupScope,
 ): void {
   if (encryption.kind !== 'none') return;
@@ -219,7 +219,10 @@ function assertRequiredEncryption(
   });
 }
 
-function assertValidScope({ definition }: ClusterParts, scope: BackupScope | undefined): void {
+function assertValidScope(
+  { definition }: ClusterDependencies,
+  scope: BackupScope | undefined,
+): void {
   const { parts, contents } = definition.capabilities;
   const wrongPart = scope?.parts?.find((id) => !parts?.some((part) => part.id === id));
   const wrongKind = scope?.only?.find(({ kind }) => !contents?.scopes.includes(kind))?.kind;
@@ -239,14 +242,14 @@ function assertValidScope({ definition }: ClusterParts, scope: BackupScope | und
 
 /** Returns what a backup would do, so that the user can confirm anything that it stops. */
 export async function planBackup(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: BackupChoices,
   context: RunContext,
 ): Promise<BackupPlan> {
-  const request = toBackupRequest(parts, options);
+  const request = toBackupRequest(deps, options);
   context.progress({ phase: 'Asking the cluster' });
-  const { backupPlan } = parts.definition.capabilities;
-  return (await backupPlan?.plan(parts.adapter.connections, request, context)) ?? { items: [] };
+  const { backupPlan } = deps.definition.capabilities;
+  return (await backupPlan?.plan(deps.adapter.connections, request, context)) ?? { items: [] };
 }
 
 /** Returns the error text for a plan's blockers, or undefined if it has none. */
@@ -265,27 +268,27 @@ export function backupBlockerError(
 }
 
 /**
- * Downloads a backup from the platform into the vault, and verifies it like any other.
+ * Downloads a backup from the platform into the backup folder, and verifies it like any other.
  *
  * @throws the platform's errors, `snapshot.*` if the data is damaged
  */
 export async function downloadHosted(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
   context: RunContext,
 ): Promise<Backup> {
-  const download = hostedAction(parts, 'download');
-  return withClusterLock(parts, 'backup', context, (c) =>
-    streamToVault(
-      parts,
-      { ...options, mode: hostedMode(parts) },
-      () => download.open(parts.adapter.connections, id, c),
+  const download = hostedAction(deps, 'download');
+  return withClusterLock(deps, 'backup', context, (c) =>
+    streamToBackupFolder(
+      deps,
+      { ...options, mode: hostedMode(deps) },
+      () => download.open(deps.adapter.connections, id, c),
       c,
     ),
   );
 }
 
 /** Returns the first mode whose backups are stored on the platform. */
-export function hostedMode({ definition }: ClusterParts): string | undefined {
+export function hostedMode({ definition }: ClusterDependencies): string | undefined {
   return definition.capabilities.modes.find(({ hosted }) => hosted === true)?.id;
 }

@@ -1,7 +1,7 @@
 import { ulid } from 'ulid';
 import { isClusterBackupError, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { Backup, Manifest } from '../../model';
-import type { Encryptor, RunContext, SnapshotFormat, Vault } from '../../ports';
+import type { Encryptor, RunContext, SnapshotFormat, BackupFolder } from '../../ports';
 import { createHash } from 'node:crypto';
 import type { StoredSource } from '../storedSource';
 import { verifySource } from '../verify/verifySource';
@@ -17,8 +17,8 @@ export interface ImportOptions {
 }
 
 /**
- * Imports a file that was put into the vault by hand: reads it once, and writes a manifest next to it. A damaged file
- * is imported and marked as damaged. An encrypted file stays unverified until it is decrypted.
+ * Imports a file that was put into the backup folder by hand: reads it once, and writes a manifest next to it. A
+ * damaged file is imported and marked as damaged. An encrypted file stays unverified until it is decrypted.
  *
  * An overwritten file becomes a new backup, with a note about the previous one. If it turns out to be unchanged, or
  * only damaged, it remains the same backup.
@@ -26,7 +26,7 @@ export interface ImportOptions {
 export async function importFile(
   source: StoredSource,
   path: string,
-  vault: Vault,
+  backupFolder: BackupFolder,
   options: ImportOptions,
   context: RunContext,
 ): Promise<Backup> {
@@ -53,7 +53,7 @@ export async function importFile(
     if (previous !== undefined) {
       const isSame = stored.sha256 === previous.sha256.stored;
       if (isSame || result.error !== undefined) {
-        return await vault.update(previous.id, (manifest) => ({
+        return await backupFolder.update(previous.id, (manifest) => ({
           ...manifest,
           finished: base.finished,
           bytes: stored.bytes,
@@ -73,13 +73,16 @@ export async function importFile(
       ...(result.error === undefined && { snapshot: identity, counts }),
       verification: result.verification,
     };
-    return await vault.importFile(path, manifest, previous?.id);
+    return await backupFolder.importFile(path, manifest, previous?.id);
   } catch (error) {
     if (!needsSecret(error)) throw error;
     context.log.info(`${source.name}: ${toErrorInfo(error).message}`);
     const stored = await hashFile(source, context);
     if (stored.sha256 === previous?.sha256.stored) {
-      return vault.update(previous.id, (manifest) => ({ ...manifest, finished: base.finished }));
+      return backupFolder.update(previous.id, (manifest) => ({
+        ...manifest,
+        finished: base.finished,
+      }));
     }
     const manifest = {
       ...base,
@@ -88,7 +91,7 @@ export async function importFile(
       sha256: { stored: stored.sha256 },
       encryption: await detectEncryption(source, options.encryptor),
     };
-    return vault.importFile(path, manifest, previous?.id);
+    return backupFolder.importFile(path, manifest, previous?.id);
   }
 }
 

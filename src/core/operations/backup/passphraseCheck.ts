@@ -3,9 +3,12 @@ import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
 import type { Backup } from '../../model';
 import type { DecryptionSecrets } from '../../ports';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 
-type Parts = Pick<ClusterParts, 'vault' | 'name' | 'encryption' | 'decryption' | 'encryptor'>;
+type Dependencies = Pick<
+  ClusterDependencies,
+  'backupFolder' | 'name' | 'encryption' | 'decryption' | 'encryptor'
+>;
 
 /**
  * Refuses a passphrase if neither it nor a previous one opens the newest encrypted backup. The passphrase is then
@@ -15,15 +18,15 @@ type Parts = Pick<ClusterParts, 'vault' | 'name' | 'encryption' | 'decryption' |
  * @throws `config.otherPassphrase`
  */
 export async function assertPassphraseOpensNewest(
-  parts: Parts,
+  deps: Dependencies,
   outcome = 'Nothing was backed up.',
 ): Promise<void> {
-  if (parts.encryption.kind !== 'passphrase') return;
-  const newest = await newestWithPassphrase(parts);
-  if (newest === undefined || !(await isWrongPassphrase(parts, newest, parts.decryption))) return;
+  if (deps.encryption.kind !== 'passphrase') return;
+  const newest = await newestWithPassphrase(deps);
+  if (newest === undefined || !(await isWrongPassphrase(deps, newest, deps.decryption))) return;
   throw configErrors.otherPassphrase({
     message: `The passphrase does not open the newest encrypted backup, ${newest.manifest.file}. ${outcome}`,
-    next: `Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run "cluster-backup create ${parts.name} --new-passphrase" once.`,
+    next: `Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run "cluster-backup create ${deps.name} --new-passphrase" once.`,
   });
 }
 
@@ -32,30 +35,33 @@ export async function assertPassphraseOpensNewest(
  *
  * @throws `config.weakPassphrase`
  */
-export async function assertPassphraseFollowsRule(parts: Parts): Promise<void> {
-  if (parts.encryption.kind !== 'passphrase') return;
-  const { passphrase } = parts.encryption;
+export async function assertPassphraseFollowsRule(deps: Dependencies): Promise<void> {
+  if (deps.encryption.kind !== 'passphrase') return;
+  const { passphrase } = deps.encryption;
   const problem = newPassphraseProblem(passphrase);
   if (problem === undefined) return;
-  const newest = await newestWithPassphrase(parts);
-  if (newest !== undefined && !(await isWrongPassphrase(parts, newest, { passphrase }))) return;
+  const newest = await newestWithPassphrase(deps);
+  if (newest !== undefined && !(await isWrongPassphrase(deps, newest, { passphrase }))) return;
   throw configErrors.weakPassphrase({
-    message: `The new passphrase of "${parts.name}" can't be used. ${problem}`,
+    message: `The new passphrase of "${deps.name}" can't be used. ${problem}`,
   });
 }
 
-async function newestWithPassphrase({ vault, name }: Parts): Promise<Backup | undefined> {
-  return (await vault.list(name)).find(
+async function newestWithPassphrase({
+  backupFolder,
+  name,
+}: Dependencies): Promise<Backup | undefined> {
+  return (await backupFolder.list(name)).find(
     ({ manifest, state }) => state === 'present' && manifest.encryption.kind === 'passphrase',
   );
 }
 
 async function isWrongPassphrase(
-  { vault, encryptor }: Parts,
+  { backupFolder, encryptor }: Dependencies,
   backup: Backup,
   secrets: DecryptionSecrets,
 ): Promise<boolean> {
-  const stored = await vault.read(backup);
+  const stored = await backupFolder.read(backup);
   try {
     const plain = await encryptor.decrypt(stored, secrets);
     plain.on('error', () => undefined).destroy();

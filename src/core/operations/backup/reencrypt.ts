@@ -8,14 +8,14 @@ import type {
   EncryptionRequest,
   Encryptor,
   RunContext,
-  Vault,
+  BackupFolder,
 } from '../../ports';
 import { pipeToWriter } from '../streams';
 import { openPlain } from '../storedSource';
 import { assertMatchesManifest, verifyErrors } from '../verify/verifySource';
 
-export interface ReencryptParts {
-  vault: Vault;
+export interface ReencryptDependencies {
+  backupFolder: BackupFolder;
   encryptor: Encryptor;
   /** The secrets that open the backup now. */
   decryption: DecryptionSecrets;
@@ -33,12 +33,12 @@ export interface ReencryptParts {
  */
 export async function reencryptBackup(
   backup: Backup,
-  { vault, encryptor, decryption, encryption, ending }: ReencryptParts,
+  { backupFolder, encryptor, decryption, encryption, ending }: ReencryptDependencies,
   context: RunContext,
 ): Promise<Backup> {
   // Existing copies belong to the old backup.
   const { id: oldId, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
-  const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
+  const source = { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
   const plain = await openPlain(source, encryptor, decryption, context, `Re-encrypting ${file}`);
   const created = new Date(kept.created);
   const id = ulid(created.getTime());
@@ -59,7 +59,7 @@ export async function reencryptBackup(
       message: `The SHA-256 of the contents of ${file} does not match its manifest.`,
     });
   }
-  const writer = await vault.create({ id, cluster, created, label, ending });
+  const writer = await backupFolder.create({ id, cluster, created, label, ending });
   let reencrypted: Backup;
   try {
     const { stream, keyIds } = await encryptor.encrypt(Readable.from(verifiedChunks()), encryption);
@@ -76,6 +76,6 @@ export async function reencryptBackup(
   } finally {
     plain.stream.destroy();
   }
-  await vault.remove(oldId);
+  await backupFolder.remove(oldId);
   return reencrypted;
 }

@@ -11,12 +11,12 @@ import type {
   RunContext,
   SnapshotChecker,
   SnapshotReport,
-  VaultWriter,
+  BackupFolderWriter,
 } from '../../ports';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { pipeToWriter, readAhead } from '../streams';
 
-/** What is known about a backup once its bytes are in the vault. */
+/** What is known about a backup once its bytes are in the backup folder. */
 export interface WrittenContent {
   report: SnapshotReport;
   /** SHA-256 of the plain content. */
@@ -31,13 +31,13 @@ const MAX_AHEAD_BYTES = 1 << 20;
 
 /** Verifies the incoming bytes, encrypts them as configured, and writes them. The caller commits. */
 export async function writePlain(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   pendingSource: Promise<BackupSource>,
-  writer: VaultWriter,
+  writer: BackupFolderWriter,
   index: IndexUpdate,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const { encryptor, encryption } = parts;
+  const { encryptor, encryption } = deps;
   let checker: SnapshotChecker | undefined;
   // Unencrypted content has the checksum of the stored file, so it needs no second hash.
   const content = encryption.kind === 'none' ? undefined : createHash('sha256');
@@ -47,7 +47,7 @@ export async function writePlain(
   // The stream ends only after the verification, so that a damaged backup never looks complete.
   async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     const source = await pendingSource;
-    checker = index.listAlong(checkerOf(source, parts));
+    checker = index.listAlong(checkerOf(source, deps));
     for await (const chunk of readAhead(source.stream) as AsyncIterable<Uint8Array>) {
       throwIfCancelled(context.signal);
       receivedBytes += chunk.length;
@@ -93,13 +93,13 @@ export async function writePlain(
  * @throws `core.needsPassphrase`, `openpgp.*`, `snapshot.*`
  */
 export async function writePreEncrypted(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   source: BackupSource,
-  writer: VaultWriter,
+  writer: BackupFolderWriter,
   index: IndexUpdate,
   context: RunContext,
 ): Promise<WrittenContent> {
-  const checker = index.listAlong(checkerOf(source, parts));
+  const checker = index.listAlong(checkerOf(source, deps));
   const content = createHash('sha256');
   const message = new PassThrough({ highWaterMark: MAX_AHEAD_BYTES });
   // The decryption may end before everything is written. `reading` reports its errors.
@@ -108,7 +108,7 @@ export async function writePreEncrypted(
   for (const event of ['drain', 'close']) message.on(event, () => onDrain());
   const read = async (): Promise<SnapshotReport> => {
     try {
-      const plain = await parts.encryptor.decrypt(message, parts.decryption);
+      const plain = await deps.encryptor.decrypt(message, deps.decryption);
       for await (const chunk of plain as AsyncIterable<Uint8Array>) {
         const pushed = checker.push(chunk);
         content.update(chunk);
@@ -166,7 +166,7 @@ export async function writePreEncrypted(
 }
 
 /** A source that verifies its own bytes needs no second checker. */
-function checkerOf(source: BackupSource, { format }: ClusterParts): SnapshotChecker {
+function checkerOf(source: BackupSource, { format }: ClusterDependencies): SnapshotChecker {
   const report = source.report?.bind(source);
   if (report === undefined) return format.checker();
   return {

@@ -2,7 +2,7 @@ import type { CopyTarget } from '../../config/policy';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../../ports';
 import { updateLocation } from './updateLocation';
-import type { CopyReport, CopyParts } from './updateLocation';
+import type { CopyReport, CopyDependencies } from './updateLocation';
 import { isUnwritable, runWithLock } from '../optionalWrite';
 
 /**
@@ -13,14 +13,14 @@ import { isUnwritable, runWithLock } from '../optionalWrite';
  * @returns reports in the order of `targets`, or undefined if other processes are copying to all locations
  */
 export async function copyBackups(
-  parts: CopyParts,
+  deps: CopyDependencies,
   context: RunContext,
 ): Promise<CopyReport[] | undefined> {
-  const progress = sharedProgress(parts.targets.length, context.progress);
+  const progress = sharedProgress(deps.targets.length, context.progress);
   const reports = await Promise.all(
-    parts.targets.map(async (target) => {
-      const report = await copyToLocation(parts, target, { ...context, progress: progress() });
-      if (!context.signal.aborted) await parts.onReport?.(report);
+    deps.targets.map(async (target) => {
+      const report = await copyToLocation(deps, target, { ...context, progress: progress() });
+      if (!context.signal.aborted) await deps.onReport?.(report);
       return report;
     }),
   );
@@ -31,14 +31,14 @@ export async function copyBackups(
 
 /** Never rejects, because nothing would wait for the other locations then. */
 async function copyToLocation(
-  parts: CopyParts,
+  deps: CopyDependencies,
   target: CopyTarget,
   context: RunContext,
 ): Promise<CopyReport> {
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
-    await withLocationLock(parts, target.to, context, (locked) =>
-      updateLocation(parts, target, report, locked),
+    await withLocationLock(deps, target.to, context, (locked) =>
+      updateLocation(deps, target, report, locked),
     );
   } catch (error) {
     report.error = toErrorInfo(error);
@@ -65,19 +65,19 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
 }
 
 /**
- * Runs work with the vault's lock for a copy location. Each location has its own lock, so that one that does not
- * respond blocks no other.
+ * Runs work with the backup folder's lock for a copy location. Each location has its own lock, so that one that does
+ * not respond blocks no other.
  *
  * @throws `vault.locked`, `vault.lockLost`
  */
 async function withLocationLock(
-  { vault, cluster }: CopyParts,
+  { backupFolder, cluster }: CopyDependencies,
   to: string,
   context: RunContext,
   work: (context: RunContext) => Promise<void>,
 ): Promise<void> {
-  const lock = await vault.lock(cluster, 'copy', 'copy', to).catch((error: unknown) => {
-    // A vault that is read-only now can still be copied.
+  const lock = await backupFolder.lock(cluster, 'copy', 'copy', to).catch((error: unknown) => {
+    // A backup folder that is read-only now can still be copied.
     if (!isUnwritable(error)) throw error;
   });
   if (lock === undefined) return work(context);

@@ -1,6 +1,6 @@
 import { toErrorInfo } from '../../errors';
 import type { Backup, Manifest } from '../../model';
-import type { RunContext, Vault } from '../../ports';
+import type { RunContext, BackupFolder } from '../../ports';
 import { writeIfPossible } from '../optionalWrite';
 
 /** The record of one copy in a backup's manifest. */
@@ -9,19 +9,19 @@ export type CopyRecord = NonNullable<Manifest['copies']>[number];
 type RecordContext = Pick<RunContext, 'clock' | 'log'>;
 
 /**
- * Records the state of a copy in the vault. The copy stays valid if that fails.
+ * Records the state of a copy in the backup folder. The copy stays valid if that fails.
  *
  * @param update returns the members that replace those of `before`
  */
 export async function recordCopy(
-  vault: Pick<Vault, 'update'>,
+  backupFolder: Pick<BackupFolder, 'update'>,
   id: string,
   to: string,
   update: (now: string, before: CopyRecord | undefined) => Partial<CopyRecord>,
   context: RecordContext,
 ): Promise<void> {
   const now = context.clock.now().toISOString();
-  const saving = vault.update(id, (manifest) => {
+  const saving = backupFolder.update(id, (manifest) => {
     const copies = manifest.copies ?? [];
     const before = copies.find(({ at }) => at === to);
     const after = { at: to, made: before?.made ?? now, ...update(now, before) };
@@ -33,23 +33,27 @@ export async function recordCopy(
           : copies.map((one) => (one === before ? after : one)),
     };
   });
-  await saveIfPossible(saving, `The copy at ${to} could not be recorded in the vault.`, context);
+  await saveIfPossible(
+    saving,
+    `The copy at ${to} could not be recorded in the backup folder.`,
+    context,
+  );
 }
 
 /** Records that there is no copy at a location any more. */
 export async function forgetCopy(
-  vault: Pick<Vault, 'update'>,
+  backupFolder: Pick<BackupFolder, 'update'>,
   id: string,
   to: string,
   context: RecordContext,
 ): Promise<void> {
-  const forgetting = vault.update(id, ({ copies = [], ...manifest }) => {
+  const forgetting = backupFolder.update(id, ({ copies = [], ...manifest }) => {
     const others = copies.filter((copy) => copy.at !== to);
     return others.length === 0 ? manifest : { ...manifest, copies: others };
   });
   await saveIfPossible(
     forgetting,
-    `The deletion of the copy at ${to} could not be recorded in the vault.`,
+    `The deletion of the copy at ${to} could not be recorded in the backup folder.`,
     context,
   );
 }

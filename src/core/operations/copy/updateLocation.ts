@@ -1,11 +1,11 @@
-import type { CopyTarget, VaultRetention } from '../../config/policy';
+import type { CopyTarget, FolderRetention } from '../../config/policy';
 import { copyFolders, copyName } from '../../copies/copyNames';
 import { defined } from '../../util/defined';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Backup, Manifest } from '../../model';
 import { toPolicyBackup } from '../../policy/policyBackup';
-import type { CopyStore, RunContext, Vault } from '../../ports';
+import type { CopyStore, RunContext, BackupFolder } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import { forgetCopy, recordCopy } from './copyRecords';
 import { isUnwritable, runWithLock } from '../optionalWrite';
@@ -14,19 +14,19 @@ const MANIFEST_SUFFIX = '.manifest.json';
 
 /** Updates the copies at one location. `report` is filled step by step, so that it is also valid after a failure. */
 export async function updateLocation(
-  parts: CopyParts,
+  deps: CopyDependencies,
   target: CopyTarget,
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
   context.progress({ phase: `Checking ${target.to}` });
-  const store = await parts.open(target.to);
+  const store = await deps.open(target.to);
   try {
-    const lock = await store.lock?.(parts.cluster).catch((error: unknown) => {
+    const lock = await store.lock?.(deps.cluster).catch((error: unknown) => {
       // A read-only location may already have all copies.
       if (!isUnwritable(error)) throw error;
     });
-    const run = (c: RunContext) => new LocationUpdate({ ...parts, store }, target, report, c).run();
+    const run = (c: RunContext) => new LocationUpdate({ ...deps, store }, target, report, c).run();
     await (lock === undefined ? run(context) : runWithLock(lock, context, run));
   } finally {
     store.close();
@@ -34,23 +34,23 @@ export async function updateLocation(
 }
 
 class LocationUpdate {
-  private readonly vault: Vault;
+  private readonly backupFolder: BackupFolder;
   private readonly store: CopyStore;
 
   constructor(
-    private readonly parts: CopyParts & { store: CopyStore },
+    private readonly deps: CopyDependencies & { store: CopyStore },
     private readonly target: CopyTarget,
     private readonly report: CopyReport,
     private readonly context: RunContext,
   ) {
-    ({ vault: this.vault, store: this.store } = parts);
+    ({ backupFolder: this.backupFolder, store: this.store } = deps);
   }
 
   async run(): Promise<void> {
-    const { parts, target, report, context, vault, store } = this;
-    const all = await vault.list(parts.cluster);
-    const folders = copyFolders(parts.cluster, all);
-    const listing = await parts.list(store, { to: target.to, folders }, context);
+    const { deps, target, report, context, backupFolder, store } = this;
+    const all = await backupFolder.list(deps.cluster);
+    const folders = copyFolders(deps.cluster, all);
+    const listing = await deps.list(store, { to: target.to, folders }, context);
     const copiesById = groupById(await this.ownCopies(listing.copies, all));
     const hasIntactCopy = (id: string): boolean => copiesById.get(id)?.some(isIntactCopy) === true;
     const unreadable = this.matchToBackups(listing.unreadable, all);
@@ -80,7 +80,7 @@ class LocationUpdate {
         await this.recordReadability(manifest, unreadableCopies.get(id));
       else if (wanted.has(id)) await this.copy(id);
       else if (!copiesById.has(id) && copies?.some(({ at }) => at === target.to) === true)
-        await forgetCopy(vault, id, target.to, context);
+        await forgetCopy(backupFolder, id, target.to, context);
     }
     await this.removeExpired(copiesById, kept, local);
     const keptIds = local.flatMap(({ manifest: { id } }) => (kept.has(id) ? id : []));
@@ -90,23 +90,23 @@ class LocationUpdate {
     if (rule !== undefined) report.rule = rule;
   }
 
-  /** Returns this cluster's copies, without those of other vaults or other clusters. */
+  /** Returns this cluster's copies, without those of other backup folders or other clusters. */
   private async ownCopies(
     copies: readonly StoredCopy[],
     all: readonly Backup[],
   ): Promise<StoredCopy[]> {
-    const { cluster } = this.parts;
+    const { cluster } = this.deps;
     const ids = new Set(all.map(({ manifest }) => manifest.id));
-    const vault = await this.vault.id?.();
+    const folderId = await this.backupFolder.id?.();
     const isKnown = ({ backup }: StoredCopy) => ids.has(backup.manifest.id);
     // Another cluster may now have this cluster's previous name.
     const orphans = copies.filter(
       (one) =>
         !isKnown(one) &&
         one.name.startsWith(`${cluster}/`) &&
-        [undefined, vault].includes(one.backup.manifest.vault),
+        [undefined, folderId].includes(one.backup.manifest.vault),
     );
-    const others = orphans.length === 0 ? [] : await this.vault.list();
+    const others = orphans.length === 0 ? [] : await this.backupFolder.list();
     const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));
     const own = new Set(orphans.filter(({ backup }) => !otherClusterIds.has(backup.manifest.id)));
     return copies.filter((one) => isKnown(one) || own.has(one));
@@ -122,22 +122,22 @@ class LocationUpdate {
       const manifest = backups.get(one.name.slice(one.name.lastIndexOf('/') + 1));
       if (manifest !== undefined && manifest.bytes === one.bytes)
         return { ...one, id: manifest.id };
-      return one.name.startsWith(`${this.parts.cluster}/`) ? one : [];
+      return one.name.startsWith(`${this.deps.cluster}/`) ? one : [];
     });
   }
 
   /** Returns the IDs of the backups whose copies the policy keeps. */
   private keptByPolicy(backups: readonly Backup[], local: readonly Backup[]): ReadonlySet<string> {
-    const { target, parts, context } = this;
+    const { target, deps, context } = this;
     const pins = new Set(local.flatMap(({ manifest: { id, pin } }) => (pin === true ? id : [])));
     const judged = backups
       .map(toPolicyBackup)
       .map((one) => ({ ...one, pinned: one.pinned || pins.has(one.id) }));
-    const { decisions } = decideRetention(target.keep ?? parts.policy, judged, context.clock.now());
+    const { decisions } = decideRetention(target.keep ?? deps.policy, judged, context.clock.now());
     return new Set(decisions.flatMap((one) => (one.keep ? one.id : [])));
   }
 
-  /** Records in the vault whether the copy can be read, if that has changed. */
+  /** Records in the backup folder whether the copy can be read, if that has changed. */
   private async recordReadability(
     { id, copies }: Backup['manifest'],
     unreadable: UnreadableCopy | undefined,
@@ -147,7 +147,7 @@ class LocationUpdate {
     const code = unreadable?.error.code;
     if (before !== undefined && before.unreadable?.code === code) return;
     await recordCopy(
-      this.vault,
+      this.backupFolder,
       id,
       to,
       (now, known) => {
@@ -161,29 +161,35 @@ class LocationUpdate {
   }
 
   private async copy(id: string): Promise<void> {
-    const { vault, store, target, parts, context, report } = this;
-    const backup = await vault.get(id);
+    const { backupFolder, store, target, deps, context, report } = this;
+    const backup = await backupFolder.get(id);
     // Deleted meanwhile.
     if (backup === undefined) return;
     const { path, manifest } = backup;
     const name = copyName(manifest);
-    const at = `${parts.cluster}/${name}`;
+    const at = `${deps.cluster}/${name}`;
     const file = { path, bytes: manifest.bytes, sha256: manifest.sha256.stored };
     let verified;
     try {
       verified = await store.put(at, file, context);
     } catch (error) {
-      if ((await vault.get(id)) === undefined) return;
+      if ((await backupFolder.get(id)) === undefined) return;
       throw error;
     }
     const { copies: _, ...rest } = manifest;
-    const from = await vault.id?.();
+    const from = await backupFolder.id?.();
     const copy = { ...rest, file: name, ...defined({ vault: from }) };
     await this.writeManifest(at, copy);
-    await recordCopy(vault, id, target.to, (made) => ({ made, ...defined({ verified }) }), context);
+    await recordCopy(
+      backupFolder,
+      id,
+      target.to,
+      (made) => ({ made, ...defined({ verified }) }),
+      context,
+    );
     report.copied.push(id);
     report.stored = (report.stored ?? 0) + 1;
-    context.log.info(`${parts.cluster}: copied ${manifest.file} to ${target.to}.`);
+    context.log.info(`${deps.cluster}: copied ${manifest.file} to ${target.to}.`);
   }
 
   /**
@@ -195,7 +201,7 @@ class LocationUpdate {
     kept: ReadonlySet<string>,
     local: readonly Backup[],
   ): Promise<void> {
-    const { context, report, target, parts, vault } = this;
+    const { context, report, target, deps, backupFolder } = this;
     const expired = [...copiesById].filter(([id, copies]) =>
       kept.has(id) ? false : copies.every(isManifestOnly) || copies.some(isIntactCopy),
     );
@@ -213,7 +219,7 @@ class LocationUpdate {
         );
         report.notRemoved = { ids, error: info };
         context.log.info(
-          `${parts.cluster}: expired copies at ${target.to} were not deleted: ${info.message}`,
+          `${deps.cluster}: expired copies at ${target.to} were not deleted: ${info.message}`,
         );
         return;
       }
@@ -221,11 +227,11 @@ class LocationUpdate {
       report.removed.push(id);
       const file = copies[0]?.backup.manifest.file ?? id;
       context.log.info(
-        `${parts.cluster}: deleted the copy of ${file} at ${target.to}, according to the policy.`,
+        `${deps.cluster}: deleted the copy of ${file} at ${target.to}, according to the policy.`,
       );
       if (!localIds.has(id)) continue;
       report.stored = (report.stored ?? 1) - 1;
-      await forgetCopy(vault, id, target.to, context);
+      await forgetCopy(backupFolder, id, target.to, context);
     }
   }
 
@@ -239,16 +245,18 @@ class LocationUpdate {
     ids: readonly string[],
     unreadable: readonly UnreadableCopy[],
   ): Promise<void> {
-    const { store, vault, target } = this;
-    const { cluster } = this.parts;
+    const { store, backupFolder, target } = this;
+    const { cluster } = this.deps;
     const { signal, progress, log } = this.context;
     const isOld = ({ name }: StoredCopy) => !name.startsWith(`${cluster}/`);
     const old = ids.flatMap((id) => copiesById.get(id)?.filter(isOld) ?? []);
     if (store.move === undefined || old.length === 0) return;
     progress({ phase: `Moving copies at ${target.to}` });
-    const vaults = [undefined, await vault.id?.()];
-    // If a folder of the vault was copied instead of renamed, two clusters have the same backups.
-    const others = (await vault.list()).filter(({ manifest }) => manifest.cluster !== cluster);
+    const folderIds = [undefined, await backupFolder.id?.()];
+    // If a folder of the backup folder was copied instead of renamed, two clusters have the same backups.
+    const others = (await backupFolder.list()).filter(
+      ({ manifest }) => manifest.cluster !== cluster,
+    );
     const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));
     const unreadableCopies = new Set(unreadable.map(({ name }) => name));
     const intactNames = new Set(
@@ -260,7 +268,7 @@ class LocationUpdate {
         const name = `${cluster}/${manifest.file}`;
         if (
           otherClusterIds.has(manifest.id) ||
-          !vaults.includes(manifest.vault) ||
+          !folderIds.includes(manifest.vault) ||
           unreadableCopies.has(name)
         )
           continue;
@@ -345,7 +353,7 @@ export interface UnreadableCopy {
   name: string;
   /** Undefined if there is only a manifest. */
   bytes?: number | undefined;
-  /** The ID of the matching backup in the vault, if there is one. */
+  /** The ID of the matching backup in the backup folder, if there is one. */
   id?: string;
   /** The storage service's message, and the permission that is needed. */
   error: ErrorInfo;
@@ -357,7 +365,7 @@ export interface CopyReport {
   /** The IDs of the backups that were copied, and of the copies that the policy deleted. */
   copied: string[];
   removed: string[];
-  /** How many backups of the vault have a copy there now. Missing if the location could not be listed. */
+  /** How many backups of the backup folder have a copy there now. Missing if the location could not be listed. */
   stored?: number;
   /** The location's own retention rule, which applies regardless of the policy. */
   rule?: string;
@@ -386,12 +394,12 @@ export interface CopyListing {
   unreadable: UnreadableCopy[];
 }
 
-export interface CopyParts {
-  vault: Vault;
+export interface CopyDependencies {
+  backupFolder: BackupFolder;
   cluster: string;
   targets: readonly CopyTarget[];
-  /** The retention of the vault. */
-  policy?: VaultRetention | undefined;
+  /** The retention of the backup folder. */
+  policy?: FolderRetention | undefined;
   open: (to: string) => Promise<CopyStore>;
   /** @param where `folders` are the cluster's folders at the location */
   list: (

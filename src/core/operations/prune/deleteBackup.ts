@@ -4,20 +4,20 @@ import type { Backup, HostedBackup, HostedRef } from '../../model';
 import type { PlanLine, RemovePlan } from '../../plan';
 import { warning } from '../../planLines';
 import { toPolicyBackup } from '../../policy/policyBackup';
-import type { RunContext, VaultLock } from '../../ports';
+import type { RunContext, BackupFolderLock } from '../../ports';
 import { deletionWarnings } from '../../retention/guards';
-import type { ClusterParts, BackupStorage } from '../clusterParts';
-import { hostedAction } from '../clusterParts';
+import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
+import { hostedAction } from '../clusterDependencies';
 import { assertPlanUnchanged } from '../planGuards';
 import { withClusterLock } from '../interruptedRuns';
 
-/** Whether a backup is in a vault, and not on the platform. */
-export function isInVault(backup: Backup | HostedBackup): backup is Backup {
+/** Whether a backup is in a backup folder, and not on the platform. */
+export function isInBackupFolder(backup: Backup | HostedBackup): backup is Backup {
   return 'manifest' in backup;
 }
 
 /**
- * Plans the deletion of backups in a vault. Each is planned as if the others were already deleted.
+ * Plans the deletion of backups in a backup folder. Each is planned as if the others were already deleted.
  *
  * @param all all backups of their cluster
  */
@@ -33,14 +33,14 @@ export function planRemoval(
     if (remaining.length > 0) {
       return { backup, items: deletionWarnings(id, [...remaining, toPolicyBackup(backup)], now) };
     }
-    const title = `This is the last backup of cluster "${cluster}" in the vault`;
+    const title = `This is the last backup of cluster "${cluster}" in the backup folder`;
     const none = warning('vault.noneLeft', title);
     return { backup, items: [none] };
   });
 }
 
 /**
- * Deletes a backup under the cluster's lock. This also works if the vault's disk is full.
+ * Deletes a backup under the cluster's lock. This also works if the backup folder's disk is full.
  *
  * @param discard disposes of a file, e.g. into the system's trash. Default: delete permanently
  * @throws `vault.locked`, `vault.notRemoved`, and the errors of `removeOnPlatform`
@@ -51,24 +51,24 @@ export async function deleteBackup(
   context: RunContext,
   discard?: (path: string) => Promise<void>,
 ): Promise<void> {
-  if (!isInVault(backup)) assertRemovable({ backup, items });
+  if (!isInBackupFolder(backup)) assertRemovable({ backup, items });
   await withStorageLock(storage, 'delete', context, (c) => {
-    if (isInVault(backup)) return storage.vault.remove(backup.manifest.id, discard);
+    if (isInBackupFolder(backup)) return storage.backupFolder.remove(backup.manifest.id, discard);
     if (storage.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
     c.progress({ phase: 'Checking the plan' });
     return removeOnPlatform(storage.platform, backup, c, items);
   });
 }
 
-/** Like `withClusterLock`. For backups in a vault, the cluster is not contacted. */
+/** Like `withClusterLock`. For backups in a backup folder, the cluster is not contacted. */
 export function withStorageLock<T>(
-  { vault, cluster, platform }: BackupStorage,
+  { backupFolder, cluster, platform }: BackupStorage,
   purpose: string,
   context: RunContext,
-  run: (context: RunContext, lock: VaultLock) => Promise<T>,
+  run: (context: RunContext, lock: BackupFolderLock) => Promise<T>,
 ): Promise<T> {
   return withClusterLock(
-    { vault, name: cluster, adapter: platform?.adapter },
+    { backupFolder, name: cluster, adapter: platform?.adapter },
     purpose,
     context,
     run,
@@ -82,16 +82,16 @@ export function withStorageLock<T>(
  * @throws `core.planChanged` if there is a new warning; `core.notRemovable`; the platform's errors
  */
 export async function removeOnPlatform(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { id, group }: HostedRef,
   context: RunContext,
   confirmed?: readonly PlanLine[],
 ): Promise<void> {
-  const remove = hostedAction(parts, 'remove');
-  const { connections } = parts.adapter;
+  const remove = hostedAction(deps, 'remove');
+  const { connections } = deps.adapter;
   const now = await remove.plan(connections, { id, group }, context);
   if (confirmed !== undefined)
-    assertPlanUnchanged({ cluster: parts.name, items: confirmed }, now.items);
+    assertPlanUnchanged({ cluster: deps.name, items: confirmed }, now.items);
   assertRemovable(now);
   await remove.run(connections, { id, group }, context);
 }

@@ -1,7 +1,7 @@
 import { coreErrors } from '../../errors';
 import type { HostedRetention, RunContext } from '../../ports';
 import type { RetentionPlan, RetentionSettings } from '../../retention/settings';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { withClusterLock } from '../interruptedRuns';
 import { assertPlanUnchanged } from '../planGuards';
 
@@ -12,19 +12,19 @@ import { assertPlanUnchanged } from '../planGuards';
  *   `core.badRetention` if the plan has blockers
  */
 export function writeRetention(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   plan: RetentionPlan,
   context: RunContext,
 ): Promise<RetentionSettings> {
-  return withClusterLock(parts, 'retention', context, async (c) => {
+  return withClusterLock(deps, 'retention', context, async (c) => {
     c.progress({ phase: 'Checking the plan' });
-    const retention = await hostedRetentionOf(parts);
+    const retention = await hostedRetentionOf(deps);
     const now = await retention.plan(plan.change, c);
-    assertPlanUnchanged({ cluster: parts.name, items: plan.items }, now.items);
+    assertPlanUnchanged({ cluster: deps.name, items: plan.items }, now.items);
     assertValidRetention(now);
     if (now.fingerprint !== plan.fingerprint || now.request !== plan.request) {
       throw coreErrors.planChanged({
-        message: `The retention settings of "${parts.name}" have changed since the plan was made. Nothing was sent.`,
+        message: `The retention settings of "${deps.name}" have changed since the plan was made. Nothing was sent.`,
       });
     }
     c.progress({ phase: 'Sending the settings' });
@@ -49,7 +49,7 @@ export function assertValidRetention({ change, items }: RetentionPlan): void {
 export async function hostedRetentionOf({
   adapter,
   definition,
-}: ClusterParts): Promise<HostedRetention> {
+}: ClusterDependencies): Promise<HostedRetention> {
   const { retention } = definition.capabilities;
   if (retention !== undefined) return retention.open(adapter.connections);
   throw coreErrors.unsupported({

@@ -1,4 +1,4 @@
-import type { VaultRetention } from '../../config/policy';
+import type { FolderRetention } from '../../config/policy';
 import { defined } from '../../util/defined';
 import type { ClusterBackupError } from '../../errors';
 import {
@@ -12,12 +12,12 @@ import type { HostedRef, Manifest } from '../../model';
 import { decideHosted } from '../../policy/hostedPolicy';
 import { toPolicyBackup } from '../../policy/policyBackup';
 import type { PolicyBackup } from '../../policy/policyBackup';
-import type { RunContext, Vault, VaultLock } from '../../ports';
+import type { RunContext, BackupFolder, BackupFolderLock } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import type { RetentionStop } from '../../retention/guards';
 import { isVerified, isCompleteBackup } from '../../retention/guards';
-import type { ClusterParts, BackupStorage } from '../clusterParts';
-import { listHosted } from '../clusterParts';
+import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
+import { listHosted } from '../clusterDependencies';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
 
@@ -41,7 +41,7 @@ export interface PrunePlan {
   cluster: string;
   /** ISO 8601. */
   at: string;
-  policy: VaultRetention;
+  policy: FolderRetention;
   /** Every backup of the cluster, newest first. */
   items: PruneItem[];
   /** The total size of the backups to be deleted. */
@@ -66,13 +66,13 @@ export type RecordPrune = (
   run: (context: RunContext) => Promise<PruneResult>,
 ) => Promise<PruneResult>;
 
-interface PruneParts extends BackupStorage {
-  policy: VaultRetention;
+interface PruneDependencies extends BackupStorage {
+  policy: FolderRetention;
 }
 
 /** Returns which backups the policy would delete now, and why. Changes nothing. */
-export async function planPrune(parts: PruneParts, context: RunContext): Promise<PrunePlan> {
-  return (await evaluatePrune(parts, context, new Map())).plan;
+export async function planPrune(deps: PruneDependencies, context: RunContext): Promise<PrunePlan> {
+  return (await evaluatePrune(deps, context, new Map())).plan;
 }
 
 /** The backups that this prune has verified itself, by ID: true if intact. */
@@ -98,32 +98,32 @@ interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs'> {
 
 /** Plans until all required backups are known to be intact. It reads only those that were not verified recently. */
 async function evaluatePruneAndVerify(
-  parts: PruneParts,
+  deps: PruneDependencies,
   context: RunContext,
   verified: VerifiedById,
 ): Promise<Evaluation> {
   for (;;) {
-    const now = await evaluatePrune(parts, context, verified);
+    const now = await evaluatePrune(deps, context, verified);
     const time = Date.parse(now.plan.at);
     const unverified = now.required.filter(
       (one) => needsVerification(one, time) && !verified.has(one.id),
     );
     if (now.toDelete.size === 0 || unverified.length === 0) return now;
     for (const { id } of unverified)
-      verified.set(id, await matchesManifest(parts.vault, id, context));
+      verified.set(id, await matchesManifest(deps.backupFolder, id, context));
     if (unverified.every(({ id }) => verified.get(id))) return now;
   }
 }
 
 async function evaluatePrune(
-  parts: PruneParts,
+  deps: PruneDependencies,
   context: RunContext,
   verified: VerifiedById,
 ): Promise<Evaluation> {
-  const { cluster, policy, platform } = parts;
+  const { cluster, policy, platform } = deps;
   context.progress({ phase: 'Checking the backups' });
   const { now, items, lastGood, stopped, ...more } = await (platform === undefined
-    ? decideInVault(parts, context, verified)
+    ? decideInBackupFolder(deps, context, verified)
     : decideOnPlatform(platform, policy, context));
   const toDelete = items.filter(({ keep }) => !keep);
   const plan = {
@@ -137,12 +137,12 @@ async function evaluatePrune(
   return { ...more, plan, toDelete: new Set(toDelete.map(({ id }) => id)) };
 }
 
-async function decideInVault(
-  { vault, cluster, policy }: PruneParts,
+async function decideInBackupFolder(
+  { backupFolder, cluster, policy }: PruneDependencies,
   context: RunContext,
   verified: VerifiedById,
 ): Promise<PolicyDecisions> {
-  const backups = await vault.list(cluster);
+  const backups = await backupFolder.list(cluster);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
   const candidates = backups.map(toPolicyBackup).map((one) => {
@@ -162,14 +162,14 @@ async function decideInVault(
 }
 
 async function decideOnPlatform(
-  parts: ClusterParts,
-  policy: VaultRetention,
+  deps: ClusterDependencies,
+  policy: FolderRetention,
   context: RunContext,
 ): Promise<PolicyDecisions> {
-  const { backups } = await listHosted(parts, context);
+  const { backups } = await listHosted(deps, context);
   throwIfCancelled(context.signal);
   const now = context.clock.now();
-  const { decisions, stopped } = decideHosted(parts.definition, policy, backups, now);
+  const { decisions, stopped } = decideHosted(deps.definition, policy, backups, now);
   const items = backups.flatMap(({ name, created = '', bytes = 0 }, at): PruneItem[] => {
     const decision = decisions[at];
     if (decision === undefined) return [];
@@ -183,9 +183,12 @@ async function decideOnPlatform(
  * Whether the required backups are as they were planned with. A verification may run in parallel, and files can
  * disappear.
  */
-async function areUnchanged(vault: Vault, required: readonly PolicyBackup[]): Promise<boolean> {
+async function areUnchanged(
+  backupFolder: BackupFolder,
+  required: readonly PolicyBackup[],
+): Promise<boolean> {
   for (const { id, check, missing } of required) {
-    const backup = await vault.get(id);
+    const backup = await backupFolder.get(id);
     const now = backup && toPolicyBackup(backup);
     if (now?.check !== check || now.missing !== missing) return false;
   }
@@ -204,29 +207,30 @@ async function areUnchanged(vault: Vault, required: readonly PolicyBackup[]): Pr
  *   errors
  */
 export async function prune(
-  parts: PruneParts & { plan?: PrunePlan | undefined },
+  deps: PruneDependencies & { plan?: PrunePlan | undefined },
   context: RunContext,
   record: RecordPrune = (c, run) => run(c),
 ): Promise<PruneResult> {
-  const { vault, platform, plan } = parts;
-  const run = async (c: RunContext, lock: VaultLock) => {
+  const { backupFolder, platform, plan } = deps;
+  const run = async (c: RunContext, lock: BackupFolderLock) => {
     const verified: VerifiedById = new Map();
-    let now = await evaluatePruneAndVerify(parts, c, verified);
+    let now = await evaluatePruneAndVerify(deps, c, verified);
     const removed = await removeEach(itemsToDelete(now.plan, plan), c, async ({ id }) => {
-      if (!(await areUnchanged(vault, now.required)))
-        now = await evaluatePruneAndVerify(parts, c, verified);
+      if (!(await areUnchanged(backupFolder, now.required)))
+        now = await evaluatePruneAndVerify(deps, c, verified);
       if (!now.toDelete.has(id)) return false;
       if (lock.signal.aborted) throw lock.signal.reason;
       let isDeleted = true;
       if (platform)
         await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
-      else await vault.remove(id, undefined, (manifest) => (isDeleted = mayDelete(manifest)));
+      else
+        await backupFolder.remove(id, undefined, (manifest) => (isDeleted = mayDelete(manifest)));
       return isDeleted;
     });
     const { stopped } = now.plan;
     return { removed, frees: totalBytes(removed), ...defined({ stopped }) };
   };
-  return withStorageLock(parts, 'prune', context, (locked, lock) =>
+  return withStorageLock(deps, 'prune', context, (locked, lock) =>
     record(locked, (c) => run(c, lock)),
   );
 }

@@ -5,24 +5,24 @@ import type { HostedBackup } from '../../model';
 import type { HostedRestorePlan } from '../../plan';
 import type { HostedRestoreRequest, RunContext } from '../../ports';
 import { hostedMode } from '../backup/backup';
-import type { ClusterParts } from '../clusterParts';
-import { hostedAction } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
+import { hostedAction } from '../clusterDependencies';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */
 export async function planOnPlatform(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   request: HostedRestoreRequest,
   context: RunContext,
 ) {
-  const lines = await hostedAction(parts, 'restore').plan(
-    parts.adapter.connections,
+  const lines = await hostedAction(deps, 'restore').plan(
+    deps.adapter.connections,
     request,
     context,
   );
   const { backup, items, noSafetyBackup, safety } = lines;
   const { choices } = request;
-  const fingerprint = fingerprintOf(parts.name, backup, choices);
+  const fingerprint = fingerprintOf(deps.name, backup, choices);
   const found = {
     source: backup.name,
     backup,
@@ -31,7 +31,7 @@ export async function planOnPlatform(
     ...defined({ noSafetyBackup }),
     fingerprint,
   };
-  return { found, safety: { ...safety, mode: safety?.mode ?? hostedMode(parts) } };
+  return { found, safety: { ...safety, mode: safety?.mode ?? hostedMode(deps) } };
 }
 
 /**
@@ -40,13 +40,13 @@ export async function planOnPlatform(
  * @throws `core.planChanged`; `run` throws the platform's errors
  */
 export async function prepareHostedRestore(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   plan: HostedRestorePlan,
   context: RunContext,
 ) {
   const { backup, choices, safetyBackup } = plan;
   const request = { ref: { id: backup.id, group: backup.group }, choices, safetyBackup };
-  const { found: now, safety } = await planOnPlatform(parts, request, context);
+  const { found: now, safety } = await planOnPlatform(deps, request, context);
   assertPlanUnchanged(plan, now.items);
   assertRestorable(plan, now.items);
   if (now.fingerprint !== plan.fingerprint) {
@@ -59,11 +59,11 @@ export async function prepareHostedRestore(
       message: `The safety backup in the plan can't be made any more: ${now.noSafetyBackup} Nothing was changed.`,
     });
   }
-  const restore = hostedAction(parts, 'restore');
+  const restore = hostedAction(deps, 'restore');
   const run = async (safetyHint: string | undefined) => {
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
-      return { checks: [], hosted: await restore.run(parts.adapter.connections, request, context) };
+      return { checks: [], hosted: await restore.run(deps.adapter.connections, request, context) };
     } catch (error) {
       if (safetyHint === undefined) throw error;
       throw rewordError(error, ({ next }) => ({ next: `${next} ${safetyHint}`.trim() }));

@@ -5,7 +5,7 @@ import { coreErrors } from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyPlan, PlannedChange, RestorePlan } from '../../plan';
 import type { ItemisedAdapter, RunContext, RestoreCheck } from '../../ports';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { hasWork, openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
 
@@ -22,15 +22,15 @@ export interface VerifiedStream {
  */
 export async function prepareItemisedRestore(
   source: StoredSource,
-  parts: ClusterParts & { adapter: ItemisedAdapter },
+  deps: ClusterDependencies & { adapter: ItemisedAdapter },
   { plan, payloads = {} }: RestoreOptions<RestorePlan>,
   context: RunContext,
   openVerified: () => Promise<VerifiedStream>,
 ): Promise<PreparedRestore> {
-  const { adapter } = parts;
+  const { adapter } = deps;
   const request = { content: plan.content, choices: plan.choices ?? {}, payloads };
   const now = await adapter.planChanges(
-    { ...request, open: () => openHead(source, parts, context) },
+    { ...request, open: () => openHead(source, deps, context) },
     context,
   );
   assertChangesUnchanged(plan, now.changes);

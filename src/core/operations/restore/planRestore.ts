@@ -12,7 +12,7 @@ import type {
   RestorePlanItem,
 } from '../../plan';
 import { warning, blocker } from '../../planLines';
-import { isItemised, restoresFromVault } from '../../ports';
+import { isItemised, restoresFromBackupFolder } from '../../ports';
 import type {
   ItemisedPlan,
   RunContext,
@@ -20,14 +20,14 @@ import type {
   SystemDefinition,
   WholeRestorePlan,
 } from '../../ports';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
 import { isDamageCode, verifySource } from '../verify/verifySource';
 import { isUnwritable } from '../optionalWrite';
 
-/** The vault can't store a safety backup now: it is full, read-only or unreachable. */
+/** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
 
 export interface PlanOptions {
@@ -49,7 +49,7 @@ type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: Re
 export async function keyWarnings({
   encryptor,
   encryption,
-}: ClusterParts): Promise<RestorePlanItem[]> {
+}: ClusterDependencies): Promise<RestorePlanItem[]> {
   if (encryption.kind !== 'openpgp') return [];
   const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
   return warnings.map(({ code, message, next }) => warning(code, message, next));
@@ -61,7 +61,7 @@ type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestoreP
 /** Works out what a restore of stored bytes, or of a backup on the platform, would do. Changes nothing. */
 export async function planRestore<Source extends StoredSource | HostedRef>(
   source: Source,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: PlanOptions,
   context: RunContext,
 ): Promise<PlanOf<Source>> {
@@ -69,12 +69,12 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
   const from: StoredSource | HostedRef = source;
   const found =
     'open' in from
-      ? await readAndCompare(from, parts, options, context)
-      : (await planOnPlatform(parts, { ref: from, choices, safetyBackup }, context)).found;
+      ? await readAndCompare(from, deps, options, context)
+      : (await planOnPlatform(deps, { ref: from, choices, safetyBackup }, context)).found;
   const isBlocked = found.items.some(({ severity }) => severity === 'blocker');
   const plan: AnyPlan = {
-    cluster: parts.name,
-    system: parts.definition.id,
+    cluster: deps.name,
+    system: deps.definition.id,
     ...found,
     possible: !isBlocked && (!('changes' in found) || hasWork(found.changes)),
     safetyBackup: safetyBackup && found.noSafetyBackup === undefined,
@@ -88,35 +88,35 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
  */
 async function readAndCompare(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: PlanOptions,
   context: RunContext,
 ): Promise<Omit<RestorePlan, 'cluster' | 'system' | 'possible' | 'safetyBackup'>> {
-  const { adapter } = parts;
-  if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+  const { adapter } = deps;
+  if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   context.progress({ phase: 'Reading the contents of the cluster' });
   const [current, { content, fingerprint, damage }] = await runTogether(
     context,
     (c) => adapter.inventory(c),
-    async (c) => reuseReport(options.known) ?? readSource(source, parts, c),
+    async (c) => reuseReport(options.known) ?? readSource(source, deps, c),
   );
   const manifest = source.backup?.manifest;
   const items = damage === undefined ? [] : [damage];
-  if (manifest !== undefined && manifest.cluster !== parts.name) {
+  if (manifest !== undefined && manifest.cluster !== deps.name) {
     items.push(
       warning(
         'core.otherCluster',
         `This is a backup of another cluster, "${manifest.cluster}"`,
         isItemised(adapter, options.choices)
-          ? `Objects from "${manifest.cluster}" will be restored into "${parts.name}".`
-          : `Everything in "${parts.name}" will be replaced with the contents of "${manifest.cluster}".`,
+          ? `Objects from "${manifest.cluster}" will be restored into "${deps.name}".`
+          : `Everything in "${deps.name}" will be replaced with the contents of "${manifest.cluster}".`,
       ),
     );
   }
-  if (options.safetyBackup) items.push(...(await keyWarnings(parts)));
+  if (options.safetyBackup) items.push(...(await keyWarnings(deps)));
   const systemPlan = await planBySystem(
     source,
-    parts,
+    deps,
     content,
     damage !== undefined,
     options,
@@ -124,9 +124,9 @@ async function readAndCompare(
   );
   items.push(...systemPlan.items);
   const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
-  const vaultWarning = wantsSafety ? await unwritableVaultWarning(parts) : undefined;
-  if (vaultWarning !== undefined) items.push(vaultWarning);
-  const noSafetyBackup = systemPlan.noSafetyBackup ?? vaultWarning?.detail;
+  const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
+  if (backupFolderWarning !== undefined) items.push(backupFolderWarning);
+  const noSafetyBackup = systemPlan.noSafetyBackup ?? backupFolderWarning?.detail;
   const time = content.identity.time ?? manifest?.created;
   const now = context.clock.now().getTime();
   return {
@@ -139,7 +139,7 @@ async function readAndCompare(
     content,
     current,
     comparison:
-      systemPlan.changes === undefined ? compareCounts(content, current, parts.definition) : [],
+      systemPlan.changes === undefined ? compareCounts(content, current, deps.definition) : [],
     items,
     ...defined({
       changes: systemPlan.changes,
@@ -173,12 +173,12 @@ async function runTogether<A, B>(
   }
 }
 
-/** Returns a warning if the vault can't store a safety backup. This does not block the restore. */
-export async function unwritableVaultWarning({
-  vault,
-}: ClusterParts): Promise<RestorePlanItem | undefined> {
+/** Returns a warning if the backup folder can't store a safety backup. This does not block the restore. */
+export async function unwritableBackupFolderWarning({
+  backupFolder,
+}: ClusterDependencies): Promise<RestorePlanItem | undefined> {
   try {
-    await vault.assertWritable();
+    await backupFolder.assertWritable();
     return undefined;
   } catch (error) {
     if (!isUnwritable(error)) throw error;
@@ -200,12 +200,12 @@ export function hasWork(changes: readonly PlannedChange[] | undefined): boolean 
 
 async function readSource(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   context: RunContext,
 ): Promise<SourceReport> {
-  const verified = await verifySource(source, parts, context);
+  const verified = await verifySource(source, deps, context);
   const content = verified.report;
-  const fingerprint = planFingerprint(verified.storedSha256, content, parts);
+  const fingerprint = planFingerprint(verified.storedSha256, content, deps);
   if (verified.error === undefined) return { content, fingerprint };
   const { code, message, next } = verified.error;
   // The detail says whether the file is truncated, of another type, or corrupt.
@@ -225,14 +225,14 @@ function reuseReport(known: RestorePlan | undefined): SourceReport | undefined {
 
 async function planBySystem(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   content: SnapshotReport,
   damaged: boolean,
   { choices, payloads, known }: PlanOptions,
   context: RunContext,
 ): Promise<Partial<ItemisedPlan> & WholeRestorePlan> {
-  const { adapter } = parts;
-  if (!restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+  const { adapter } = deps;
+  if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
   if (!isItemised(adapter, choices)) {
     const manifest = source.backup?.manifest ?? source.manifest;
@@ -240,17 +240,17 @@ async function planBySystem(
   }
   // The contents of a damaged backup can't be trusted, so they are not read.
   if (damaged) return { items: [], changes: [] };
-  const open = () => openHead(source, parts, context);
+  const open = () => openHead(source, deps, context);
   return adapter.planChanges({ ...request, open, looks: known?.looks }, context);
 }
 
 /** The error for a cluster type that restores only backups on its platform. */
-export function notRestorableFromVaultError({ definition }: ClusterParts) {
+export function notRestorableFromBackupFolderError({ definition }: ClusterDependencies) {
   const { exports } = definition.capabilities;
   return coreErrors.unsupported({
     message:
       exports === undefined
-        ? `Backups in a vault can't be restored to ${definition.title}: its backups are stored on the platform.`
+        ? `Backups in a backup folder can't be restored to ${definition.title}: its backups are stored on the platform.`
         : `${exports.plural} of ${definition.title} can be viewed and compared, but not restored.`,
     next: 'Restore one of the backups on the platform.',
   });
@@ -259,21 +259,21 @@ export function notRestorableFromVaultError({ definition }: ClusterParts) {
 /** Opens the backup's plain bytes without reporting progress, to read their beginning. */
 export async function openHead(
   source: StoredSource,
-  parts: Pick<ClusterParts, 'encryptor' | 'decryption'>,
+  deps: Pick<ClusterDependencies, 'encryptor' | 'decryption'>,
   context: RunContext,
 ): Promise<Readable> {
   const quiet = { ...context, progress: () => undefined };
-  return (await openPlain(source, parts.encryptor, parts.decryption, quiet, '')).stream;
+  return (await openPlain(source, deps.encryptor, deps.decryption, quiet, '')).stream;
 }
 
 /** Identifies the exact bytes and the cluster of a plan. */
 export function planFingerprint(
   storedSha256: string,
   content: SnapshotReport,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
 ): string {
   return createHash('sha256')
-    .update(JSON.stringify([storedSha256, content.identity.id, content.totalSize, parts.name]))
+    .update(JSON.stringify([storedSha256, content.identity.id, content.totalSize, deps.name]))
     .digest('hex');
 }
 

@@ -6,10 +6,16 @@ import { missingObjectsText } from '../../model';
 import type { Backup, BackupChoices, HostedRef, MadeBackup } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { RestorePlan } from '../../plan';
-import { isItemised, restoresFromVault } from '../../ports';
-import type { RunContext, Vault, WholeAdapter, WholeRestoreRequest, Progress } from '../../ports';
+import { isItemised, restoresFromBackupFolder } from '../../ports';
+import type {
+  RunContext,
+  BackupFolder,
+  WholeAdapter,
+  WholeRestoreRequest,
+  Progress,
+} from '../../ports';
 import { backUpLocked } from '../backup/backup';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { prepareHostedRestore } from './hostedRestore';
 import { prepareItemisedRestore } from './itemisedRestore';
 import type {
@@ -19,7 +25,7 @@ import type {
   RestoreResult,
 } from './itemisedRestore';
 import { assertRestorable, assertSameCluster, assertPlanUnchanged } from '../planGuards';
-import { notRestorableFromVaultError, planFingerprint } from './planRestore';
+import { notRestorableFromBackupFolderError, planFingerprint } from './planRestore';
 import { withClusterLock } from '../interruptedRuns';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
@@ -34,18 +40,18 @@ import { isUnwritable, writeIfPossible } from '../optionalWrite';
  */
 export async function restore(
   source: StoredSource | HostedRef,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   options: RestoreOptions,
   context: RunContext,
 ): Promise<RestoreResult> {
   const { plan } = options;
-  assertSameCluster(plan, parts.name);
+  assertSameCluster(plan, deps.name);
   assertRestorable(plan);
-  return withClusterLock(parts, 'restore', context, async (locked) => {
+  return withClusterLock(deps, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
-    const prepared = await prepareRestore(source, parts, options, locked);
+    const prepared = await prepareRestore(source, deps, options, locked);
     if (!plan.safetyBackup) return prepared.run(undefined);
-    const { id, previous } = await makeSafetyBackupOrFail(parts, prepared.safety, locked);
+    const { id, previous } = await makeSafetyBackupOrFail(deps, prepared.safety, locked);
     return { ...(await prepared.run(previous)), safetyBackup: id };
   });
 }
@@ -53,20 +59,21 @@ export async function restore(
 /** Plans again for the kind of restore: on the platform, object by object, or as a whole. */
 function prepareRestore(
   source: StoredSource | HostedRef,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { plan, ...given }: RestoreOptions,
   context: RunContext,
 ): Promise<PreparedRestore> {
-  if (isHostedPlan(plan)) return prepareHostedRestore(parts, plan, context);
-  const { adapter } = parts;
-  if (!('open' in source) || !restoresFromVault(adapter)) throw notRestorableFromVaultError(parts);
+  if (isHostedPlan(plan)) return prepareHostedRestore(deps, plan, context);
+  const { adapter } = deps;
+  if (!('open' in source) || !restoresFromBackupFolder(adapter))
+    throw notRestorableFromBackupFolderError(deps);
   const options = { ...given, plan };
   if (!isItemised(adapter, plan.choices))
-    return prepareWholeRestore(source, { ...parts, adapter }, options, context);
-  return prepareItemisedRestore(source, { ...parts, adapter }, options, context, () =>
+    return prepareWholeRestore(source, { ...deps, adapter }, options, context);
+  return prepareItemisedRestore(source, { ...deps, adapter }, options, context, () =>
     adapter.comparesContent === true
-      ? openPlainStream(source, parts, context)
-      : openVerifiedStream(source, parts, plan, context),
+      ? openPlainStream(source, deps, context)
+      : openVerifiedStream(source, deps, plan, context),
   );
 }
 
@@ -77,11 +84,11 @@ function prepareRestore(
  */
 async function prepareWholeRestore(
   source: StoredSource,
-  parts: ClusterParts & { adapter: WholeAdapter },
+  deps: ClusterDependencies & { adapter: WholeAdapter },
   { plan, payloads = {}, checkSecrets = {} }: RestoreOptions<RestorePlan>,
   context: RunContext,
 ): Promise<PreparedRestore> {
-  const { adapter } = parts;
+  const { adapter } = deps;
   const request: WholeRestoreRequest = {
     content: plan.content,
     manifest: source.backup?.manifest ?? source.manifest,
@@ -92,8 +99,8 @@ async function prepareWholeRestore(
   assertRestorable(plan, items);
   assertPlanUnchanged(plan, items);
   const run: PreparedRestore['run'] = async (previous) => {
-    if (removesFirst === true) await assertSourceUnchanged(source, parts, plan, context);
-    const { stream, close } = await openVerifiedStream(source, parts, plan, context);
+    if (removesFirst === true) await assertSourceUnchanged(source, deps, plan, context);
+    const { stream, close } = await openVerifiedStream(source, deps, plan, context);
     try {
       await adapter.restore({ ...request, stream, size: plan.content.contentBytes }, context);
     } finally {
@@ -105,7 +112,7 @@ async function prepareWholeRestore(
     if (wrong.length === 0) return { checks };
     const list = wrong.map((c) => `${c.name}: ${c.expected} expected, ${c.found ?? '?'} found`);
     throw coreErrors.checkAfterRestore({
-      message: `Cluster "${parts.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
+      message: `Cluster "${deps.name}" accepted the snapshot, but its contents differ from it (${list.join('; ')}).`,
       ...defined({ next: previous && `Check the differences. ${previous}` }),
     });
   };
@@ -114,11 +121,11 @@ async function prepareWholeRestore(
 
 /** Makes the safety backup. Returns its ID, and a sentence that names it. */
 export async function makeSafetyBackupOrFail(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   choices: BackupChoices,
   context: RunContext,
 ) {
-  const { backup, hosted } = await backUpWithFallback(parts, choices, context).catch(
+  const { backup, hosted } = await backUpWithFallback(deps, choices, context).catch(
     (error: unknown) => {
       throw isUnwritable(error) ? safetyBackupError(error) : error;
     },
@@ -137,7 +144,7 @@ export async function makeSafetyBackupOrFail(
   return { id, previous };
 }
 
-/** Suggests restoring without a safety backup, for users who can't wait and have no other vault. */
+/** Suggests restoring without a safety backup, for users who can't wait and have no other backup folder. */
 function safetyBackupError(cause: unknown): ClusterBackupError {
   return rewordError(cause, ({ message, next }) => ({
     message: `The safety backup failed, so nothing was changed. ${message}`,
@@ -152,11 +159,11 @@ const PARTIAL_RESTORE_CODES = ['core.restoreIncomplete', 'core.checkAfterRestore
  * Runs a restore and records it in the backup's manifest, so that the backup is not pruned. An incomplete restore is
  * recorded too, because the backup is needed again. A failure to record does not fail the restore.
  *
- * @param vault the vault that contains the backup
+ * @param backupFolder the backup folder that contains the backup
  */
 export async function withRestoreRecorded<T>(
   backup: Backup | undefined,
-  vault: Pick<Vault, 'update'>,
+  backupFolder: Pick<BackupFolder, 'update'>,
   context: RunContext,
   restoring: () => Promise<T>,
 ): Promise<T> {
@@ -164,9 +171,9 @@ export async function withRestoreRecorded<T>(
     if (backup === undefined) return;
     const { id, file } = backup.manifest;
     const restored = context.clock.now().toISOString();
-    const consequence = `The restore could not be recorded in the vault. To keep ${file}, pin it.`;
+    const consequence = `The restore could not be recorded in the backup folder. To keep ${file}, pin it.`;
     try {
-      const saving = vault.update(id, (manifest) => ({ ...manifest, restored }));
+      const saving = backupFolder.update(id, (manifest) => ({ ...manifest, restored }));
       await writeIfPossible(saving, consequence, context.log);
     } catch (error) {
       context.log.warn(`${toErrorInfo(error).message} ${consequence}`);
@@ -187,21 +194,21 @@ export async function withRestoreRecorded<T>(
  * `safetyFallback` is used: a degraded cluster may refuse a backup, and a restore is often its fix.
  */
 export async function backUpWithFallback(
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   choices: BackupChoices,
   context: RunContext,
 ): Promise<MadeBackup> {
   // A backup on the platform may be lost in the restore.
-  const defaultMode = parts.definition.capabilities.modes.find(({ hosted }) => hosted !== true);
+  const defaultMode = deps.definition.capabilities.modes.find(({ hosted }) => hosted !== true);
   const fallback = choices.mode === undefined ? defaultMode?.safetyFallback : undefined;
   // Expired keys must not block a restore. The plan has warned about them.
-  const { encryption: configured } = parts;
+  const { encryption: configured } = deps;
   const encryption =
     configured.kind === 'openpgp' ? { ...configured, evenExpired: true } : configured;
   const progress: Progress = (u) => context.progress({ ...u, phase: `Safety backup: ${u.phase}` });
   const inMode = (mode: string | undefined) =>
     backUpLocked(
-      { ...parts, encryption },
+      { ...deps, encryption },
       { ...choices, mode, origin: { kind: 'safety' } },
       { ...context, progress },
     );
@@ -218,12 +225,12 @@ export async function backUpWithFallback(
 /** Verifies the whole backup again, before existing data is deleted to make room for it. */
 async function assertSourceUnchanged(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   plan: RestorePlan,
   context: RunContext,
 ): Promise<void> {
-  const { storedSha256, report, error } = await verifySource(source, parts, context);
-  if (error === undefined && planFingerprint(storedSha256, report, parts) === plan.fingerprint) {
+  const { storedSha256, report, error } = await verifySource(source, deps, context);
+  if (error === undefined && planFingerprint(storedSha256, report, deps) === plan.fingerprint) {
     return;
   }
   throw coreErrors.planChanged({
@@ -237,11 +244,11 @@ async function assertSourceUnchanged(
  */
 async function openVerifiedStream(
   source: StoredSource,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   plan: RestorePlan,
   context: RunContext,
 ): Promise<VerifiedStream> {
-  const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Restoring');
+  const plain = await openPlain(source, deps.encryptor, deps.decryption, context, 'Restoring');
 
   async function* verifiedChunks(): AsyncGenerator<Uint8Array> {
     // Hold back one chunk, so that the last one is sent only after the comparison.
@@ -251,7 +258,7 @@ async function openVerifiedStream(
       if (lastChunk !== undefined) yield lastChunk;
       lastChunk = chunk;
     }
-    if (planFingerprint(plain.storedSha256(), plan.content, parts) !== plan.fingerprint) {
+    if (planFingerprint(plain.storedSha256(), plan.content, deps) !== plan.fingerprint) {
       throw coreErrors.planChanged({
         message: `${source.name} has changed since the plan was made, so the restore was stopped.`,
       });
@@ -272,7 +279,7 @@ async function openVerifiedStream(
 /** For an adapter that compares the content itself. */
 async function openPlainStream(
   source: StoredSource,
-  { encryptor, decryption }: ClusterParts,
+  { encryptor, decryption }: ClusterDependencies,
   context: RunContext,
 ): Promise<VerifiedStream> {
   const { stream } = await openPlain(source, encryptor, decryption, context, 'Restoring', false);

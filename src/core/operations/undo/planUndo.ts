@@ -4,8 +4,8 @@ import type { Manifest } from '../../model';
 import { applicableLines, info, warning } from '../../planLines';
 import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
 import { defined } from '../../util/defined';
-import type { ClusterParts } from '../clusterParts';
-import { keyWarnings, unwritableVaultWarning } from '../restore/planRestore';
+import type { ClusterDependencies } from '../clusterDependencies';
+import { keyWarnings, unwritableBackupFolderWarning } from '../restore/planRestore';
 import { decideChanges, versionsOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
 import { isWritten } from './undoPlan';
@@ -36,13 +36,13 @@ export interface UndoOptions {
 /** Works out what undoing the changes between two backups would do. Changes nothing. */
 export async function planUndo(
   sources: UndoSources,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   { choices = {}, safetyBackup }: UndoOptions,
   context: RunContext,
 ): Promise<UndoPlan> {
   const [from, to] = inTimeOrder(sources.backups);
   const swapped = from !== sources.backups[0];
-  const comparison = await compareWithCluster(sources, parts, context);
+  const comparison = await compareWithCluster(sources, deps, context);
   const decided = await decideChanges(comparison, choices, context.signal);
   const prepared = await prepareWrites(decided.filter(isWritten), comparison, context);
   const changes = decided.map((change): UndoChange => {
@@ -52,8 +52,8 @@ export async function planUndo(
     const reason = [change.reason, note.reason].filter(Boolean).join(' ');
     return { ...change, ...note, ...(reason !== '' && { reason }) };
   });
-  const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== parts.name);
-  const noRoom = safetyBackup ? await unwritableVaultWarning(parts) : undefined;
+  const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== deps.name);
+  const noRoom = safetyBackup ? await unwritableBackupFolderWarning(deps) : undefined;
   const items = applicableLines(
     swapped &&
       info(
@@ -65,15 +65,15 @@ export async function planUndo(
       warning(
         'core.otherCluster',
         `This is a backup of another cluster, "${other}"`,
-        `The changes are undone in "${parts.name}".`,
+        `The changes are undone in "${deps.name}".`,
       ),
     ...prepared.items,
-    ...(safetyBackup ? await keyWarnings(parts) : []),
+    ...(safetyBackup ? await keyWarnings(deps) : []),
     noRoom,
   );
   return {
-    cluster: parts.name,
-    system: parts.definition.id,
+    cluster: deps.name,
+    system: deps.definition.id,
     from: sideOf(from),
     to: sideOf(to),
     ...(swapped && { swapped }),
@@ -82,12 +82,12 @@ export async function planUndo(
     items,
     possible: changes.some(isWritten) && !items.some(({ severity }) => severity === 'blocker'),
     safetyBackup: safetyBackup && noRoom === undefined,
-    fingerprint: undoFingerprint(sources, parts),
+    fingerprint: undoFingerprint(sources, deps),
   };
 }
 
 /** @throws `core.unsupported` */
-export async function undoerOf({ adapter, definition }: ClusterParts): Promise<Undoer> {
+export async function undoerOf({ adapter, definition }: ClusterDependencies): Promise<Undoer> {
   const { undo } = definition.capabilities;
   if (undo !== undefined) return undo.undoer(adapter.connections);
   throw coreErrors.unsupported({
@@ -98,16 +98,16 @@ export async function undoerOf({ adapter, definition }: ClusterParts): Promise<U
 
 export async function compareWithCluster(
   sources: UndoSources,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   context: RunContext,
 ): Promise<Comparison> {
-  const undoer = await undoerOf(parts);
+  const undoer = await undoerOf(deps);
   const [from, to] = inTimeOrder(sources.backups);
-  const foreign = [from, to].find(({ report }) => report.format !== parts.format.id);
+  const foreign = [from, to].find(({ report }) => report.format !== deps.format.id);
   if (foreign !== undefined) {
     throw coreErrors.unsupported({
-      message: `${foreign.name} is not a backup of ${parts.definition.title}.`,
-      next: `Select two backups of "${parts.name}".`,
+      message: `${foreign.name} is not a backup of ${deps.definition.title}.`,
+      next: `Select two backups of "${deps.name}".`,
     });
   }
   context.progress({ phase: 'Reading the contents of the cluster' });
@@ -116,8 +116,8 @@ export async function compareWithCluster(
     to: to.contents,
     now: await sources.readCluster(context),
     undoer,
-    kinds: parts.definition.capabilities.undo?.kinds ?? [],
-    isSameCluster: clusterOf(to) === parts.name,
+    kinds: deps.definition.capabilities.undo?.kinds ?? [],
+    isSameCluster: clusterOf(to) === deps.name,
   };
 }
 
@@ -131,7 +131,7 @@ export function prepareWrites(
   return undoer.prepare({ writes, from, to, now }, context);
 }
 
-export function undoFingerprint({ backups }: UndoSources, { name }: ClusterParts): string {
+export function undoFingerprint({ backups }: UndoSources, { name }: ClusterDependencies): string {
   const identities = inTimeOrder(backups).map(({ manifest, report }) => [
     manifest?.sha256.content,
     report.identity,

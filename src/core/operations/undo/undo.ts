@@ -3,7 +3,7 @@ import { coreErrors, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../ports';
 import { defined } from '../../util/defined';
-import type { ClusterParts } from '../clusterParts';
+import type { ClusterDependencies } from '../clusterDependencies';
 import { withClusterLock } from '../interruptedRuns';
 import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
 import { compareWithCluster, prepareWrites, undoFingerprint } from './planUndo';
@@ -26,25 +26,25 @@ const CANCEL_GRACE_MS = 8000;
  */
 export async function undo(
   sources: UndoSources,
-  parts: ClusterParts,
+  deps: ClusterDependencies,
   plan: UndoPlan,
   context: RunContext,
 ): Promise<UndoResult> {
-  if (undoFingerprint(sources, parts) !== plan.fingerprint) {
+  if (undoFingerprint(sources, deps) !== plan.fingerprint) {
     throw coreErrors.planChanged({
-      message: `The plan was made for other backups or another cluster than "${parts.name}". Nothing was changed.`,
+      message: `The plan was made for other backups or another cluster than "${deps.name}". Nothing was changed.`,
     });
   }
   assertNotBlocked(plan);
-  return withClusterLock(parts, 'restore', context, async (locked, lock) => {
-    const comparison = await compareWithCluster(sources, parts, locked);
+  return withClusterLock(deps, 'restore', context, async (locked, lock) => {
+    const comparison = await compareWithCluster(sources, deps, locked);
     const planned = plan.changes.filter(isWritten);
     const { prepared, conflicts } = await prepareUnchanged(planned, comparison, locked);
     assertNotBlocked({ ...plan, items: prepared.items });
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
-    const scope = parts.definition.capabilities.undo?.scope;
+    const scope = deps.definition.capabilities.undo?.scope;
     const safety = plan.safetyBackup
-      ? await makeSafetyBackupOrFail(parts, { scope, label: 'before-undo' }, locked)
+      ? await makeSafetyBackupOrFail(deps, { scope, label: 'before-undo' }, locked)
       : undefined;
     const finishing = {
       ...locked,
@@ -56,12 +56,7 @@ export async function undo(
     );
     const revert =
       safety && written.length > 0
-        ? await recordRevert(
-            safety.id,
-            written,
-            { sources, parts, comparison, prepared },
-            finishing,
-          )
+        ? await recordRevert(safety.id, written, { sources, deps, comparison, prepared }, finishing)
         : undefined;
     const error =
       (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
@@ -161,18 +156,18 @@ async function recordRevert(
   written: readonly string[],
   undone: {
     sources: UndoSources;
-    parts: ClusterParts;
+    deps: ClusterDependencies;
     comparison: Comparison;
     prepared: PreparedUndo;
   },
   context: RunContext,
 ): Promise<UndoResult['revert']> {
-  const { sources, parts, comparison, prepared } = undone;
+  const { sources, deps, comparison, prepared } = undone;
   try {
-    const scope = parts.definition.capabilities.undo?.scope;
+    const scope = deps.definition.capabilities.undo?.scope;
     // Without a label, it would be shown as made before a restore.
     const choices = { scope, label: 'after-undo' };
-    const { backup, hosted } = await backUpWithFallback(parts, choices, context);
+    const { backup, hosted } = await backUpWithFallback(deps, choices, context);
     const to = (hosted ?? backup.manifest).id;
     const before = await sources.openBackup(from, context);
     const after = await sources.openBackup(to, context);

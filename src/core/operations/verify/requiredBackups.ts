@@ -2,7 +2,7 @@ import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
 import type { PolicyBackup } from '../../policy/policyBackup';
-import type { RunContext, Vault } from '../../ports';
+import type { RunContext, BackupFolder } from '../../ports';
 import { lastGoodBackups } from '../../retention/guards';
 import { VERSION } from '../../version';
 import { damagedVerification, findStoredDamage } from './verifySource';
@@ -35,18 +35,18 @@ export function needsVerification(
  * @throws if the file can't be read
  */
 export async function matchesManifest(
-  vault: Vault,
+  backupFolder: BackupFolder,
   id: string,
   context: RunContext,
 ): Promise<boolean> {
-  const backup = await vault.get(id);
+  const backup = await backupFolder.get(id);
   if (backup === undefined) return false;
   const { file: name, bytes: size } = backup.manifest;
-  const source = { name, size, backup, open: () => vault.read(backup) };
+  const source = { name, size, backup, open: () => backupFolder.read(backup) };
   const damage = await findStoredDamage(source, 'Verifying the backup that will be kept', context);
   const at = context.clock.now().toISOString();
   try {
-    await vault.update(id, (manifest) => withChecksumResult(manifest, at, damage));
+    await backupFolder.update(id, (manifest) => withChecksumResult(manifest, at, damage));
   } catch (error) {
     context.log.warn(
       `The result of the verification could not be saved: ${toErrorInfo(error).message}`,

@@ -1,7 +1,13 @@
 import { fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Backup, Verification } from '../../model';
-import type { DecryptionSecrets, Encryptor, RunContext, SnapshotFormat, Vault } from '../../ports';
+import type {
+  DecryptionSecrets,
+  Encryptor,
+  RunContext,
+  SnapshotFormat,
+  BackupFolder,
+} from '../../ports';
 import { VERSION } from '../../version';
 import { importFile } from '../backup/importFile';
 import type { StoredSource } from '../storedSource';
@@ -15,11 +21,11 @@ export interface CheckResult {
   error?: ErrorInfo;
 }
 
-/** Stored bytes of a backup in a vault. */
+/** Stored bytes of a backup in a backup folder. */
 type BackupSource = StoredSource & { backup: Backup };
 
-interface VerifyParts {
-  vault: Vault;
+interface VerifyDependencies {
+  backupFolder: BackupFolder;
   format: SnapshotFormat;
   encryptor: Encryptor;
   decryption: DecryptionSecrets;
@@ -32,16 +38,16 @@ function isMissingSecret(error: unknown): boolean {
   return isClusterBackupError(error) && MISSING_SECRET_CODES.includes(error.code);
 }
 
-/** Verifies a backup in a vault, and saves the result in its manifest if possible. */
+/** Verifies a backup in a backup folder, and saves the result in its manifest if possible. */
 export async function verifyBackup(
   stored: BackupSource,
-  parts: VerifyParts,
+  deps: VerifyDependencies,
   context: RunContext,
 ): Promise<VerifyResult> {
-  const source = await reimportIfOverwritten(stored, parts, context);
-  const result = await verifySource(source, parts, context);
+  const source = await reimportIfOverwritten(stored, deps, context);
+  const result = await verifySource(source, deps, context);
   try {
-    await parts.vault.update(source.backup.manifest.id, (manifest) => ({
+    await deps.backupFolder.update(source.backup.manifest.id, (manifest) => ({
       ...manifest,
       verification: result.verification,
       // The contents of an imported encrypted file are known only once it is decrypted.
@@ -61,19 +67,19 @@ export async function verifyBackup(
 /** Imports a file again if it was overwritten, so that its current contents are verified. */
 async function reimportIfOverwritten(
   source: BackupSource,
-  { vault, ...parts }: VerifyParts,
+  { backupFolder, ...deps }: VerifyDependencies,
   context: RunContext,
 ): Promise<BackupSource> {
   const { manifest, path } = source.backup;
   if (manifest.origin.kind !== 'adopted') return source;
-  const unmanaged = (await vault.findUnmanagedFiles()).find(
+  const unmanaged = (await backupFolder.findUnmanagedFiles()).find(
     ({ previous }) => previous?.id === manifest.id,
   );
   if (unmanaged === undefined) return source;
   const { backup: _, ...file } = source;
   const { cluster, system } = manifest;
-  const importOptions = { ...parts, cluster, system: system.kind, previous: manifest };
-  const backup = await importFile(file, path, vault, importOptions, context);
+  const importOptions = { ...deps, cluster, system: system.kind, previous: manifest };
+  const backup = await importFile(file, path, backupFolder, importOptions, context);
   return { ...source, size: backup.manifest.bytes, backup };
 }
 
@@ -83,12 +89,12 @@ async function reimportIfOverwritten(
  */
 export async function verifyUnattended(
   stored: BackupSource,
-  parts: VerifyParts,
+  deps: VerifyDependencies,
   context: RunContext,
 ): Promise<CheckResult> {
-  const source = await reimportIfOverwritten(stored, parts, context);
+  const source = await reimportIfOverwritten(stored, deps, context);
   try {
-    const result = await verifyBackup(source, parts, context);
+    const result = await verifyBackup(source, deps, context);
     if (result.notKept !== undefined) throw fromErrorInfo(result.error ?? result.notKept);
     return result;
   } catch (error) {
@@ -96,7 +102,7 @@ export async function verifyUnattended(
     context.log.info(
       `${toErrorInfo(error).message} Only the checksum of the stored file is verified.`,
     );
-    return verifyChecksumOnly(source, parts.vault, context);
+    return verifyChecksumOnly(source, deps.backupFolder, context);
   }
 }
 
@@ -106,13 +112,13 @@ export async function verifyUnattended(
  */
 async function verifyChecksumOnly(
   source: BackupSource,
-  vault: Vault,
+  backupFolder: BackupFolder,
   context: RunContext,
 ): Promise<CheckResult> {
   const { id } = source.backup.manifest;
   const damage = await findStoredDamage(source, 'Verifying the checksum', context);
   const at = context.clock.now().toISOString();
-  const saving = vault.update(id, (before) => ({
+  const saving = backupFolder.update(id, (before) => ({
     ...before,
     verification:
       damage === undefined

@@ -13,7 +13,7 @@ import { VERSION } from '../../version';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
 
-/** A file in the vault has changed since it was written. */
+/** A file in the backup folder has changed since it was written. */
 export const verifyErrors = errorTable('verify', {
   /** The file's SHA-256 is not the one in its manifest. */
   storedHash: {
@@ -36,7 +36,7 @@ export interface VerifyResult {
   storedBytes: number;
   /** Set when the result is `damaged`. */
   error?: ErrorInfo;
-  /** Why the result is not in the backup's manifest: the vault can't be written. */
+  /** Why the result is not in the backup's manifest: the backup folder can't be written. */
   notKept?: ErrorInfo;
 }
 
@@ -46,11 +46,11 @@ export interface VerifyResult {
  */
 export async function verifySource(
   source: StoredSource,
-  parts: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
+  deps: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
   context: RunContext,
 ): Promise<VerifyResult> {
-  const plain = await openPlain(source, parts.encryptor, parts.decryption, context, 'Verifying');
-  const checker = parts.format.checker();
+  const plain = await openPlain(source, deps.encryptor, deps.decryption, context, 'Verifying');
+  const checker = deps.format.checker();
   let damage: unknown;
   let report: SnapshotReport;
   try {

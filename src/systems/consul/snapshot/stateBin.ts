@@ -1,7 +1,7 @@
 import { stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { InspectOptions, SnapshotReport } from '../../../core/ports';
-import { readSmallFile } from '../../../vault/fs/smallFile';
+import { readSmallFile } from '../../../backupFolder/fs/smallFile';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import { StateReader } from './archive';
 import type { RecordChecker } from './checker';

@@ -2,7 +2,7 @@ import { createPrivateKey } from 'node:crypto';
 import { readSecret } from '../../../core/config/secrets';
 import type { KeyObject } from 'node:crypto';
 import type { ConnectedCluster } from '../../../core/ports';
-import { readSmallFile, unreadableReasonText } from '../../../vault/fs/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../../backupFolder/fs/smallFile';
 import { GO_PROXY_RULES } from '../../../network/proxy';
 import { httpSettings } from '../../shared/http/settings';
 import type { Environment } from '../../shared/http/settings';

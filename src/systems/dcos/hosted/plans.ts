@@ -85,7 +85,7 @@ export async function planDcosBackup(
 const STORED_ON_MASTER_LINE = info(
   'dcos.staysThere',
   'The backup is written to the disk of a master and stays there',
-  'DC/OS can’t copy it to another place: if that disk is lost, so is the backup. A Marathon export is stored in the vault instead.',
+  'DC/OS can’t copy it to another place: if that disk is lost, so is the backup. A Marathon export is stored in the backup folder instead.',
 );
 
 const EXPORT_LINES: PlanLine[] = [

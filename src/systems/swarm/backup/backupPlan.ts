@@ -199,7 +199,7 @@ function isEmptyPart(part: BackupPart, { dumps }: ServiceParts): boolean {
   return part === 'dumps' && dumps.length === 0;
 }
 
-/** Determines which containers must never be paused, from how the engines and the vault are reached. */
+/** Determines which containers must never be paused, from how the engines and the backup folder are reached. */
 export function readPauseRules(
   connections: SwarmConnections,
   { all }: ReachedEngines,
@@ -207,7 +207,7 @@ export function readPauseRules(
 ): Promise<PauseRules> {
   const targets = all.flatMap(({ engine }) => connections.targetOf(engine) ?? []);
   const { neverPause = [] } = connections.connection;
-  return buildPauseRules(targets, connections.vault, definitions, neverPause);
+  return buildPauseRules(targets, connections.backupFolder, definitions, neverPause);
 }
 
 /** Whether the backup would contain only volume settings, and so nothing that was requested. */

@@ -16,7 +16,7 @@ import { swarmErrors } from '../../shared/docker/cluster/errors';
 import { streamArchive } from '../archive/archiveWriter';
 import { RAFT_FOLDER, type SwarmManifest } from '../archive/layout';
 import type { SwarmConnections } from '../connections';
-import { readSmallText } from '../../../vault/fs/smallFile';
+import { readSmallText } from '../../../backupFolder/fs/smallFile';
 
 /** The note for a copy that needs the unlock key. */
 export const AUTOLOCK_NOTE =

@@ -1,4 +1,4 @@
-import { mapLimited } from '../../../vault/fs/files';
+import { mapLimited } from '../../../backupFolder/fs/files';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import { isHelperContainer } from '../../shared/docker/cluster/helperContainers';
 import { containersSchema, listSchema, objectSchema } from '../../shared/docker/cluster/apiSchemas';

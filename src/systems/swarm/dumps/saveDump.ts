@@ -6,7 +6,7 @@ import type { ChangeResult } from '../../../core/model';
 import type { SourceContent } from '../restore/model';
 import { assertContentUnchanged } from '../restore/source';
 import type { ContentSink } from '../archive/walkArchive';
-import { open, rename, rm } from '../../../vault/fs/retryingFs';
+import { open, rename, rm } from '../../../backupFolder/fs/retryingFs';
 
 /** The key of the plan's answer with a folder: dumps are written to it instead of being loaded. */
 export const DUMP_FOLDER_ANSWER = 'dumpTo';

@@ -15,7 +15,7 @@ interface SpooledContent {
 
 /**
  * Spools contents to a temporary file as fast as the engine sends them, and writes them to the archive later. So a
- * paused container never waits for the vault, verification or encryption.
+ * paused container never waits for the backup folder, verification or encryption.
  */
 export class ContentSpool {
   readonly #spooled: SpooledContent[] = [];

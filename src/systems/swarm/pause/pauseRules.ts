@@ -34,12 +34,12 @@ const serviceSchema = z.looseObject({
 
 /**
  * @param targets the connections to the engines
- * @param vault folder of the vault
+ * @param backupFolder the path of the backup folder
  * @param definitions of the cluster, including its services
  */
 export async function buildPauseRules(
   targets: readonly EngineTarget[],
-  vault: string | undefined,
+  backupFolder: string | undefined,
   definitions: readonly Definition[],
   names: readonly string[],
 ): Promise<PauseRules> {
@@ -53,8 +53,9 @@ export async function buildPauseRules(
         'an engine',
       );
   }
-  const vaultPort = vault === undefined ? undefined : await findMountPort(vault);
-  if (vaultPort !== undefined) ports.set(vaultPort, 'the vault');
+  const backupFolderPort =
+    backupFolder === undefined ? undefined : await findMountPort(backupFolder);
+  if (backupFolderPort !== undefined) ports.set(backupFolderPort, 'the backup folder');
   const published = new Map(
     definitions
       .filter(({ kind }) => kind === 'service')

@@ -10,7 +10,7 @@
  * procedure".
  */
 
-/** The file extension of a backup of UCP or MKE in a vault. UCP's own files have no specific one. */
+/** The file extension of a backup of UCP or MKE in a backup folder. UCP's own files have no specific one. */
 export const UCP_ENDING = '.ucp.tar';
 
 /** Without this key, nobody could log in to the restored cluster. */

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { decodeText } from '../../../core/config/textFile';
 import type { RunContext } from '../../../core/ports';
-import { readSmallFile, unreadableReasonText } from '../../../vault/fs/smallFile';
+import { readSmallFile, unreadableReasonText } from '../../../backupFolder/fs/smallFile';
 import type { NodeEngine } from '../../shared/docker/cluster/engines';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { readFirstTarFile } from '../../shared/docker/engine/readFirstFile';

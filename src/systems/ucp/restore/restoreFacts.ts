@@ -26,7 +26,7 @@ export interface RestoreFacts {
   /** Host name of the engine's machine. */
   node: string;
   backup: {
-    /** From the manifest; undefined for a file outside a vault. */
+    /** From the manifest; undefined for a file outside a backup folder. */
     version?: string | undefined;
     /** Id of the swarm it was made on. */
     instance?: string | undefined;

@@ -134,13 +134,13 @@ function createProbe({ client }: Services): Probe {
   };
 }
 
-/** Confirms the passphrase: it must open the vault's backups of that name, or be entered twice. */
+/** Confirms the passphrase: it must open the backup folder's backups of that name, or be entered twice. */
 async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
   const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
   if (typed === undefined) return true;
   const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
-  const { vault: defaultVault } = services.store.folders;
-  const { clusters } = parseConfig(text, cluster.file, { systems, defaultVault });
+  const { backupFolder: defaultBackupFolder } = services.store.folders;
+  const { clusters } = parseConfig(text, cluster.file, { systems, defaultBackupFolder });
   const config = clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
   const need = secretNeeds(config, cluster.system).find(({ field }) => field === typed.field);
   if (need === undefined) return true;
@@ -193,7 +193,10 @@ async function testConnection(services: Services, cluster: NewCluster): Promise<
 /** Parses the new entry exactly as it will be parsed from the configuration file. */
 function parseEntry(cluster: NewCluster) {
   const text = addToText('', cluster.name, cluster.entry);
-  const parsed = parseConfig(text, cluster.file, { systems, defaultVault: dirname(cluster.file) });
+  const parsed = parseConfig(text, cluster.file, {
+    systems,
+    defaultBackupFolder: dirname(cluster.file),
+  });
   const config = parsed.clusters[0];
   if (config === undefined) {
     const problems = parsed.problems.map((p) => p.message).join(' ');

@@ -127,7 +127,7 @@ export class ClusterWizard {
     const open = firstUnanswered(system.setup ?? [], draft.answers);
     if (open?.kind === 'list') return askListQuestion(ui, step, draft, open, inputs.loadOptions);
     if (open !== undefined) return askSetupQuestion(ui, step, draft, open, previousAnswers);
-    // Only backups that are stored in a vault need encryption settings.
+    // Only backups that are stored in a backup folder need encryption settings.
     const { exports } = system.capabilities;
     if (system.format !== undefined && draft.answers.encryption === undefined) {
       return askEncryption(

@@ -36,8 +36,8 @@ export async function resolveDraft(
       connection: system.schema.partial().parse(fields),
       secrets: secretValues,
     },
-    // Nothing is written, so the vault and the encryption are unused.
-    vault: '',
+    // Nothing is written, so the backup folder and the encryption are unused.
+    backupFolder: '',
     encryption: { kind: 'none' },
     decryption: {},
   };

@@ -114,7 +114,7 @@ export async function askSetupQuestion(
   return withSecret(withAnswer({ [field]: SECRET_PLACEHOLDER }), field, answer);
 }
 
-/** @param storedNoun what the vault stores: "backups", or the system's word for exports */
+/** @param storedNoun what the backup folder stores: "backups", or the system's word for exports */
 export async function askEncryption(
   ui: Ui,
   step: Step,

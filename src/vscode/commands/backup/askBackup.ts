@@ -139,7 +139,7 @@ function backupTitleOf({ entry, subject }: BackupRequest, mode: string | undefin
   return `${isExport(entry, mode) ? 'Export' : 'Back Up'} ${subject}`;
 }
 
-/** Whether this mode only stores an export in the vault, which is not called a backup. */
+/** Whether this mode only stores an export in the backup folder, which is not called a backup. */
 function isExport(entry: ClusterEntry, mode: string | undefined): boolean {
   return entry.definition.capabilities.exports !== undefined && !isHostedMode(entry, mode);
 }

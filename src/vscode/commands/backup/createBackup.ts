@@ -11,7 +11,7 @@ import { systemById } from '../../../systems/registry';
 import { runCommand, showCommandError, withCurrentEntry } from '../runCommand';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
-import { ensureVaultSurvivesRebuild } from '../../store/containerVault';
+import { ensureBackupFolderSurvivesRebuild } from '../../store/containerBackupFolder';
 import { askBackup } from './askBackup';
 import type { BackupRequest } from './askBackup';
 import { chooseCluster, chooseItem } from '../choose';
@@ -86,7 +86,7 @@ async function askAndRunBackup(
 ): Promise<void> {
   const isStored = request.modes.some(({ hosted }) => hosted !== true);
   const entry = isStored
-    ? await ensureVaultSurvivesRebuild(services, request.entry)
+    ? await ensureBackupFolderSurvivesRebuild(services, request.entry)
     : request.entry;
   const start = { ...request, entry };
   const companion = companionOf(entry);
@@ -130,7 +130,7 @@ async function askCompanionBackup(
 ): Promise<BackupRun | undefined> {
   const found = await findOrAddCompanion(services, mainCluster, companion);
   if (found === undefined) return undefined;
-  const entry = await ensureVaultSurvivesRebuild(services, found);
+  const entry = await ensureBackupFolderSurvivesRebuild(services, found);
   const { modes } = entry.definition.capabilities;
   const start = { entry, subject: entry.config.name, modes, choices: { label } };
   return askBackup(services, start, undefined, { quick: true });

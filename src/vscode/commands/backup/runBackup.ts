@@ -37,7 +37,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const start = performance.now();
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
-  const newVault = isHosted ? undefined : await confirmNewVault(services, entry);
+  const newVault = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
   const params = { ...choices, cluster, newVault, knownPassphrase: run.isNewPassphrase === true };
   const abort = new AbortController();
   let made: MadeBackup;
@@ -101,22 +101,23 @@ function notifyHostedBackupDone(
 }
 
 /**
- * Asks before backing up to a vault that existed before and is missing now, because its share may not be mounted.
+ * Asks before backing up to a backup folder that existed before and is missing now, because its share may not be
+ * mounted.
  *
- * @returns true to create a new vault, or undefined if the vault is not missing
+ * @returns true to create a new backup folder, or undefined if the backup folder is not missing
  * @throws `core.cancelled` if the user declines
  */
-export async function confirmNewVault(
+export async function confirmNewBackupFolder(
   { ui }: { ui: Pick<Ui, 'confirm'> },
-  { vaultError }: ClusterEntry,
+  { backupFolderError }: ClusterEntry,
 ): Promise<true | undefined> {
-  if (vaultError?.code !== 'vault.notMounted') return undefined;
+  if (backupFolderError?.code !== 'vault.notMounted') return undefined;
   const isConfirmed = await ui.confirm({
-    message: vaultError.message,
+    message: backupFolderError.message,
     detail:
-      'Cancel, mount the disk or share, and back up again. If you create a new vault here now, it will be hidden as soon as the disk or share is mounted.',
-    accept: 'Create New Vault',
+      'Cancel, mount the disk or share, and back up again. If you create a new backup folder here now, it will be hidden as soon as the disk or share is mounted.',
+    accept: 'Create New Backup Folder',
   });
   if (isConfirmed) return true;
-  throw coreErrors.cancelled({ message: 'No vault was created.' });
+  throw coreErrors.cancelled({ message: 'No backup folder was created.' });
 }

@@ -12,7 +12,7 @@ import { isCancellation } from '../../../core/errors';
 import type { Backup } from '../../../core/model';
 import { commands } from '../../../ids';
 import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
-import { vaultLabels } from '../../../sheets/vault';
+import { backupFolderLabels } from '../../../sheets/backupFolder';
 import { counted, listText } from '../../../text/figures';
 import { changeConfigText } from '../../configText';
 import { askNewPassphrase, askPassphrase } from '../../secrets/askPassphrase';
@@ -25,7 +25,8 @@ import { passphraseNeedOf } from './previousPassphrases';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
 
-const usesVault = ({ definition }: ClusterEntry) => vaultLabels(definition) !== undefined;
+const usesBackupFolder = ({ definition }: ClusterEntry) =>
+  backupFolderLabels(definition) !== undefined;
 
 /** *Encrypt Backups…*: turns encryption on for a cluster, and encrypts the backups that it already has. */
 export async function encryptBackups(
@@ -34,10 +35,10 @@ export async function encryptBackups(
 ): Promise<void> {
   const { store, ui } = services;
   const question = 'Select a cluster to encrypt its backups';
-  let entry = await chooseCluster(services, argument, question, usesVault);
+  let entry = await chooseCluster(services, argument, question, usesBackupFolder);
   if (entry === undefined) return;
   const { name, file } = entry.config;
-  if (!usesVault(entry)) {
+  if (!usesBackupFolder(entry)) {
     void ui.info(`The platform stores all backups of ${name}, so they can't be encrypted here.`);
     return;
   }
@@ -57,7 +58,7 @@ export async function encryptBackups(
       warnings.push(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
     }
   }
-  const backups = (await (await store.vaultOf(entry)).list(name)).filter(isUnencrypted);
+  const backups = (await (await store.backupFolderOf(entry)).list(name)).filter(isUnencrypted);
   if (backups.length > 0) return encryptExisting(services, entry, backups, wasOff, warnings);
   if (wasOff) {
     const message = [`New backups of ${name} will be encrypted.`, ...warnings].join(' ');
@@ -66,7 +67,10 @@ export async function encryptBackups(
   }
   const actions = passphraseNeedOf(entry) === undefined ? [] : ['Change Passphrase…'];
   void ui
-    .info(`Encryption is on for ${name}, and the vault has no unencrypted backups.`, ...actions)
+    .info(
+      `Encryption is on for ${name}, and the backup folder has no unencrypted backups.`,
+      ...actions,
+    )
     .then(
       (answer) => answer && vscode.commands.executeCommand(commands.changePassphrase, { entry }),
     );
@@ -99,7 +103,7 @@ async function askEncryption(
   const secret = passphraseSecretName(name);
   const encryption = { passphrase: { secret } };
   const need = passphraseNeedOf({ ...entry, config: { ...entry.config, encryption } });
-  // The vault may contain backups from an earlier time with encryption, whose passphrase is still valid.
+  // The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid.
   const hasEncrypted = entry.backups.some(
     ({ manifest }) => manifest.encryption.kind === 'passphrase',
   );

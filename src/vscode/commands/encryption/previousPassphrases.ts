@@ -17,13 +17,13 @@ export function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNe
 /** Finds out which passphrase opens each backup of a cluster, with cancellable progress. */
 export function tryOnAllBackups(
   { client }: Services,
-  { config: { name, vault } }: ClusterEntry,
+  { config: { name, backupFolder } }: ClusterEntry,
   decryption: DecryptionSecrets,
 ): Promise<PassphraseTestResult[]> {
   return withProgress(`Testing the passphrase on the backups of ${name}`, ({ signal, report }) =>
     client.call(
       'tryPassphrases',
-      { vault, cluster: name, decryption },
+      { backupFolder, cluster: name, decryption },
       { signal, progress: (update) => report(progressText(update)) },
     ),
   );

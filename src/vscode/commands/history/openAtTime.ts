@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { fromErrorInfo } from '../../../core/errors';
-import { chooseBackupAtTime, vaultCandidate } from '../../../core/history/backupAtTime';
+import { chooseBackupAtTime, backupFolderCandidate } from '../../../core/history/backupAtTime';
 import type { BackupAtTime } from '../../../core/history/backupAtTime';
 import { parsePastTime, wallTimeText, zonedTimeText } from '../../../core/history/pastTime';
 import type { TimeProblem } from '../../../core/history/pastTime';
@@ -23,9 +23,9 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   if (entry === undefined) return;
   const { name: cluster, policy } = entry.config;
   if (entry.backups.length === 0) {
-    if (entry.vaultError !== undefined) throw fromErrorInfo(entry.vaultError);
+    if (entry.backupFolderError !== undefined) throw fromErrorInfo(entry.backupFolderError);
     throw editorErrors.noBackups({
-      message: `Cluster "${cluster}" has no backups in its vault.`,
+      message: `Cluster "${cluster}" has no backups in its backup folder.`,
       next: 'Back up the cluster first.',
     });
   }
@@ -71,17 +71,17 @@ export async function closeAtTime(services: Services, argument: unknown): Promis
 /** Shows while the user types which backup a time selects. */
 async function askForTime(
   { ui }: Services,
-  { config, backups, vaultProblems }: ClusterEntry,
+  { config, backups, backupFolderProblems }: ClusterEntry,
   zone: string,
 ): Promise<BackupAtTime<Backup> | undefined> {
-  const candidates = backups.map(vaultCandidate);
+  const candidates = backups.map(backupFolderCandidate);
   const choose = (text: string): BackupAtTime<Backup> | TimeProblem => {
     const parsed = parsePastTime(text, zone, new Date());
     if ('problem' in parsed) return parsed;
     const at = { cluster: config.name, time: parsed.time, zone };
     const choice = chooseBackupAtTime(candidates, at);
     if ('problem' in choice) return choice;
-    const unread = vaultProblems[0] && `Not searched: ${vaultProblems[0].message}`;
+    const unread = backupFolderProblems[0] && `Not searched: ${backupFolderProblems[0].message}`;
     const parts = [choice.message, choice.warning, parsed.warning, unread];
     return { ...choice, message: parts.filter((part) => part !== undefined).join(' ') };
   };

@@ -98,7 +98,7 @@ async function runSearch(
       {
         ...query,
         clusters: clusters.map(({ entry: { config, definition }, decryption }) => ({
-          vault: config.vault,
+          backupFolder: config.backupFolder,
           cluster: config.name,
           system: definition.id,
           decryption,
@@ -153,7 +153,7 @@ async function askUntilOpened(
 ): Promise<DecryptionSecrets | undefined> {
   const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
   const name = `the backup from ${shortTimeText(created, new Date())}`;
-  const backup = { vault: config.vault, cluster: config.name, id };
+  const backup = { backupFolder: config.backupFolder, cluster: config.name, id };
   for (let isRetry = false; ; isRetry = true) {
     const decryption = await askDecryption(services, name, kind, isRetry);
     if (decryption === undefined) return undefined;

@@ -34,7 +34,7 @@ describe('The folder of a cluster at a time', function () {
         KV: { Verb: 'set', Key, Value: Buffer.from(value).toString('base64') },
       }));
       await consul.request('PUT', '/v1/txn', { body: JSON.stringify(operations) });
-      const past = { system: 'consul', address: consul.address, vault: './vault' };
+      const past = { system: 'consul', address: consul.address, backupFolder: './vault' };
       const encryption = { passphrase: { secret: 'past.passphrase' } };
       await configure(services, { clusters: { past: { ...past, encryption } } });
       services.ui = scriptedUi({ inputs: [PASSPHRASE, PASSPHRASE], picks: ['Back Up Now'] });
@@ -84,8 +84,8 @@ describe('The folder of a cluster at a time', function () {
   it('reports only once that its backup no longer exists', async () => {
     const ui = (services.ui = scriptedUi({}));
     const list = async () => fs.readDirectory(clusterFolderUri('0'.repeat(26), 'past'));
-    await assert.rejects(list, /not in the vault.*Close the folder/);
-    await assert.rejects(list, /not in the vault/);
+    await assert.rejects(list, /not in the backup folder.*Close the folder/);
+    await assert.rejects(list, /not in the backup folder/);
     assert.equal(ui.told.length, 1);
   });
 

@@ -42,7 +42,7 @@ describe('Browsing a backup', function () {
     await consul.waitForOwnNode();
     await put('app/config', '{"a":1}');
     await put('app/old', 'gone soon');
-    const prod = { system: 'consul', address: consul.address, vault: './vault' };
+    const prod = { system: 'consul', address: consul.address, backupFolder: './vault' };
     await configure(services, { clusters: { prod } });
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['before'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
@@ -285,7 +285,7 @@ describe('Browsing a backup', function () {
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {
-    const spare = { system: 'consul', address: consul.address, vault: './vault' };
+    const spare = { system: 'consul', address: consul.address, backupFolder: './vault' };
     const prod = { ...spare, address: `http://127.0.0.1:${await freePort()}` };
     const path = argument().backup?.path ?? '';
     await configure(services, { clusters: { prod, spare } });

@@ -29,7 +29,7 @@ describe('The backup commands in the editor', function () {
   before(async () => {
     services = await activatedServices();
     consul = await startConsul();
-    const prod = { system: 'consul', address: consul.address, vault: './vault' };
+    const prod = { system: 'consul', address: consul.address, backupFolder: './vault' };
     await configure(services, { copies: ['./elsewhere'], clusters: { prod } });
   });
   after(async () => {
@@ -52,8 +52,8 @@ describe('The backup commands in the editor', function () {
   });
 
   it('show and verify the copies while the backup folder is missing', async () => {
-    const vault = join(workspaceFolder(), 'vault');
-    await rename(vault, `${vault}-gone`);
+    const backupFolder = join(workspaceFolder(), 'vault');
+    await rename(backupFolder, `${backupFolder}-gone`);
     try {
       await services.store.refreshBackups();
       const entry = () => services.store.entries[0];
@@ -65,8 +65,8 @@ describe('The backup commands in the editor', function () {
       await vscode.commands.executeCommand(commands.verifyBackup, { entry: entry(), backup });
       assert.match(ui.told.join(), /intact/i);
     } finally {
-      await removeFolder(vault);
-      await rename(`${vault}-gone`, vault);
+      await removeFolder(backupFolder);
+      await rename(`${backupFolder}-gone`, backupFolder);
       await services.store.refreshBackups();
     }
     assert.equal(services.store.entries[0]?.copiesAt, undefined);
@@ -84,7 +84,11 @@ describe('The backup commands in the editor', function () {
       const [entry] = services.store.entries;
       const [newest] = entry?.backups ?? [];
       assert.ok(entry && newest);
-      const source = { kind: 'backup', vault: entry.config.vault, id: newest.manifest.id };
+      const source = {
+        kind: 'backup',
+        backupFolder: entry.config.backupFolder,
+        id: newest.manifest.id,
+      };
       for (const [argument, picks] of [
         [{ entry }, []],
         [undefined, ['prod', /./]],
@@ -153,7 +157,7 @@ describe('The backup commands in the editor', function () {
 
   it('use a passphrase that opens no backup only after a confirmation', async () => {
     const encryption = { passphrase: { env: 'CLUSTER_BACKUP_SECRET_TYPO' } };
-    const typo = { system: 'consul', address: consul.address, vault: './vault', encryption };
+    const typo = { system: 'consul', address: consul.address, backupFolder: './vault', encryption };
     const backUp = async (passphrase: string, answer?: string) => {
       process.env['CLUSTER_BACKUP_SECRET_TYPO'] = passphrase;
       const ui = scriptedUi({ picks: ['Back Up Now'] });

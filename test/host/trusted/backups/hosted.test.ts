@@ -169,7 +169,7 @@ describe('Backups on a platform, in the editor', function () {
         masters: {
           system: 'dcos',
           address: `http://127.0.0.1:1/${which}`,
-          vault: './vault',
+          backupFolder: './vault',
         },
       },
     });
@@ -257,13 +257,13 @@ describe('Backups on a platform, in the editor', function () {
       const row = item(clusterNode());
       assert.match(String(row.description), /^2 hours ago · /);
       assert.match(row.contextValue ?? '', /\+restores(\+|$)/);
-      assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Vault/);
+      assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Backup folder/);
     });
 
     it('are separate from exports, which are labelled as exports and cannot be restored', () => {
       const node = tree.getChildren(clusterNode('masters')).find(({ kind }) => kind === 'backups');
       const heading = item(node);
-      assert.equal(heading.label, 'Exports in the Vault');
+      assert.equal(heading.label, 'Exports in the Backup Folder');
       assert.equal(heading.contextValue, 'backups');
       assert.match(label(tree.getChildren(node)[0]), /^No export yet$/);
       const manifest = { id: 'e1', label: 'weekly', cluster: 'masters', bytes: 10, file: 'e.gz' };
@@ -276,7 +276,7 @@ describe('Backups on a platform, in the editor', function () {
       };
       const backup = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
       const row = item({ kind: 'backup', entry: entry('masters'), backup: backup as never });
-      assert.equal(row.contextValue, 'backup+inside+present+removable+vault');
+      assert.equal(row.contextValue, 'backup+inside+present+removable+backupFolder');
       assert.match(row.accessibilityInformation?.label ?? '', /^Export weekly/);
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
     });
@@ -364,7 +364,7 @@ describe('Backups on a platform, in the editor', function () {
       );
       assert.match(
         ui.told.join(),
-        /Backed up shop as newest: .*main.*on the platform, not in the vault/,
+        /Backed up shop as newest: .*main.*on the platform, not in the backup folder/,
       );
     });
 

@@ -11,11 +11,11 @@ import {
   unconfigure,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
 describe('An incomplete backup in the editor', () => {
   let services: Services;
-  const vault = () => join(workspaceFolder(), 'vault');
+  const backupFolder = () => join(workspaceFolder(), 'vault');
 
   before(async () => {
     services = await activatedServices();
@@ -26,10 +26,14 @@ describe('An incomplete backup in the editor', () => {
 
   it('shows a warning icon instead of the green check, and names what it lacks', async () => {
     const incomplete = ['volume/node1/data'];
-    await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok', incomplete });
+    await writeSampleBackup(backupFolder(), 'prod', {
+      created: new Date(),
+      check: 'ok',
+      incomplete,
+    });
     await configure(services, {
       clusters: {
-        prod: { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' },
+        prod: { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' },
       },
     });
     await services.store.refreshBackups();

@@ -16,7 +16,7 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inVault';
+import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 
 const [OLD, NEW] = ['the old passphrase', 'the new passphrase'];
 
@@ -31,13 +31,17 @@ describe('A search in all backups', function () {
 
   before(async () => {
     services = await activatedServices();
-    const vault = join(workspaceFolder(), 'vault');
+    const backupFolder = join(workspaceFolder(), 'vault');
     for (const [at, passphrase] of [OLD, NEW].entries()) {
       const content = await keysContent({ url: `db.internal/${at}` });
-      await writeBackupOfDay([vault, 'locked'], at + 1, content, { passphrase });
-      await writeBackupOfDay([vault, 'plain'], at + 1, content);
+      await writeBackupOfDay([backupFolder, 'locked'], at + 1, content, { passphrase });
+      await writeBackupOfDay([backupFolder, 'plain'], at + 1, content);
     }
-    const cluster = { system: 'consul', address: `unix://${join(vault, 'none.sock')}`, vault };
+    const cluster = {
+      system: 'consul',
+      address: `unix://${join(backupFolder, 'none.sock')}`,
+      backupFolder,
+    };
     await configure(services, { clusters: { locked: cluster, plain: cluster } });
     await until('the backups', () => services.store.entries.every((e) => e.backups.length === 2));
   });

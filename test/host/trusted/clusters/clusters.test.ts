@@ -19,7 +19,7 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
 import { PAGE_SIZE } from '../../../../src/vscode/tree/nodes';
 
 describe('Clusters in the editor', function () {
@@ -27,14 +27,14 @@ describe('Clusters in the editor', function () {
   let services: Services;
   let consul: RunningConsul;
   let tree: ClusterTree;
-  // Each test gets its own vault, because watchers of the previous one would report its backups as missing.
+  // Each test gets its own backup folder, because watchers of the previous one would report its backups as missing.
   let tests = 0;
   beforeEach(() => void (tests += 1));
-  const vault = () => join(workspaceFolder(), `vault-${tests}`);
+  const backupFolder = () => join(workspaceFolder(), `vault-${tests}`);
   const entry = (fields: Record<string, unknown> = {}) => ({
     system: 'consul',
     address: consul.address,
-    vault: vault(),
+    backupFolder: backupFolder(),
     ...fields,
   });
   const labels = (nodes: ReturnType<ClusterTree['getChildren']>) =>
@@ -219,7 +219,7 @@ describe('Clusters in the editor', function () {
   it('start a backup with a click on "No backup yet" and on "Backup missed"', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     await configure(services, { clusters: { empty: entry(), late: entry({ policy }) } });
-    await writeSampleBackup(vault(), 'late', {
+    await writeSampleBackup(backupFolder(), 'late', {
       created: new Date(Date.now() - 5 * 3_600_000),
       origin: { kind: 'schedule', schedule: '1h' },
       check: 'ok',
@@ -254,8 +254,11 @@ describe('Clusters in the editor', function () {
     const keys = await openpgp.generateKey({ userIDs: [{ name: 'Operator' }] });
     const keyFile = join(workspaceFolder(), 'operator.asc');
     await writeFile(keyFile, keys.publicKey);
-    const { file } = await writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
-    const plain = await readFile(join(vault(), 'prod', file));
+    const { file } = await writeSampleBackup(backupFolder(), 'prod', {
+      created: new Date(),
+      check: 'ok',
+    });
+    const plain = await readFile(join(backupFolder(), 'prod', file));
     await configure(services, { clusters: { prod: entry() } });
     const ui = scriptedUi({
       picks: ['prod', 'OpenPGP public keys'],
@@ -281,7 +284,7 @@ describe('Clusters in the editor', function () {
   it('show the warnings about a new passphrase in the confirmation, or in one notification', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     const warnings = /may forget secrets.*If an agent backs up/s;
-    await writeSampleBackup(vault(), 'full', { created: new Date(), check: 'ok' });
+    await writeSampleBackup(backupFolder(), 'full', { created: new Date(), check: 'ok' });
     await configure(services, { clusters: { full: entry({ policy }), empty: entry({ policy }) } });
     const encrypt = async (name: string) => {
       services.secrets.persistenceWarning = 'VS Code may forget secrets.';
@@ -303,7 +306,7 @@ describe('Clusters in the editor', function () {
   });
 
   it('name and enforce the longer minimum of UCP when a passphrase is chosen', async () => {
-    const ucp = { system: 'ucp', host: 'unix:///nobody/docker.sock', vault: vault() };
+    const ucp = { system: 'ucp', host: 'unix:///nobody/docker.sock', backupFolder: backupFolder() };
     const encryption = { passphrase: { secret: 'sealed.passphrase' } };
     for (const [command, cluster] of [
       [commands.encryptBackups, ucp],
@@ -407,18 +410,18 @@ describe('Clusters in the editor', function () {
     assert.deepEqual(node().entry.backups, []);
   });
 
-  it('list the vault only once after a backup', async () => {
+  it('list the backup folder only once after a backup', async () => {
     const { store } = services;
-    await writeSampleBackup(vault(), 'prod', { created: new Date(0) });
+    await writeSampleBackup(backupFolder(), 'prod', { created: new Date(0) });
     await configure(services, { clusters: { prod: entry() } });
-    // The editor reports the written configuration at any later time, and each reload lists the vault.
+    // The editor reports the written configuration at any later time, and each reload lists the backup folder.
     const reload = store.reload.bind(store);
     store.reload = () => Promise.resolve();
     try {
       await reload();
       const [cluster] = store.entries;
       assert.ok(cluster);
-      const open = await store.vaultOf(cluster);
+      const open = await store.backupFolderOf(cluster);
       const list = open.list.bind(open);
       let listings = 0;
       open.list = async (name) => {
@@ -426,9 +429,9 @@ describe('Clusters in the editor', function () {
         if (found.length === 2) listings += 1;
         return found;
       };
-      // A real backup can take more than two seconds, after which the store rightly lists the vault in between. This
-      // one ends just after the watcher has reported the new manifest.
-      const backup = writeSampleBackup(vault(), 'prod', { created: new Date() });
+      // A real backup can take more than two seconds, after which the store rightly lists the backup folder in between.
+      // This one ends just after the watcher has reported the new manifest.
+      const backup = writeSampleBackup(backupFolder(), 'prod', { created: new Date() });
       await store.refreshAfter(backup.then(() => delay(400)));
       // The watcher reports each change again after two seconds.
       await delay(2_500);
@@ -438,10 +441,10 @@ describe('Clusters in the editor', function () {
     }
   });
 
-  it('see a file dropped into the vault, and one that another program wrote or deleted', async () => {
+  it('see a file dropped into the backup folder, and one that another program wrote or deleted', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const manifest = await backUp('to-copy');
-    const folder = join(vault(), 'prod');
+    const folder = join(backupFolder(), 'prod');
     await copyFile(join(folder, manifest.file), join(folder, 'dropped.snap'));
     const dropped = () =>
       services.store.entries[0]?.backups.find((b) => b.manifest.file === 'dropped.snap');
@@ -457,12 +460,12 @@ describe('Clusters in the editor', function () {
     let releaseListings: () => void;
     let undo: () => void;
 
-    /** Delays the results of the first listings of the vault. */
+    /** Delays the results of the first listings of the backup folder. */
     async function delayListings(held: number): Promise<void> {
       await configure(services, { clusters: { prod: entry() } });
       const [cluster] = services.store.entries;
       assert.ok(cluster);
-      const open = await services.store.vaultOf(cluster);
+      const open = await services.store.backupFolderOf(cluster);
       const list = open.list.bind(open);
       const late = new Promise<void>((resolve) => (releaseListings = resolve));
       listingCount = 0;
@@ -479,7 +482,8 @@ describe('Clusters in the editor', function () {
       undo();
     });
 
-    const lay = () => writeSampleBackup(vault(), 'prod', { created: new Date(), check: 'ok' });
+    const lay = () =>
+      writeSampleBackup(backupFolder(), 'prod', { created: new Date(), check: 'ok' });
     const shown = () => services.store.entries[0]?.backups.map(({ manifest }) => manifest.id);
 
     it('keep the newest listing when an older listing arrives late', async () => {
@@ -499,7 +503,10 @@ describe('Clusters in the editor', function () {
       const asked = services.store.refreshBackups().then(() => (isListed = true));
       await until('it has looked', () => listingCount >= 1);
       const reading = services.store.reload();
-      await until('the configuration is read, and the vault with it', () => listingCount >= 2);
+      await until(
+        'the configuration is read, and the backup folder with it',
+        () => listingCount >= 2,
+      );
       const { id } = await lay();
       assert.equal(isListed, false);
       releaseListings();
@@ -513,7 +520,7 @@ describe('Clusters in the editor', function () {
   it('show backups newest first, 200 at once and the older ones in pages', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const { file, ...manifest } = await backUp('template');
-    const folder = join(vault(), 'prod');
+    const folder = join(backupFolder(), 'prod');
     await mkdir(folder, { recursive: true });
     for (let i = 0; i < 450; i++) {
       const id = `01ARZ3NDEKTSV4RRFFQ69G${String(i).padStart(4, '0')}`;

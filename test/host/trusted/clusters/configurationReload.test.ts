@@ -15,7 +15,7 @@ describe('The configuration in the editor', () => {
     clusters: Object.fromEntries(
       names.map((name) => [
         name,
-        { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' },
+        { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' },
       ]),
     ),
   });
@@ -29,7 +29,7 @@ describe('The configuration in the editor', () => {
   it('matches the last write, even if the file was being read at that moment', async () => {
     await configure(services, clusters('old'));
     let written: Promise<string[]> | undefined;
-    // The store fires a change event after reading the configuration and before reading the vaults.
+    // The store fires a change event after reading the configuration and before reading the backup folders.
     const listener = services.store.onDidChange(() => {
       if (written !== undefined) return;
       const file = join(workspaceFolder(), 'cluster-backup.jsonc');

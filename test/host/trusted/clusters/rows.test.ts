@@ -15,10 +15,10 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
 const HOUR = 3_600_000;
-const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', vault: './vault' };
+const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
 
 describe('Rows of the Clusters view', () => {
   let services: Services;
@@ -100,10 +100,13 @@ describe('Rows of the Clusters view', () => {
       const target = { kind: 'cluster', entry: entry() } as const;
       await createDropController(() => services).handleDrop?.(target, data, token);
     };
-    let ui = scriptedUi({ picks: ['Import into Vault'] });
+    let ui = scriptedUi({ picks: ['Import into Backup Folder'] });
     services.ui = ui;
     await drop('from a friend.snap');
-    assert.match(ui.told.join(), /from a friend\.snap is now in the vault .*prod.* is damaged/);
+    assert.match(
+      ui.told.join(),
+      /from a friend\.snap is now in the backup folder .*prod.* is damaged/,
+    );
     assert.deepEqual(
       rows().map(({ backup }) => backup.manifest.file),
       ['from a friend.snap'],

@@ -51,7 +51,7 @@ describe('A swarm in the editor', function () {
       services.policyStatus,
     );
     await configure(services, {
-      clusters: { prod: { system: 'swarm', host: engine.host, vault: './vault' } },
+      clusters: { prod: { system: 'swarm', host: engine.host, backupFolder: './vault' } },
     });
   });
   afterEach(async () => {
@@ -157,7 +157,9 @@ describe('A swarm in the editor', function () {
 
   it('shows only an error row in a group when the engine is not reachable', async () => {
     await configure(services, {
-      clusters: { prod: { system: 'swarm', host: 'unix:///nowhere.sock', vault: './vault' } },
+      clusters: {
+        prod: { system: 'swarm', host: 'unix:///nowhere.sock', backupFolder: './vault' },
+      },
     });
     const [nodes] = groups();
     assert.ok(nodes);
@@ -227,7 +229,9 @@ describe('A swarm in the editor', function () {
   it('encrypts its backups, and opens them without asking for the passphrase again', async () => {
     const encryption = { passphrase: { secret: 'swarm.passphrase' } };
     await configure(services, {
-      clusters: { prod: { system: 'swarm', host: engine.host, vault: './vault', encryption } },
+      clusters: {
+        prod: { system: 'swarm', host: engine.host, backupFolder: './vault', encryption },
+      },
     });
     const passphrase = 'correct horse battery';
     const ui = scriptedUi({ picks: ['Back Up Now'], inputs: [passphrase, passphrase] });

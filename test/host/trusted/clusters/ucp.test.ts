@@ -104,7 +104,7 @@ describe('A UCP or MKE cluster in the editor', function () {
           host: 'unix:///nowhere.sock',
           // Each test uses a new address, so that nothing is cached from the previous one.
           apiAddress: `https://ucp${++clusters}.example.com`,
-          vault: './vault',
+          backupFolder: './vault',
         },
       },
     });
@@ -180,7 +180,10 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({ inputs: ['from-manager'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
-      assert.match(ui.told.join(), /nightly\.tar to the vault of prod: 2\.05 kB, .*verified/);
+      assert.match(
+        ui.told.join(),
+        /nightly\.tar to the backup folder of prod: 2\.05 kB, .*verified/,
+      );
       const [run] = called.filter((c) => c.method === 'fetchHosted');
       assert.equal(run?.params['id'], 'b7e1');
       assert.equal(run.params['label'], 'from-manager');
@@ -278,12 +281,12 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({
         picks: ['Mode', 'HTTP API', 'Back Up Now'],
         inputs: [''],
-        presses: ['Download to Vault'],
+        presses: ['Download to Backup Folder'],
       });
       await backUp(ui);
       const [run] = called.filter((c) => c.method === 'backup');
       assert.equal(run?.params['mode'], 'api');
-      assert.match(ui.told[0] ?? '', /manager1:\/var\/backups, .*not in the vault\./);
+      assert.match(ui.told[0] ?? '', /manager1:\/var\/backups, .*not in the backup folder\./);
       await until('the fetch', () => ran('fetchHosted').length === 1);
     });
   });
@@ -309,7 +312,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       assert.deepEqual(text.clusters['prod-swarm'], {
         system: 'swarm',
         host: 'unix:///nowhere.sock',
-        vault: './vault',
+        backupFolder: './vault',
       });
       assert.deepEqual(
         called.filter((c) => c.method === 'backup').map(({ params }) => params['label']),

@@ -13,7 +13,7 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/vaultBackups';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
 const HOUR = 3_600_000;
 const origin = { kind: 'schedule', schedule: '1h' } as const;
@@ -26,9 +26,9 @@ describe('Notifications in a window', () => {
   let focused: boolean;
   let memory: Map<string, unknown>;
   const made: ProblemNotifier[] = [];
-  const vault = () => join(workspaceFolder(), 'vault');
+  const backupFolder = () => join(workspaceFolder(), 'vault');
   const lay = (hours: number, check: 'ok' | 'damaged' = 'ok') =>
-    writeSampleBackup(vault(), name, {
+    writeSampleBackup(backupFolder(), name, {
       created: new Date(Date.now() - hours * HOUR),
       origin,
       check,
@@ -36,7 +36,7 @@ describe('Notifications in a window', () => {
   const cluster = {
     system: 'consul',
     address: 'unix:///nobody/consul.sock',
-    vault: './vault',
+    backupFolder: './vault',
     policy,
   };
 
@@ -169,7 +169,11 @@ describe('Notifications in a window', () => {
   it('combine many problems into one message', async () => {
     const names = ['a', 'b', 'c'].map((letter) => `${name}${letter}`);
     for (const one of names) {
-      await writeSampleBackup(vault(), one, { created: new Date(), origin, check: 'damaged' });
+      await writeSampleBackup(backupFolder(), one, {
+        created: new Date(),
+        origin,
+        check: 'damaged',
+      });
     }
     await configure(services, { clusters: Object.fromEntries(names.map((n) => [n, cluster])) });
     await until('all are damaged', () => codes().filter((c) => c === 'damaged').length === 3);

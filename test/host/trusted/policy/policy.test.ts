@@ -14,8 +14,8 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/vaultBackups';
-import type { SampleBackupOptions } from '../../../support/editor/vaultBackups';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
+import type { SampleBackupOptions } from '../../../support/editor/folderBackups';
 
 const HOUR = 3_600_000;
 const schedule = { kind: 'schedule', schedule: '1h' } as const;
@@ -23,15 +23,15 @@ const schedule = { kind: 'schedule', schedule: '1h' } as const;
 describe('A policy in the editor', () => {
   let services: Services;
   let tree: ClusterTree;
-  const vault = () => join(workspaceFolder(), 'vault');
+  const backupFolder = () => join(workspaceFolder(), 'vault');
   const ago = (hours: number) => new Date(Date.now() - hours * HOUR);
   const lay = (of: Partial<SampleBackupOptions> & { hours: number }) =>
-    writeSampleBackup(vault(), 'prod', { created: ago(of.hours), check: 'ok', ...of });
+    writeSampleBackup(backupFolder(), 'prod', { created: ago(of.hours), check: 'ok', ...of });
   // Nothing listens at this address: the status of backups must not depend on the cluster.
   const cluster = (policy?: unknown) => ({
     system: 'consul',
     address: 'unix:///nobody/consul.sock',
-    vault: './vault',
+    backupFolder: './vault',
     ...(policy === undefined ? {} : { policy }),
   });
   const entry = (): ClusterEntry => {

@@ -57,7 +57,7 @@ describe('Prune… for backups on a platform', function () {
     address: dcos.address,
     user: dcos.admin.user,
     password: { env: PASSWORD },
-    vault: './vault',
+    backupFolder: './vault',
     ...fields,
   });
   const shop = {
@@ -166,7 +166,7 @@ describe('Prune… for backups on a platform', function () {
     assert.ok(row(auto(2)));
     const { row: text = '', spoken = '', shown = '' } = row(auto(2)) ?? {};
     assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at|Kept/);
-    // A policy for the vault does not apply to backups on the platform.
+    // A policy for the backup folder does not apply to backups on the platform.
     dcos = await startDcosMock();
     process.env[PASSWORD] = dcos.admin.password;
     dcos.addBackup(auto(2), { timestamp: day(2) });

@@ -217,8 +217,13 @@ describe('The panel for retention on a platform', () => {
       try {
         await configure(services, {
           clusters: {
-            shop: { system: 'upsun', token: { env: 'PATH' }, project: 'abc', vault: './vault' },
-            plain: { system: 'consul', vault: './vault' },
+            shop: {
+              system: 'upsun',
+              token: { env: 'PATH' },
+              project: 'abc',
+              backupFolder: './vault',
+            },
+            plain: { system: 'consul', backupFolder: './vault' },
           },
         });
         const entryOf = (name: string) => {

@@ -32,7 +32,7 @@ describe('Schedules that the editor runs itself', function () {
   const cluster = (fields: Record<string, unknown> = {}) => ({
     system: 'consul',
     address: consul.address,
-    vault: './vault',
+    backupFolder: './vault',
     policy: { schedules: EACH },
     ...fields,
   });

@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream';
 import { coreErrors } from '../../../../src/core/errors';
-import type { ClusterParts } from '../../../../src/core/operations/clusterParts';
-import type { Adapter, Encryptor, Vault } from '../../../../src/core/ports';
+import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
+import type { Adapter, Encryptor, BackupFolder } from '../../../../src/core/ports';
 import { lettersFormat, lettersSystem } from '../../../unit/core/mocks';
 
 /** The state of the cluster that changes during the year. */
@@ -22,7 +22,10 @@ const noEncryption: Encryptor = {
 export const CLUSTER = 'prod';
 
 /** A cluster whose backups are short texts of a given size. */
-export function clusterParts(vault: Vault, cluster: MockClusterState): ClusterParts {
+export function clusterDependencies(
+  backupFolder: BackupFolder,
+  cluster: MockClusterState,
+): ClusterDependencies {
   let made = 0;
   const adapter: Partial<Adapter> = {
     backup: () => {
@@ -37,7 +40,7 @@ export function clusterParts(vault: Vault, cluster: MockClusterState): ClusterPa
     name: CLUSTER,
     definition: lettersSystem(),
     adapter: adapter as Adapter,
-    vault,
+    backupFolder,
     format: lettersFormat,
     encryptor: noEncryption,
     encryption: { kind: 'none' },

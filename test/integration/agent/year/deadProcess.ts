@@ -1,8 +1,8 @@
 import { spawnSync } from 'node:child_process';
 import { readdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ownerSchema } from '../../../../src/vault/locks/processOwner';
-import { activePartials } from '../../../../src/vault/writer';
+import { ownerSchema } from '../../../../src/backupFolder/locks/processOwner';
+import { activePartials } from '../../../../src/backupFolder/writer';
 
 /** `killed`: the process ID is no longer in use. `power`: the machine lost power and has restarted. */
 export type CrashKind = 'killed' | 'power';

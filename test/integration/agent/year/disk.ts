@@ -4,13 +4,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { SeededRandom } from './seededRandom';
 
-/** The vault's steps that fail on a full disk. */
+/** The backup folder's steps that fail on a full disk. */
 const WRITES = ['create:partial', 'write', 'commit:sync', 'manifest:temp', 'delete:mark'];
 
 /** Rejects a step that was frozen when its agent died. */
 type Frozen = (error: Error) => void;
 
-/** Injects faults into the steps of the agent's vault: a full disk, or the death of the process. */
+/** Injects faults into the steps of the agent's backup folder: a full disk, or the death of the process. */
 export class Disk {
   isFull = false;
   /** The process dies after this many more steps with this prefix. */
@@ -25,7 +25,7 @@ export class Disk {
     private readonly froze: () => void,
   ) {}
 
-  /** The hook of one process's vault. */
+  /** The hook of one process's backup folder. */
   hookOf(isAlive: () => boolean): (step: string) => Promise<void> {
     return async (step) => {
       if (!isAlive()) await this.never();
@@ -46,7 +46,7 @@ export class Disk {
     };
   }
 
-  /** Releases the frozen steps of dead agents. Call it when their vault is no longer checked. */
+  /** Releases the frozen steps of dead agents. Call it when their backup folder is no longer checked. */
   thaw(): void {
     for (const reject of this.frozen.splice(0)) reject(new Error('It died here.'));
   }

@@ -1,6 +1,6 @@
 import { open, rm } from 'node:fs/promises';
 import { backUp } from '../../../../src/core/operations/backup/backup';
-import { clusterParts } from './cluster';
+import { clusterDependencies } from './cluster';
 import { iso } from './model';
 import type { ModelBackup } from './retentionRules';
 import type { World } from './world';
@@ -11,14 +11,14 @@ export class Person {
 
   async backUp(): Promise<void> {
     const created = this.world.machine.now();
-    const parts = clusterParts(
-      this.world.vaultOf(this.world.disk.personsHook()),
+    const deps = clusterDependencies(
+      this.world.backupFolderOf(this.world.disk.personsHook()),
       this.world.clusterNow(),
     );
     const fails = !this.world.reachable || this.world.disk.isFull;
     const done = await outcome(
       backUp(
-        parts,
+        deps,
         { origin: { kind: 'manual' } },
         this.world.context(new AbortController().signal),
       ),
@@ -31,9 +31,11 @@ export class Person {
 
   async pin(backup: ModelBackup, pinned: boolean): Promise<void> {
     const { manifest } = await this.world.onDisk(backup);
-    const vault = this.world.vaultOf(this.world.disk.personsHook());
+    const backupFolder = this.world.backupFolderOf(this.world.disk.personsHook());
     const done = await outcome(
-      vault.update(manifest.id, ({ pin: _, ...rest }) => (pinned ? { ...rest, pin: true } : rest)),
+      backupFolder.update(manifest.id, ({ pin: _, ...rest }) =>
+        pinned ? { ...rest, pin: true } : rest,
+      ),
     );
     this.world.tell(
       `a person ${pinned ? 'pins' : 'unpins'} ${iso(backup.created)}: ${done ?? 'done'}`,

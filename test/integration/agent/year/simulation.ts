@@ -44,7 +44,7 @@ export interface SimulationResult {
   story: readonly string[];
 }
 
-/** Simulates the period, and compares the vault with the model at the end of each day. */
+/** Simulates the period, and compares the backup folder with the model at the end of each day. */
 export async function simulateYear({ policy, start, days, seed }: Year): Promise<SimulationResult> {
   const folder = await folderInMemory('agent-year-');
   const life = new Simulation(folder, policy, Date.parse(start), days, seed);
@@ -169,8 +169,8 @@ class Simulation {
   /** Compares the backups on disk with the model. */
   private async compare(): Promise<void> {
     const { world } = this;
-    const vault = world.observer();
-    const backups = await vault.list(CLUSTER);
+    const backupFolder = world.observer();
+    const backups = await backupFolder.list(CLUSTER);
     const there = backups.map(rowOf).sort();
     const said = world.model.backups
       .map(({ created, byHand, pinned, check, missing }) =>
@@ -183,7 +183,7 @@ class Simulation {
       const lines = [...tooMany.map((l) => `  + ${l}`), ...tooFew.map((l) => `  - ${l}`)];
       throw new Error(`There is more (+) or less (-) than there should be:\n${lines.join('\n')}`);
     }
-    assert.deepEqual(vault.problems(), []);
+    assert.deepEqual(backupFolder.problems(), []);
     if (world.agent !== undefined && world.machine.isAwake) await this.compareFiles(backups);
     const isLast = this.day === this.days;
     if (isLast || iso(this.start + this.day * DAY).slice(8, 10) === '01') await this.read(backups);

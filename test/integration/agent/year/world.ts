@@ -13,8 +13,11 @@ import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { Backup } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
-import { openFolderVault, type FolderVault } from '../../../../src/vault/folderVault';
-import { CLUSTER, clusterParts, type MockClusterState } from './cluster';
+import {
+  openBackupFolder,
+  type LocalBackupFolder,
+} from '../../../../src/backupFolder/backupFolder';
+import { CLUSTER, clusterDependencies, type MockClusterState } from './cluster';
 import type { SeededRandom } from './seededRandom';
 import { Disk } from './disk';
 import { Machine } from './machine';
@@ -33,7 +36,7 @@ type CurrentOperation =
   | { kind: 'prune'; left: ModelBackup[]; at?: ModelBackup | undefined }
   | { kind: 'check'; backup: ModelBackup };
 
-/** The agent's environment: a vault on disk, a cluster, users and accidents, and the model that checks it. */
+/** The agent's environment: a backup folder on disk, a cluster, users and accidents, and the model that checks it. */
 export class World {
   readonly machine: Machine;
   readonly disk: Disk;
@@ -111,14 +114,14 @@ export class World {
     await simulateDeadOwner(join(this.folder, CLUSTER), death);
   }
 
-  vaultOf(onStep: (step: string) => void | Promise<void>): FolderVault {
+  backupFolderOf(onStep: (step: string) => void | Promise<void>): LocalBackupFolder {
     const clock = { now: () => new Date(this.machine.now()) };
-    return openFolderVault({ folder: this.folder, clock, settleMs: 0, onStep });
+    return openBackupFolder({ folder: this.folder, clock, settleMs: 0, onStep });
   }
 
-  /** Returns a vault for reading only. */
-  observer(): FolderVault {
-    return this.vaultOf(() => undefined);
+  /** Returns a backup folder for reading only. */
+  observer(): LocalBackupFolder {
+    return this.backupFolderOf(() => undefined);
   }
 
   context(signal: AbortSignal): RunContext {
@@ -131,8 +134,8 @@ export class World {
   }
 
   private workOf(isAlive: () => boolean): AgentWork {
-    const vault = this.vaultOf(this.disk.hookOf(isAlive));
-    const parts = clusterParts(vault, this.clusterNow());
+    const backupFolder = this.backupFolderOf(this.disk.hookOf(isAlive));
+    const deps = clusterDependencies(backupFolder, this.clusterNow());
     /** The work of a dead agent never resolves. */
     const work = async <T>(run: () => Promise<T>): Promise<T> => {
       if (!isAlive()) return new Promise<never>(() => undefined);
@@ -159,7 +162,7 @@ export class World {
       clusters: () => work(() => Promise.resolve([this.cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => work(async () => (await vault.list(CLUSTER)).map(toPolicyBackup)),
+      backups: () => work(async () => (await backupFolder.list(CLUSTER)).map(toPolicyBackup)),
       backUp: (_, run, signal) =>
         work(async () => {
           const created = this.machine.now();
@@ -174,7 +177,7 @@ export class World {
             const { schedule } = run;
             made = await this.doing.run(doing, () =>
               scheduledBackup(
-                parts,
+                deps,
                 { schedule, since: run.since.toISOString(), before: run.before },
                 (context, make) => make(context),
                 this.context(signal),
@@ -208,7 +211,7 @@ export class World {
           const { policy } = this;
           try {
             const pruned = await this.doing.run({ kind: 'prune', left }, () =>
-              prune({ vault, cluster: CLUSTER, policy }, this.context(signal)),
+              prune({ backupFolder, cluster: CLUSTER, policy }, this.context(signal)),
             );
             for (const backup of left.splice(0)) this.model.gone(backup);
             if (pruned.removed.length !== going) {
@@ -224,7 +227,7 @@ export class World {
         }),
       check: (_, id, signal) =>
         work(async () => {
-          const listed = await vault.get(id);
+          const listed = await backupFolder.get(id);
           if (listed === undefined)
             throw new ModelViolation(`It checks ${id}, which there is not.`);
           const backup = this.model.find(Date.parse(listed.manifest.created));
@@ -232,8 +235,8 @@ export class World {
           try {
             const result = await this.doing.run({ kind: 'check', backup }, () =>
               scheduledVerification(
-                { vault, cluster: CLUSTER, id, schedule: this.policy.verify },
-                (found, context) => this.verify(found, vault, context),
+                { backupFolder, cluster: CLUSTER, id, schedule: this.policy.verify },
+                (found, context) => this.verify(found, backupFolder, context),
                 this.context(signal),
               ),
             );
@@ -250,7 +253,7 @@ export class World {
         }),
       cleanUp: () =>
         work(async () => {
-          const done = await vault.cleanUp();
+          const done = await backupFolder.cleanUp();
           for (const line of done) this.tell(`cleaned up: ${line}`);
           this.model.cleanedUp();
         }),
@@ -261,11 +264,15 @@ export class World {
     return { reachable: () => this.reachable, size: () => this.size };
   }
 
-  verify(backup: Backup, vault: FolderVault, context = this.context(new AbortController().signal)) {
+  verify(
+    backup: Backup,
+    backupFolder: LocalBackupFolder,
+    context = this.context(new AbortController().signal),
+  ) {
     const { file, bytes } = backup.manifest;
-    const source = { name: file, size: bytes, backup, open: () => vault.read(backup) };
-    const { format, encryptor, decryption } = clusterParts(vault, this.clusterNow());
-    return verifyUnattended(source, { vault, format, encryptor, decryption }, context);
+    const source = { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
+    const { format, encryptor, decryption } = clusterDependencies(backupFolder, this.clusterNow());
+    return verifyUnattended(source, { backupFolder, format, encryptor, decryption }, context);
   }
 
   /** Tracks the steps of a deletion. Backups are deleted oldest first, which identifies the backup. */

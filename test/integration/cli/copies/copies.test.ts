@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../../programs/folders';
 import { startS3 } from '../../../programs/storage/s3Server';
 import type { RunningS3 } from '../../../programs/storage/s3Server';
 import { locationText } from '../../../../src/core/copies/copyAddress';
-import { openCopies } from '../../../../src/vault/copies/openCopies';
+import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
 import { startFaultProxy } from '../../../support/faultProxy';
 import { outputSchemas } from '../support/outputSchemas';
 import { CliWorkspace } from '../support/cliWorkspace';
@@ -125,14 +125,14 @@ describe('Copies on the command line', function () {
     const seen = await bare.run(['inspect', path, ...OPENED]);
     assert.equal(seen.code, 0, seen.err);
 
-    // The configuration was recovered, but the vault was not.
+    // The configuration was recovered, but the backup folder was not.
     const again = await place('three', { copies: [bucket] });
     const plan = await again.run(['restore', id, '--to', 'prod', '--dry-run']);
     assert.equal(plan.code, 0, plan.err);
     assert.match(plan.err, /Using the copies at/);
 
-    // Only the vault's disk is lost.
-    await rm(at.vault, { recursive: true });
+    // Only the backup folder's disk is lost.
+    await rm(at.backupFolder, { recursive: true });
     for (const args of [['list'], ['show', id], ['verify', id], ['export', id, '-']]) {
       const { code, out, err } = await at.run(args);
       assert.equal(code, 0, `${args.join(' ')}: ${err}`);
@@ -182,9 +182,9 @@ describe('Copies on the command line', function () {
     const at = await place('five', { copies: [{ to: there, keep }], policy: { manualCount: 1 } });
     const ids = [await create(at), await create(at), await create(at)];
     assert.equal((await at.run(['prune', 'prod', '--yes'])).code, 0);
-    const inVault = listed.parse(await at.json(['list']));
+    const inBackupFolder = listed.parse(await at.json(['list']));
     assert.deepEqual(
-      inVault.backups.map(({ manifest }) => manifest.id),
+      inBackupFolder.backups.map(({ manifest }) => manifest.id),
       [ids[2]],
     );
     const kept = listed.parse(await at.json(['list', '--at', there]));
@@ -250,7 +250,7 @@ describe('Copies on the command line', function () {
     assert.deepEqual(backups.map(({ manifest }) => manifest.id).sort(), newest.sort());
     const itself = await place('itself', { copies: ['./vault'] });
     await create(itself);
-    assert.match((await itself.run(['copy'])).out, /is the vault itself/);
+    assert.match((await itself.run(['copy'])).out, /is the backup folder itself/);
   });
 
   it('refuse a location with keys in its address, an unknown option or an unknown protocol', async () => {

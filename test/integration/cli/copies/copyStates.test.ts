@@ -3,8 +3,8 @@ import { readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { temporaryFolder } from '../../../programs/folders';
-import { openFolderVault } from '../../../../src/vault/folderVault';
-import { clock, writeBackup } from '../../../unit/vault/fixtures';
+import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
 import { CliWorkspace } from '../support/cliWorkspace';
 
 const location = z.object({
@@ -32,8 +32,8 @@ describe('The state of copies on the command line', function () {
     // Nothing listens at this address. The test does not need the cluster.
     const prod = { system: 'consul', address: '127.0.0.1:1', copies: [there] };
     await at.configure({ prod });
-    const vault = openFolderVault({ folder: at.vault, clock });
-    const { manifest, path } = await writeBackup(vault, Buffer.from('of prod'));
+    const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
+    const { manifest, path } = await writeBackup(backupFolder, Buffer.from('of prod'));
     const { id } = manifest;
     const copy = async () => copied.parse(await at.json(['copy'])).results[0]?.copies[0];
     assert.deepEqual(await copy(), { copied: [id], stored: 1 });
@@ -54,7 +54,7 @@ describe('The state of copies on the command line', function () {
     assert.ok(file.equals(await readFile(out)));
     await Promise.all([writeFile(path, file), writeFile(own, whole)]);
 
-    await rename(join(at.vault, 'prod'), join(at.vault, 'production'));
+    await rename(join(at.backupFolder, 'prod'), join(at.backupFolder, 'production'));
     await at.configure({ production: prod });
     assert.deepEqual(await copy(), { copied: [], stored: 1 });
     assert.ok((await readdir(join(there, 'production'))).includes(manifest.file));

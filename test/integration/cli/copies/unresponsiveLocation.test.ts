@@ -58,7 +58,7 @@ describe('A copy location that never responds', function () {
     const id = (await at.run(['list', '--quiet'])).out.trim();
     assert.ok(id !== '' && out.includes(id), out);
     const elsewhere = join(at.folder, 'elsewhere');
-    assert.match(err, new RegExp(`${id} .*"prod" is kept .*vault.* was copied to `));
+    assert.match(err, new RegExp(`${id} .*"prod" is kept .*backup folder.* was copied to `));
     assert.ok(err.includes(`copied to ${elsewhere}`), err);
     assert.match(err, /not to s3:\/\/box/);
   });

@@ -20,10 +20,10 @@ export interface RunningCli {
   result: Promise<CliResult>;
 }
 
-/** A separate folder for each test, with a configuration, a vault and an activity log. */
+/** A separate folder for each test, with a configuration, a backup folder and an activity log. */
 export class CliWorkspace {
   readonly config: string;
-  readonly vault: string;
+  readonly backupFolder: string;
 
   constructor(
     readonly folder: string,
@@ -31,7 +31,7 @@ export class CliWorkspace {
     readonly script = CLI,
   ) {
     this.config = join(folder, 'clusters.jsonc');
-    this.vault = join(folder, 'vault');
+    this.backupFolder = join(folder, 'vault');
   }
 
   /** Writes the configuration; `encryption` and so on as in the file. */
@@ -39,7 +39,7 @@ export class CliWorkspace {
     await mkdir(this.folder, { recursive: true });
     await writeFile(
       this.config,
-      `// Made by a test.\n${JSON.stringify({ vault: './vault', clusters }, null, 2)}`,
+      `// Made by a test.\n${JSON.stringify({ backupFolder: './vault', clusters }, null, 2)}`,
     );
   }
 
@@ -79,9 +79,11 @@ export class CliWorkspace {
     };
   }
 
-  /** Lists the vault's backups, manifests and leftover files. */
-  async vaultFiles(): Promise<string[]> {
-    const all = await readdir(this.vault, { recursive: true, withFileTypes: true }).catch(() => []);
+  /** Lists the backup folder's backups, manifests and leftover files. */
+  async backupFolderFiles(): Promise<string[]> {
+    const all = await readdir(this.backupFolder, { recursive: true, withFileTypes: true }).catch(
+      () => [],
+    );
     return all
       .filter((e) => e.isFile() && !e.name.startsWith('.'))
       .map((e) => e.name)

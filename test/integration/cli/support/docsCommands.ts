@@ -57,7 +57,7 @@ interface Disaster {
   assertRestored: () => Promise<void>;
 }
 
-/** Loses the vault, then the machine, and follows docs/disaster-recovery.md each time. */
+/** Loses the backup folder, then the machine, and follows docs/disaster-recovery.md each time. */
 export async function followDisasterRecovery(disaster: Disaster): Promise<void> {
   const { folder, cluster, copies, lose, assertRestored } = disaster;
   const below = async (title: string) => callsIn(await sectionOf('disaster-recovery.md', title));
@@ -68,9 +68,11 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   const { id } = outputSchemas.create.parse(await old.json(['create', 'prod'])).backup.manifest;
   await old.json(['create', 'staging']);
 
-  await rm(old.vault, { recursive: true });
+  await rm(old.backupFolder, { recursive: true });
   await lose();
-  const printed = await runPrinted(old, await below('Lost vault'), { '7f3k2a': id.slice(-6) });
+  const printed = await runPrinted(old, await below('Lost backup folder'), {
+    '7f3k2a': id.slice(-6),
+  });
   assert.match(printed, /Using the copies at/);
   await assertRestored();
 

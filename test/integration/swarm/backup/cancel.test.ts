@@ -105,7 +105,10 @@ describe('Docker Swarm: a backup in a separate process', function () {
     assert.ok(made !== undefined);
     assert.equal(await client.call('scheduledBackup', run), undefined);
     await untilRunning(engine, 'web', 1);
-    const backups = await client.call('policyBackups', { vault: cluster.vault, cluster: 'prod' });
+    const backups = await client.call('policyBackups', {
+      backupFolder: cluster.backupFolder,
+      cluster: 'prod',
+    });
     const [newest] = backups.filter(({ id }) => id === made.id);
     assert.deepEqual([newest?.scheduled, newest?.check], [true, 'ok']);
   });

@@ -4,8 +4,8 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openSource } from '../../../../src/app/createClusterParts';
-import type { SourceRef } from '../../../../src/app/createClusterParts';
+import { openSource } from '../../../../src/app/createClusterDependencies';
+import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
@@ -122,7 +122,7 @@ describe('Docker Swarm: a restore with faults', function () {
       join(__dirname, 'restoreChild.js'),
       site.folder,
       target.host,
-      backup.vault,
+      backup.backupFolder,
       backup.id,
     ]);
     child.stdout.resume();
@@ -240,7 +240,7 @@ describe('Docker Swarm: a restore with faults', function () {
     }
   });
 
-  describe('of a backup that changes in the vault', () => {
+  describe('of a backup that changes in the backup folder', () => {
     let file: string;
     let bytes: Buffer;
 

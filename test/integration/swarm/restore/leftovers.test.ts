@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../../src/app/createClusterParts';
+import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import type { RestoreChoices } from '../../../../src/core/model';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
@@ -38,7 +38,7 @@ describe('Docker Swarm: what a killed restore leaves on an engine', function () 
       join(__dirname, 'restoreChild.js'),
       site.folder,
       engine.host,
-      backup.vault,
+      backup.backupFolder,
       backup.id,
       JSON.stringify(choices),
     ]);

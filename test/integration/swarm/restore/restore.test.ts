@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
-import type { SourceRef } from '../../../../src/app/createClusterParts';
+import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import type { CachedReads } from '../../../../src/core/plan';
 import {
   differingPaths,
@@ -261,7 +261,7 @@ describe('Docker Swarm: a restore', function () {
       assert.match(spec, /"A=b"/);
       // The safety backup restores the previous state.
       const safety: SourceRef = {
-        ...(backup as { kind: 'backup'; vault: string; id: string }),
+        ...(backup as { kind: 'backup'; backupFolder: string; id: string }),
         id: safetyBackup ?? '',
       };
       await site.restore(safety, target, {

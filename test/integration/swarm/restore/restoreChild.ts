@@ -3,11 +3,12 @@ import type { RestoreChoices } from '../../../../src/core/model';
 import { SwarmFixture } from '../support/swarmFixture';
 
 /* Restores in a process of its own, so that it can be killed. Prints each phase. */
-const [folder = '', host = '', vault = '', id = '', choicesText = '{}'] = process.argv.slice(2);
+const [folder = '', host = '', backupFolder = '', id = '', choicesText = '{}'] =
+  process.argv.slice(2);
 
 async function main(): Promise<void> {
   const site = SwarmFixture.at(folder);
-  const ref = { kind: 'backup' as const, vault, id };
+  const ref = { kind: 'backup' as const, backupFolder, id };
   const choices = JSON.parse(choicesText) as RestoreChoices;
   await site.restore(
     ref,

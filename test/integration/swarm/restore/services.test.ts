@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { SourceRef } from '../../../../src/app/createClusterParts';
+import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { hasHelper } from '../../../support/swarm/engineApi';
@@ -146,7 +146,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
       join(__dirname, 'restoreChild.js'),
       site.folder,
       engine.host,
-      ref.vault,
+      ref.backupFolder,
       ref.id,
       JSON.stringify({ conflict: 'replace' }),
     ]);

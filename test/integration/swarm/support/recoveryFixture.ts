@@ -83,12 +83,15 @@ export class RecoveryFixture {
       system: 'swarm',
       host: main?.host,
       engines: others.map((e) => ({ node: e.hostname, host: e.host })),
-      vault: this.place.vault,
+      backupFolder: this.place.backupFolder,
       encryption: 'none',
     };
     const text = JSON.stringify({ clusters: { prod: entry } });
     const file = join(this.place.folder, 'cluster-backup.jsonc');
-    const parsed = parseConfig(text, file, { systems, defaultVault: this.place.vault });
+    const parsed = parseConfig(text, file, {
+      systems,
+      defaultBackupFolder: this.place.backupFolder,
+    });
     const [config] = parsed.clusters;
     assert.ok(config !== undefined && system !== undefined, JSON.stringify(parsed.problems));
     return resolveCluster(config, system, () => Promise.resolve(undefined));

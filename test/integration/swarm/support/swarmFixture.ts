@@ -2,8 +2,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { swarmConnectionSchema } from '../../../../src/systems/swarm/definition';
-import { openSource, withClusterParts } from '../../../../src/app/createClusterParts';
-import type { SourceRef } from '../../../../src/app/createClusterParts';
+import { openSource, withClusterDependencies } from '../../../../src/app/createClusterDependencies';
+import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../../src/app/config/resolvedCluster';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../src/core/model';
 import { backUp } from '../../../../src/core/operations/backup/backup';
@@ -44,7 +44,7 @@ export interface RestoreTestOptions {
   known?: RestorePlan;
 }
 
-/** A vault and a state folder, and the core's operations on clusters in it. */
+/** A backup folder and a state folder, and the core's operations on clusters in it. */
 export class SwarmFixture {
   readonly log = new RecordingLog();
 
@@ -78,26 +78,26 @@ export class SwarmFixture {
         }),
         secrets: {},
       },
-      vault: join(this.folder, 'vault'),
+      backupFolder: join(this.folder, 'vault'),
       encryption: { kind: 'none' },
       decryption: {},
     };
   }
 
   backUp(engine: EngineHosts, scope?: BackupScope): Promise<SourceRef> {
-    return this.with(engine, async (parts) => {
+    return this.with(engine, async (deps) => {
       const { manifest } = await expectStored(
-        backUp(parts, { mode: 'live', scope, origin: { kind: 'manual' } }, this.context({})),
+        backUp(deps, { mode: 'live', scope, origin: { kind: 'manual' } }, this.context({})),
       );
-      return { kind: 'backup', vault: join(this.folder, 'vault'), id: manifest.id };
+      return { kind: 'backup', backupFolder: join(this.folder, 'vault'), id: manifest.id };
     });
   }
 
   plan(ref: SourceRef, engine: EngineHosts, given: RestoreTestOptions = {}): Promise<RestorePlan> {
-    return this.with(engine, async (parts) =>
+    return this.with(engine, async (deps) =>
       planRestore(
         await openSource(ref, this.log),
-        parts,
+        deps,
         {
           safetyBackup: given.safetyBackup ?? false,
           choices: given.choices,
@@ -115,10 +115,10 @@ export class SwarmFixture {
     plan: RestorePlan,
     given: RestoreTestOptions = {},
   ): Promise<RestoreResult> {
-    return this.with(engine, async (parts) =>
+    return this.with(engine, async (deps) =>
       restore(
         await openSource(ref, this.log),
-        parts,
+        deps,
         { plan, payloads: given.payloads },
         this.context(given),
       ),
@@ -137,7 +137,7 @@ export class SwarmFixture {
 
   /** Cleans up after a killed run, as the next start does. */
   resume(engine: EngineHosts): Promise<string[]> {
-    return this.with(engine, (parts) => resumeInterrupted(parts, this.context({})));
+    return this.with(engine, (deps) => resumeInterrupted(deps, this.context({})));
   }
 
   context({ signal, progress }: RestoreTestOptions): RunContext {
@@ -149,8 +149,16 @@ export class SwarmFixture {
     };
   }
 
-  private with<T>(engine: EngineHosts, run: Parameters<typeof withClusterParts<T>>[3]): Promise<T> {
-    return withClusterParts(this.cluster(engine), { env: {}, state: this.state }, this.log, run);
+  private with<T>(
+    engine: EngineHosts,
+    run: Parameters<typeof withClusterDependencies<T>>[3],
+  ): Promise<T> {
+    return withClusterDependencies(
+      this.cluster(engine),
+      { env: {}, state: this.state },
+      this.log,
+      run,
+    );
   }
 }
 

@@ -22,9 +22,9 @@ describe('the agent’s configuration', () => {
   afterEach(() => folder.remove());
 
   const open = () =>
-    createAgentConfiguration({ files: () => [file], defaultVault: '/nowhere', log });
+    createAgentConfiguration({ files: () => [file], defaultBackupFolder: '/nowhere', log });
   const write = async (clusters: Record<string, unknown>, more: Record<string, unknown> = {}) => {
-    await writeFile(file, JSON.stringify({ vault: './vault', ...more, clusters }, null, 2));
+    await writeFile(file, JSON.stringify({ backupFolder: './vault', ...more, clusters }, null, 2));
     // Sets distinct times, because writes may fall within one tick of the file system's clock.
     await utimes(file, 1_000_000, (writes += 1));
   };
@@ -79,7 +79,7 @@ describe('the agent’s configuration', () => {
   it('knows the backup folder and notification targets of a cluster that was never valid', async () => {
     await write(
       {
-        typo: { ...consul, adress: 'x', vault: './other', policy: { schedules } },
+        typo: { ...consul, adress: 'x', backupFolder: './other', policy: { schedules } },
         policy: { ...consul, policy: { schedules: [{ interval: 'often', count: 1 }] } },
         kind: { system: 'konsul' },
       },
@@ -95,9 +95,9 @@ describe('the agent’s configuration', () => {
         ['kind', { notices }, true, 'config.invalid'],
       ],
     );
-    const vaults = clusters.map(({ key }) => configuration.find(key)?.vault);
+    const backupFolders = clusters.map(({ key }) => configuration.find(key)?.backupFolder);
     const [own, shared] = ['other', 'vault'].map((name) => join(folder.path, name));
-    assert.deepEqual(vaults, [own, shared, shared]);
+    assert.deepEqual(backupFolders, [own, shared, shared]);
   });
 
   it('ignores an invalid cluster without a policy, and logs a warning', async () => {

@@ -7,7 +7,7 @@ describe('the agent, copying backups', () => {
   const error = (code: string) => ({ code, category: 'refused', message: code, next: '' });
   const copying = (codes: string[]) => {
     const reports = codes.map((code) => ({ to: '/mnt', ...(code && { error: error(code) }) }));
-    const config = { name: 'prod', vault: '/vault', policy: { copies: [{ to: '/mnt' }] } };
+    const config = { name: 'prod', backupFolder: '/vault', policy: { copies: [{ to: '/mnt' }] } };
     const work = createAgentWork({
       configuration: { find: () => config },
       operations: { copyBackups: () => Promise.resolve(reports) },

@@ -42,8 +42,8 @@ describe('a backup folder that may be unresponsive', () => {
   it('is probed once for all callers, and not again before it responds', async () => {
     const asked: string[] = [];
     let answer = (): void => undefined;
-    const ask = (vault: string) => {
-      asked.push(vault);
+    const ask = (backupFolder: string) => {
+      asked.push(backupFolder);
       return new Promise<void>((resolve) => (answer = resolve));
     };
     const listings = new ListingGuard(40, ask);
@@ -92,10 +92,10 @@ describe('a backup folder that does not respond', () => {
       began.push(name);
       return forgets();
     };
-    const config = (vault: string) => ({
+    const config = (backupFolder: string) => ({
       name: 'one',
       system: 'consul',
-      vault,
+      backupFolder,
       connection: {},
       policy: {},
       line: 1,
@@ -105,8 +105,13 @@ describe('a backup folder that does not respond', () => {
       configuration: {
         clusters: () => Promise.resolve([{ key: '/dead' }, { key: '/alive' }]),
         find: (key: string) => config(key),
-        vaults: () =>
-          new Map(['/dead', '/alive'].map((vault) => [vault, [{ name: 'one', system: 'consul' }]])),
+        backupFolders: () =>
+          new Map(
+            ['/dead', '/alive'].map((backupFolder) => [
+              backupFolder,
+              [{ name: 'one', system: 'consul' }],
+            ]),
+          ),
       },
       operations: {
         policyBackups: () => Promise.resolve([]),
@@ -114,16 +119,16 @@ describe('a backup folder that does not respond', () => {
         prune: begin('prune'),
         scheduledCheck: begin('check'),
         resume: () => Promise.resolve([]),
-        cleanUpVault: ({ vault }: { vault: string }) => {
-          began.push(`tidy ${vault}`);
+        cleanUpBackupFolder: ({ backupFolder }: { backupFolder: string }) => {
+          began.push(`tidy ${backupFolder}`);
           return Promise.resolve({ adopted: [], removed: [] });
         },
       },
       lookup: () => Promise.resolve(undefined),
       clock: { now: () => new Date() },
       log: memoryLog(),
-      listings: new ListingGuard(200, (vault) =>
-        vault === '/dead' ? forgets() : Promise.resolve(),
+      listings: new ListingGuard(200, (backupFolder) =>
+        backupFolder === '/dead' ? forgets() : Promise.resolve(),
       ),
     };
     const work = createAgentWork(options as unknown as AgentWorkOptions);

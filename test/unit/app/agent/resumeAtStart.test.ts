@@ -11,7 +11,7 @@ describe('the agent, when it starts', () => {
     const find = (name: string) => ({
       name,
       system: 'swarm',
-      vault: '/vault',
+      backupFolder: '/vault',
       encryption: 'none',
       policy: {},
       connection: { host: 'unix:///nowhere' },
@@ -21,7 +21,7 @@ describe('the agent, when it starts', () => {
         clusters: () =>
           Promise.resolve(['one', 'two', 'new'].map((name) => ({ key: name, name, policy: {} }))),
         find: (key: string) => (key === 'new' ? undefined : find(key)),
-        vaults: () => new Map(),
+        backupFolders: () => new Map(),
       },
       operations: {
         resume: ({ cluster }: { cluster: { connected: { name: string } } }) => {

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { migrateFromSnap } from '../../../../src/app/environment/snapMigration';
 import { userFolders } from '../../../../src/app/environment/userFolders';
 import type { UserFolders } from '../../../../src/app/environment/userFolders';
-import { openFolderVault } from '../../../../src/vault/folderVault';
-import { clock, manifestFor, readAll, writeBackup } from '../../vault/fixtures';
+import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import { clock, manifestFor, readAll, writeBackup } from '../../backupFolder/fixtures';
 
 /** A temporary home folder of a user who runs VS Code as a snap. */
 class Home {
@@ -25,15 +25,17 @@ class Home {
   }
 
   old(revision: string) {
-    return openFolderVault({ folder: join(this.revision(revision), 'vault'), clock, settleMs: 0 });
+    return openBackupFolder({ folder: join(this.revision(revision), 'vault'), clock, settleMs: 0 });
   }
 
   async contents(): Promise<string[]> {
-    const vault = openFolderVault({ folder: this.to.vault, clock });
-    const found = await vault.list('prod');
+    const backupFolder = openBackupFolder({ folder: this.to.backupFolder, clock });
+    const found = await backupFolder.list('prod');
     assert.ok(found.every(({ state }) => state === 'present'));
-    assert.deepEqual(vault.problems(), []);
-    return Promise.all(found.map(async (one) => (await readAll(await vault.read(one))).toString()));
+    assert.deepEqual(backupFolder.problems(), []);
+    return Promise.all(
+      found.map(async (one) => (await readAll(await backupFolder.read(one))).toString()),
+    );
   }
 }
 
@@ -57,8 +59,8 @@ describe('backups in the folders of a snap', function () {
     await writeBackup(home.old('228'), Buffer.from('second'), { created: at(2) });
     await writeBackup(home.old('227'), Buffer.from('third'), { created: at(3) });
     await symlink('227', join(home.path, 'snap', 'code', 'current'));
-    const vault = openFolderVault({ folder: home.to.vault, clock });
-    await writeBackup(vault, Buffer.from('of a terminal'), { created: at(4) });
+    const backupFolder = openBackupFolder({ folder: home.to.backupFolder, clock });
+    await writeBackup(backupFolder, Buffer.from('of a terminal'), { created: at(4) });
 
     await Promise.all([
       migrateFromSnap(home.env, log, home.path),
@@ -66,23 +68,23 @@ describe('backups in the folders of a snap', function () {
     ]);
     const all = ['of a terminal', 'third', 'second', 'first'];
     assert.deepEqual(await home.contents(), all);
-    assert.equal((await vault.list()).at(-1)?.manifest.label, 'keep-me');
+    assert.equal((await backupFolder.list()).at(-1)?.manifest.label, 'keep-me');
     for (const old of ['227', '228']) assert.deepEqual(await home.old(old).list(), []);
 
-    await vault.remove((await vault.list())[0]?.manifest.id ?? '');
+    await backupFolder.remove((await backupFolder.list())[0]?.manifest.id ?? '');
     await migrateFromSnap(home.env, log, home.path);
     assert.deepEqual(await home.contents(), all.slice(1), 'what was deleted does not come back');
   });
 
   it('are both kept if two have the same name', async () => {
-    for (const [vault, text] of [
+    for (const [backupFolder, text] of [
       [home.old('227'), 'old'],
-      [openFolderVault({ folder: home.to.vault, clock }), 'new'],
+      [openBackupFolder({ folder: home.to.backupFolder, clock }), 'new'],
     ] as const) {
-      const path = join(vault.location, 'prod', 'latest.snap');
-      await mkdir(join(vault.location, 'prod'), { recursive: true });
+      const path = join(backupFolder.location, 'prod', 'latest.snap');
+      await mkdir(join(backupFolder.location, 'prod'), { recursive: true });
       await writeFile(path, text);
-      await vault.importFile(path, {
+      await backupFolder.importFile(path, {
         ...manifestFor(Buffer.from(text)),
         finished: '2099-01-01T00:00:00Z',
       });

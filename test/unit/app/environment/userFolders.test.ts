@@ -8,7 +8,7 @@ const OWN = normalize('/home/ada/.local/share/cluster-backup');
 describe('the folders of a user', () => {
   it('are all below CLUSTER_BACKUP_HOME if it is set', () => {
     assert.equal(
-      userFolders({ CLUSTER_BACKUP_HOME: '/srv/backup' }).vault,
+      userFolders({ CLUSTER_BACKUP_HOME: '/srv/backup' }).backupFolder,
       normalize('/srv/backup/vault'),
     );
   });

@@ -8,7 +8,7 @@ import { generateKey } from 'openpgp';
 import { openClusterIndex } from '../../../../src/app/index/clusterIndex';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
-import { vaultOptions } from '../../../../src/app/vaultOptions';
+import { backupFolderOptions } from '../../../../src/app/backupFolderOptions';
 import type { Backup } from '../../../../src/core/model';
 import { readBackupSecret } from '../../../../src/core/index/backupSecret';
 import { StoredIndex } from '../../../../src/core/index/storedIndex';
@@ -25,8 +25,8 @@ import type {
   EncryptionRequest,
 } from '../../../../src/core/ports';
 import { systemById } from '../../../../src/systems/registry';
-import { openFolderVault } from '../../../../src/vault/folderVault';
-import { MANIFEST_SUFFIX } from '../../../../src/vault/names';
+import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import { MANIFEST_SUFFIX } from '../../../../src/backupFolder/names';
 import { temporaryFolder } from '../../../programs/folders';
 import { snapOf } from '../../../support/snapshots/archives';
 import { kv, stateBin } from '../../../support/snapshots/records';
@@ -41,19 +41,22 @@ const [OLD, NEW] = ['the previous passphrase', 'the current passphrase'];
 describe('the index of a cluster', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let operations: Operations;
-  let [vault, state, indexFile] = ['', '', ''];
+  let [backupFolder, state, indexFile] = ['', '', ''];
   let logged: string[] = [];
   let minutes = 0;
   const record = (line: string) => void logged.push(line);
   const log = { debug: () => undefined, info: record, warn: record, error: record };
   const clock = { now: () => new Date(Date.UTC(2026, 0, 1, 0, minutes)) };
   const context = { ...coreContext(), log, clock };
-  const vaultParts = () => ({ vault: openFolderVault(vaultOptions(vault, log)), encryptor });
+  const folderDeps = () => ({
+    backupFolder: openBackupFolder(backupFolderOptions(backupFolder, log)),
+    encryptor,
+  });
 
   beforeEach(async () => {
     folder = await temporaryFolder('index');
-    [vault, state] = [join(folder.path, 'vault'), join(folder.path, 'state')];
-    indexFile = join(vault, 'prod', '.notes');
+    [backupFolder, state] = [join(folder.path, 'vault'), join(folder.path, 'state')];
+    indexFile = join(backupFolder, 'prod', '.notes');
     const activities = join(folder.path, 'activities');
     operations = createOperations({ activities, state, by: 'a test', env: {} });
     logged = [];
@@ -73,8 +76,8 @@ describe('the index of a cluster', () => {
     const format = await definition.format.load();
     const source = { stream: Readable.from([bytes]), notes: [] };
     const adapter = { backup: () => Promise.resolve(source) } as unknown as Adapter;
-    const parts = { ...vaultParts(), name: 'prod', definition, adapter, encryption, decryption };
-    const { backup } = await backUp({ ...parts, format }, { knownPassphrase: true }, context);
+    const deps = { ...folderDeps(), name: 'prod', definition, adapter, encryption, decryption };
+    const { backup } = await backUp({ ...deps, format }, { knownPassphrase: true }, context);
     assert.ok(backup);
     return backup;
   }
@@ -93,19 +96,25 @@ describe('the index of a cluster', () => {
     );
 
   const history = async (decryption: DecryptionSecrets = {}) => {
-    const request = { vault, cluster: 'prod', path: 'kv/app/colour', texts: false, decryption };
+    const request = {
+      backupFolder,
+      cluster: 'prod',
+      path: 'kv/app/colour',
+      texts: false,
+      decryption,
+    };
     const { versions, unread } = await operations.contentsHistory(request, context);
     return [...versions.map(({ size }) => size), ...unread.map(({ error }) => error.code)];
   };
 
   /** The IDs in the saved index, as far as these secrets open it. */
   const indexed = async (decryption: DecryptionSecrets = {}) =>
-    (await StoredIndex.open({ ...vaultParts(), name: 'prod', decryption }, log)).table.backups.map(
+    (await StoredIndex.open({ ...folderDeps(), name: 'prod', decryption }, log)).table.backups.map(
       ({ id }) => id,
     );
   const idsOf = (...backups: Backup[]) => backups.map(({ manifest }) => manifest.id);
   const sideOf = ({ manifest: { id } }: Backup) =>
-    ({ source: { kind: 'backup', vault, id }, decryption: {} }) as const;
+    ({ source: { kind: 'backup', backupFolder, id }, decryption: {} }) as const;
 
   /** Changes the end of a backup's file, so that reading it fails. */
   async function spoil({ path, manifest }: Backup): Promise<void> {
@@ -125,7 +134,12 @@ describe('the index of a cluster', () => {
     assert.deepEqual(differences, [{ change: 'changed', path: 'kv/app/colour', kind: 'key' }]);
     const entries = await operations.contentsFolder({ ...sideOf(last), path: 'kv/app' }, context);
     assert.deepEqual(entries, [{ path: 'kv/app/colour', kind: 'key', size: 2 }]);
-    const request = { vault, cluster: 'prod', decryption: {}, ids: idsOf(...backups).reverse() };
+    const request = {
+      backupFolder,
+      cluster: 'prod',
+      decryption: {},
+      ids: idsOf(...backups).reverse(),
+    };
     const changes = await operations.contentsChanges(request, context);
     assert.deepEqual(
       changes.map((one) => one?.changed),
@@ -192,7 +206,7 @@ describe('the index of a cluster', () => {
     assert.match(logged.join('\n'), /index of "prod" was not saved/);
     assert.deepEqual(await history(), [1]);
     assert.deepEqual(
-      (await readdir(join(vault, 'prod'))).filter((name) => name.endsWith('.tmp')),
+      (await readdir(join(backupFolder, 'prod'))).filter((name) => name.endsWith('.tmp')),
       [],
     );
   });
@@ -200,7 +214,7 @@ describe('the index of a cluster', () => {
   it('forgets a deleted backup, outlasts the newest, and is deleted with the last', async () => {
     const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
     const remove = (backup: Backup) =>
-      operations.remove({ vault, plans: [{ backup, items: [] }] }, context);
+      operations.remove({ backupFolder, plans: [{ backup, items: [] }] }, context);
     await remove(second);
     assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(first));
     assert.deepEqual(await indexed(), idsOf(first));
@@ -213,7 +227,10 @@ describe('the index of a cluster', () => {
     const file = await readFile(indexFile);
     const digest = hash('sha256', 'hunter2', 'buffer').subarray(0, 8);
     assert.ok(!file.includes('colour') && !file.includes(digest));
-    const index = await openClusterIndex({ vault, cluster: 'prod', decryption: {} }, context);
+    const index = await openClusterIndex(
+      { backupFolder, cluster: 'prod', decryption: {} },
+      context,
+    );
     assert.ok(index.table.rows.includes('colour') && !index.table.rows.includes(digest));
   });
 
@@ -231,14 +248,14 @@ describe('the index of a cluster', () => {
       ...encryptor,
       sessionKey: (...given) => (derivations++, encryptor.sessionKey(...given)),
     };
-    const parts = { ...vaultParts(), encryptor: counting, name: 'prod' };
-    const { table } = await StoredIndex.open({ ...parts, decryption: { passphrase: NEW } }, log);
+    const deps = { ...folderDeps(), encryptor: counting, name: 'prod' };
+    const { table } = await StoredIndex.open({ ...deps, decryption: { passphrase: NEW } }, log);
     assert.deepEqual([table.backups.map(({ id }) => id), derivations], [idsOf(...backups), 1]);
   });
 
   it('cannot be opened with a plain backup after encryption was turned on', async () => {
     const plain = await backUpValue('a');
-    const { bytes } = await readBackupSecret(plain, vaultParts(), {});
+    const { bytes } = await readBackupSecret(plain, folderDeps(), {});
     const earlierKey = unwrapKey(
       readIndexHeader(await readFile(indexFile))?.keys[0]?.key ?? '',
       bytes,

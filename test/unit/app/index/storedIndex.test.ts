@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openSource } from '../../../../src/app/createClusterParts';
+import { openSource } from '../../../../src/app/createClusterDependencies';
 import { openClusterIndex, readListing } from '../../../../src/app/index/clusterIndex';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { coreContext } from '../../core/mocks';
@@ -19,11 +19,11 @@ describe('an index file of version 2, as it was released', () => {
     ['shop', 'a swarm'],
   ] as const) {
     it(`opens, and has the fingerprints that the walker computes for ${type}`, async () => {
-      const [vault, context] = [folder.path, coreContext()];
-      const index = await openClusterIndex({ vault, cluster, decryption: {} }, context);
+      const [backupFolder, context] = [folder.path, coreContext()];
+      const index = await openClusterIndex({ backupFolder, cluster, decryption: {} }, context);
       assert.ok(index.backups.length > 0);
       for (const { id } of index.backups.map(({ manifest }) => manifest)) {
-        const stored = await openSource({ kind: 'backup', vault, id }, context.log);
+        const stored = await openSource({ kind: 'backup', backupFolder, id }, context.log);
         const table = index.table.withTemporary('now', await readListing(stored, {}, context));
         const compared = await table.compare(id, 'now', context.signal);
         assert.deepEqual(compared, { differences: [], notCompared: 0 });

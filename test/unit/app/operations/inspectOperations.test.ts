@@ -67,8 +67,8 @@ describe('The sheet of a backup', () => {
     });
 
     it('names the cluster if the manifest does', async () => {
-      const vault = join(repositoryRoot, 'test/support/stored/version1/vault/prod');
-      const path = join(vault, 'latest.snap');
+      const backupFolder = join(repositoryRoot, 'test/support/stored/version1/vault/prod');
+      const path = join(backupFolder, 'latest.snap');
       const opened = await inspect(path, 'consul');
       assert.equal(opened.sheet.title, 'Consul snapshot of prod');
       assert.ok(

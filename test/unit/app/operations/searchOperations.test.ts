@@ -12,7 +12,7 @@ import { dumpFolder, dumpId } from '../../../../src/systems/swarm/archive/layout
 import { temporaryFolder } from '../../../programs/folders';
 import { SeededRandom } from '../../../support/random/seededRandom';
 import { firstSeed } from '../../../support/seed';
-import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inVault';
+import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { CREATED, manifestOf, swarmArchive, tarWith } from '../../../support/snapshots/swarm';
 import { ucpArchive } from '../../../support/snapshots/ucp';
 import { coreContext } from '../../core/mocks';
@@ -21,10 +21,10 @@ const KEY = '-----BEGIN PRIVATE KEY-----\nneedle\n-----END PRIVATE KEY-----\n';
 
 describe('Searching all backups', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let vault: string;
+  let backupFolder: string;
   beforeEach(async () => {
     folder = await temporaryFolder('search');
-    vault = join(folder.path, 'vault');
+    backupFolder = join(folder.path, 'vault');
   });
   afterEach(() => folder.remove());
 
@@ -33,7 +33,7 @@ describe('Searching all backups', () => {
     day: number,
     keys: Record<string, string>,
     options = {},
-  ) => writeBackupOfDay([vault, cluster], day, await keysContent(keys), options);
+  ) => writeBackupOfDay([backupFolder, cluster], day, await keysContent(keys), options);
 
   /**
    * Also counts how often each backup's file is opened, and fails if that is more than once. The notes' look at the first
@@ -68,7 +68,7 @@ describe('Searching all backups', () => {
           secrets: false,
           ...query,
           clusters: clusters.map((one) => ({
-            vault,
+            backupFolder,
             system: 'consul',
             decryption: {},
             ...(typeof one === 'string' ? { cluster: one } : one),
@@ -284,7 +284,7 @@ describe('Searching all backups', () => {
         ...(day === 2 ? [{ name: './link', type: 'link', linkname: './app.conf' } as const] : []),
       ]);
       const bytes = await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] });
-      await writeBackupOfDay([vault, 'swarm'], day, { format: 'swarm', bytes });
+      await writeBackupOfDay([backupFolder, 'swarm'], day, { format: 'swarm', bytes });
     }
     const plain = ['volume/n/v/app.conf value 1-2 true', 'volume/n/v/link value 2-2 true'];
     const { lines, notSearched, opened } = await search(['swarm']);
@@ -311,8 +311,8 @@ describe('Searching all backups', () => {
     await content.write(Buffer.from('insert BEGIN CERTIFICATE'));
     await content.end();
     await writer.finish(new Date(CREATED));
-    await writeBackupOfDay([vault, 'swarm'], 1, { format: 'swarm', bytes: await archive });
-    await writeBackupOfDay([vault, 'ucp'], 1, {
+    await writeBackupOfDay([backupFolder, 'swarm'], 1, { format: 'swarm', bytes: await archive });
+    await writeBackupOfDay([backupFolder, 'ucp'], 1, {
       format: 'ucp',
       bytes: await ucpArchive(),
     });
@@ -326,7 +326,7 @@ describe('Searching all backups', () => {
     const TaskTemplate = { ContainerSpec: { Env: [`DB_PASSWORD=${text}`] } };
     const value = { Spec: { Name: 'db', TaskTemplate } };
     const bytes = await swarmArchive({ definitions: [{ kind: 'service', name: 'db', value }] });
-    await writeBackupOfDay([vault, 'swarm'], 1, { format: 'swarm', bytes });
+    await writeBackupOfDay([backupFolder, 'swarm'], 1, { format: 'swarm', bytes });
     assert.deepEqual((await search(['swarm'], { text })).lines, []);
     assert.deepEqual((await search(['swarm'], { text, secrets: true })).lines, [
       'service/db value 1-1 true',

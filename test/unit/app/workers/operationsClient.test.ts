@@ -30,7 +30,11 @@ describe('the worker process for operations', function () {
     const options = { activities: folder, state: folder, by: 'test', env: {} };
     const client = new OperationsClient(folder, options, log);
     try {
-      const call = client.call('cleanUpVault', { vault: folder, clusters: [] }, { own: true });
+      const call = client.call(
+        'cleanUpBackupFolder',
+        { backupFolder: folder, clusters: [] },
+        { own: true },
+      );
       await assert.rejects(call, { code: 'core.unexpected' });
       assert.match(logged.join('\n'), /no memory left/);
     } finally {

@@ -23,7 +23,7 @@ describe('agent --once', () => {
     const told = () => Promise.resolve();
     const ended = runOnce(
       {
-        parts: () => ({
+        deps: () => ({
           work: world.work,
           hooks: { before: told, after: told, notice: told },
           clock: world.clock,

@@ -78,7 +78,7 @@ describe('--at', () => {
     ]) {
       const outcome = await call(`restore${named} --to staging --at 2026-11-20 --dry-run`, two);
       const { source } = paramsOfCall(outcome, 'planRestore') as { source: unknown };
-      assert.deepEqual(source, { kind: 'backup', vault: '/vault', id });
+      assert.deepEqual(source, { kind: 'backup', backupFolder: '/vault', id });
     }
   });
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { matchBackups } from '../../../../src/cli/lookup/vaultBackups';
+import { matchBackups } from '../../../../src/cli/lookup/folderBackups';
 import type { Backup } from '../../../../src/core/model';
 import { paramsOfCall, backup, cluster, ID, manifest, OTHER_ID, report, run } from '../mocks';
 import type { CliScenario } from '../mocks';
@@ -17,12 +17,12 @@ const verified = {
       storedSha256: 'a'.repeat(64),
       storedBytes: 36_434,
     }),
-  cleanUpVault: () => Promise.resolve({ adopted: [], removed: [] }),
+  cleanUpBackupFolder: () => Promise.resolve({ adopted: [], removed: [] }),
 };
 
 describe('BACKUP on the command line', () => {
   const found = [backup(), backup({ id: OTHER_ID, file: 'other.snap' })].map((b) => ({
-    vault: '/vault',
+    backupFolder: '/vault',
     backup: b,
   }));
   const ids = (text: string) =>
@@ -69,7 +69,7 @@ describe('FILE|BACKUP on the command line', () => {
 
   const sourceOf = async (text: string, world: CliScenario = {}) => {
     const outcome = await run(['verify', text], {
-      config: { clusters: [cluster({ vault: join(folder, 'vault') })] },
+      config: { clusters: [cluster({ backupFolder: join(folder, 'vault') })] },
       backups: [kept],
       operations: verified,
       cwd: folder,
@@ -85,7 +85,7 @@ describe('FILE|BACKUP on the command line', () => {
     assert.equal(source, undefined);
     assert.ok(err.includes(`[${code}]`), err);
   };
-  const asBackup = () => ({ kind: 'backup', vault: join(folder, 'vault'), id: ID });
+  const asBackup = () => ({ kind: 'backup', backupFolder: join(folder, 'vault'), id: ID });
 
   it('is a file if such a file exists, and a backup otherwise', async () => {
     await writeFile(join(folder, 'x.snap'), 'x');

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { toErrorInfo } from '../../../../src/core/errors';
-import { vaultErrors } from '../../../../src/vault/errors';
+import { backupFolderErrors } from '../../../../src/backupFolder/errors';
 import { backup, cluster, run } from '../mocks';
 
 describe('backups that can’t be read', () => {
   const file = 'prod-20261119T120000Z-7f3k2a.snap';
   const path = `/vault/prod/${file}.manifest.json`;
   const message = `Reading the manifest failed at ${path}: permission was denied (EACCES).`;
-  const problems = [{ path, error: toErrorInfo(vaultErrors.notReadable({ message })) }];
+  const problems = [{ path, error: toErrorInfo(backupFolderErrors.notReadable({ message })) }];
 
   it('are listed with the reason in --json', async () => {
     const { code, out } = await run(['list', '--json'], { backups: [backup()], problems });

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { vaultErrors } from '../../../../src/vault/errors';
+import { backupFolderErrors } from '../../../../src/backupFolder/errors';
 import type { RunContext } from '../../../../src/core/ports';
 import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from '../mocks';
 import type { CliScenario } from '../mocks';
@@ -114,7 +114,7 @@ yyyyyy  prod     1 day ago  36.4 kB  ok
         status: ({ cluster: { connected } }) => {
           if (connected.name === 'slow') return new Promise(() => undefined);
           if (connected.name === 'down') {
-            return Promise.reject(vaultErrors.ioFailed({ message: 'Gone.' }));
+            return Promise.reject(backupFolderErrors.ioFailed({ message: 'Gone.' }));
           }
           return Promise.resolve({
             health: 'degraded',

@@ -11,7 +11,10 @@ import { systems } from '../../../../src/systems/registry';
 const textOf = (file: object, entry: object = {}) =>
   JSON.stringify({ ...file, clusters: { prod: { system: 'consul', ...entry } } });
 const parse = (text: string) =>
-  parseConfig(text, resolve('/etc/backup/cluster-backup.jsonc'), { systems, defaultVault: '/d' });
+  parseConfig(text, resolve('/etc/backup/cluster-backup.jsonc'), {
+    systems,
+    defaultBackupFolder: '/d',
+  });
 
 describe('the backup folder in a configuration', () => {
   for (const [field, other] of [
@@ -22,7 +25,7 @@ describe('the backup folder in a configuration', () => {
       const text = textOf({ [field]: './all' });
       const { clusters, problems, warnings } = parse(text);
       assert.deepEqual([problems, warnings], [[], []]);
-      assert.equal(clusters[0]?.vault, resolve('/etc/backup/all'));
+      assert.equal(clusters[0]?.backupFolder, resolve('/etc/backup/all'));
       const schema = configJsonSchema(systems);
       assert.ok(
         new Ajv({ strict: false, validateFormats: false }).validate(
@@ -36,9 +39,9 @@ describe('the backup folder in a configuration', () => {
     it(`is taken from a cluster’s "${field}" before the file’s "${other}"`, () => {
       const text = textOf({ [other]: './all' }, { [field]: './own' });
       const [prod] = parse(text).clusters;
-      assert.equal(prod?.vault, resolve('/etc/backup/own'));
+      assert.equal(prod?.backupFolder, resolve('/etc/backup/own'));
       assert.ok(!(field in prod.connection));
-      assert.equal(readPolicy(text, 'prod').vault, 'cluster');
+      assert.equal(readPolicy(text, 'prod').backupFolder, 'cluster');
       const offset = fieldOffset(text, 'prod', 'backupFolder');
       assert.ok(text.startsWith(`"${field}":"./own"`, offset));
     });

@@ -45,7 +45,7 @@ describe('A policy in the configuration text', () => {
       own: OWN,
       inherited: { maxBackups: 30, timeZone: 'Europe/Berlin' },
       encryption: 'cluster',
-      vault: 'file',
+      backupFolder: 'file',
     });
     const { own, encryption } = readPolicy(TEXT, 'test');
     assert.equal(own, undefined);

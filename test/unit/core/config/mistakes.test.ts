@@ -6,7 +6,10 @@ import { parseConfig } from '../../../../src/core/config/parse';
 import { isCaseInsensitive } from '../../../support/platform';
 
 const parse = (text: string) =>
-  parseConfig(text, '/etc/backup/cluster-backup.jsonc', { systems, defaultVault: '/data/vault' });
+  parseConfig(text, '/etc/backup/cluster-backup.jsonc', {
+    systems,
+    defaultBackupFolder: '/data/vault',
+  });
 const problems = (text: string) =>
   parse(text).problems.map(({ line, message }) => `${line} ${message}`);
 const warnings = (text: string) =>
@@ -142,8 +145,8 @@ describe('mistakes in a configuration', () => {
 
     it('characters from word processors, chats and other languages', () => {
       for (const [text, expected] of [
-        ['{\n“vault”: "a" }', /^2 .*: typographic quotes; write "straight" ones\.$/],
-        ["{\n'vault': 'a' }", /^2 .*: text needs "double" quotes\.$/],
+        ['{\n“backup folder”: "a" }', /^2 .*: typographic quotes; write "straight" ones\.$/],
+        ["{\n'backup folder': 'a' }", /^2 .*: text needs "double" quotes\.$/],
         ['{\n```json\n"vault": "a" }', /^2 .*: a Markdown character .*\.$/],
         ['{\n# mine\n"vault": "a" }', /^2 .*: comments start with \/\/\.$/],
         ['{\n\u00a0"vault": "a" }', /^2 .*invalid space .*U\+00A0.* normal space/],

@@ -10,7 +10,8 @@ import { secretNeeds } from '../../../../src/core/config/secretNeeds';
 import { toErrorInfo } from '../../../../src/core/errors';
 
 const FILE = '/etc/backup/cluster-backup.jsonc';
-const parse = (text: string) => parseConfig(text, FILE, { systems, defaultVault: '/data/vault' });
+const parse = (text: string) =>
+  parseConfig(text, FILE, { systems, defaultBackupFolder: '/data/vault' });
 
 const GOOD = `{
   // Ours.
@@ -33,14 +34,14 @@ describe('cluster-backup.jsonc', () => {
     assert.deepEqual(problems, []);
     const [prod] = clusters;
     assert.equal(prod?.name, 'prod');
-    assert.equal(prod.vault, resolve('/etc/backup/backups'));
+    assert.equal(prod.backupFolder, resolve('/etc/backup/backups'));
     assert.equal(prod.connection.caFile, resolve('/etc/backup/tls/ca.pem'));
     assert.deepEqual(prod.encryption, { passphrase: { env: 'BACKUP_PASSPHRASE' } });
   });
 
   it('falls back to the default backup folder, and expands ~', () => {
-    const one = (vault: string) =>
-      parse(`{${vault}"clusters":{"a":{"system":"consul"}}}`).clusters[0]?.vault;
+    const one = (backupFolder: string) =>
+      parse(`{${backupFolder}"clusters":{"a":{"system":"consul"}}}`).clusters[0]?.backupFolder;
     assert.equal(one(''), '/data/vault');
     assert.equal(one('"vault":"~/b",'), join(homedir(), 'b'));
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import {
   chooseBackupAtTime,
   hostedCandidate,
-  vaultCandidate,
+  backupFolderCandidate,
 } from '../../../../src/core/history/backupAtTime';
 import type { Candidate } from '../../../../src/core/history/backupAtTime';
 import type { HostedState, Manifest } from '../../../../src/core/model';
@@ -21,7 +21,7 @@ const damaged = { verification: { at: iso('20:00:00'), by: '1', result: 'damaged
 
 describe('The backup for a time', () => {
   const good = [made('B', '12:00:05.400'), made('C', '14:00:00'), made('A', '10:00:00')].map(
-    vaultCandidate,
+    backupFolderCandidate,
   );
 
   it('is the newest at or before that second, in any order of the list', () => {
@@ -57,7 +57,7 @@ describe('The backup for a time', () => {
       made('P', '10:03:00', { scope: { only: [{ kind: 'stack', name: 'web' }] } }),
       made('I', '10:04:00', { incomplete: ['volume/node1/data'] }),
     ];
-    const choice = choose(backups.map(vaultCandidate), '11:00:00');
+    const choice = choose(backups.map(backupFolderCandidate), '11:00:00');
     assert.ok('used' in choice);
     assert.equal(choice.used.id, 'A');
     assert.equal(
@@ -91,7 +91,10 @@ describe('The backup for a time', () => {
   });
 
   it('does not exist before the oldest usable backup', () => {
-    const choice = choose([...good, vaultCandidate(made('D', '08:00:00', damaged))], '09:00:00');
+    const choice = choose(
+      [...good, backupFolderCandidate(made('D', '08:00:00', damaged))],
+      '09:00:00',
+    );
     assert.ok('problem' in choice);
     const { message, next } = choice.problem;
     assert.match(message, /no usable .*"prod".* before 2026-12-15 10:00:00 \(Europe\/Berlin\)/);
@@ -106,7 +109,7 @@ describe('The backup for a time', () => {
       made('A', '10:00:00'),
       made('verified', '10:30:00', { origin, snapshot: { time: iso('08:00:00') } }),
       made('encrypted', '10:31:00', { origin, snapshot: undefined }),
-    ].map(vaultCandidate);
+    ].map(backupFolderCandidate);
     const [late, early] = [choose(backups, '11:00:00'), choose(backups, '09:00:00')];
     assert.ok('used' in late && 'used' in early);
     assert.deepEqual([late.used.id, early.used.id], ['A', 'verified']);
@@ -115,7 +118,7 @@ describe('The backup for a time', () => {
 
   it('must be selected by its ID if all candidates were skipped', () => {
     const choice = choose(
-      [vaultCandidate(made('P', '10:00:00', { incomplete: ['a'] }))],
+      [backupFolderCandidate(made('P', '10:00:00', { incomplete: ['a'] }))],
       '11:00:00',
     );
     assert.match(JSON.stringify(choice), /select it by its ID/);

@@ -7,12 +7,12 @@ import { coreErrors } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model';
 import { recordActivity } from '../../../../src/core/operations/activity';
 import { backUp, planBackup, downloadHosted } from '../../../../src/core/operations/backup/backup';
-import type { ClusterParts } from '../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
 import {
   backupStorageOf,
   hostedAction,
   listHosted,
-} from '../../../../src/core/operations/clusterParts';
+} from '../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../src/core/operations/restore/planRestore';
 import { deleteBackup } from '../../../../src/core/operations/prune/deleteBackup';
 import { restore } from '../../../../src/core/operations/restore/restore';
@@ -35,7 +35,7 @@ import type {
 } from '../../../../src/core/ports';
 import type { RetentionPlan, RetentionSettings } from '../../../../src/core/retention/settings';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
-import { openFolderVault } from '../../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../mocks';
 
 const kept: HostedBackup = {
@@ -143,7 +143,7 @@ class MockPlatform implements Adapter {
 describe('backups on a platform', () => {
   let folder: string;
   let platform: MockPlatform;
-  let parts: ClusterParts;
+  let deps: ClusterDependencies;
   let context: ReturnType<typeof coreContext>;
   const ref = { id: 'one', group: 'main' };
 
@@ -151,7 +151,7 @@ describe('backups on a platform', () => {
     folder = await mkdtemp(join(tmpdir(), 'cluster-backup-hosted-'));
     platform = new MockPlatform();
     context = coreContext();
-    parts = {
+    deps = {
       name: 'prod',
       definition: lettersSystem({
         hosted: platform.hosted,
@@ -165,7 +165,7 @@ describe('backups on a platform', () => {
         exports: { title: 'Export', plural: 'Exports' },
       }),
       adapter: platform,
-      vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
+      backupFolder: openBackupFolder({ folder, clock: context.clock, log: context.log }),
       format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
@@ -175,16 +175,16 @@ describe('backups on a platform', () => {
   afterEach(() => rm(folder, { recursive: true, force: true }));
 
   const plan = (safetyBackup = true) =>
-    planRestore(ref, parts, { choices: { answers: { a: 'b' } }, safetyBackup }, context);
-  const run = (made: HostedRestorePlan) => restore(ref, parts, { plan: made }, context);
-  const planDeletion = async () => hostedAction(parts, 'remove').plan(undefined, ref, context);
+    planRestore(ref, deps, { choices: { answers: { a: 'b' } }, safetyBackup }, context);
+  const run = (made: HostedRestorePlan) => restore(ref, deps, { plan: made }, context);
+  const planDeletion = async () => hostedAction(deps, 'remove').plan(undefined, ref, context);
   const deleteAs = (made: RemovePlan) =>
-    deleteBackup(backupStorageOf(parts, undefined), made, context);
-  const isFree = async () => (await parts.vault.lock('prod', 'test')).release();
+    deleteBackup(backupStorageOf(deps, undefined), made, context);
+  const isFree = async () => (await deps.backupFolder.lock('prod', 'test')).release();
   /** Asserts that a change is refused while another run has the cluster's lock. */
   const refusedWhileLocked = async (attempt: () => Promise<unknown>) => {
     const before = [...platform.calls];
-    const held = await parts.vault.lock('prod', 'backup');
+    const held = await deps.backupFolder.lock('prod', 'backup');
     await assertFails(attempt(), 'vault.locked', /prod/);
     assert.deepEqual(platform.calls, before);
     await held.release();
@@ -192,9 +192,9 @@ describe('backups on a platform', () => {
 
   describe('are created', () => {
     it('in the first platform mode by default, with the requested options', async () => {
-      const made = await backUp(parts, { label: 'abc', on: 'main', answers: { a: 'b' } }, context);
+      const made = await backUp(deps, { label: 'abc', on: 'main', answers: { a: 'b' } }, context);
       assert.equal(made.hosted?.id, 'made');
-      assert.deepEqual(await parts.vault.list('prod'), []);
+      assert.deepEqual(await deps.backupFolder.list('prod'), []);
       assert.deepEqual(platform.asked, [
         {
           mode: 'consistent',
@@ -210,25 +210,25 @@ describe('backups on a platform', () => {
 
     it('only with a known mode and a valid label', async () => {
       await assertFails(
-        backUp(parts, { mode: 'other' }, context),
+        backUp(deps, { mode: 'other' }, context),
         'core.unsupported',
         /no backup mode/,
       );
-      await assertFails(backUp(parts, { label: 'a\nb' }, context), 'core.badLabel');
+      await assertFails(backUp(deps, { label: 'a\nb' }, context), 'core.badLabel');
       assert.deepEqual(platform.calls, []);
     });
 
     it('only while the cluster is not locked', () =>
-      refusedWhileLocked(() => backUp(parts, {}, context)));
+      refusedWhileLocked(() => backUp(deps, {}, context)));
 
     it('after an interrupted run is cleaned up', async () => {
       platform.left = ['something'];
-      await backUp(parts, {}, context);
+      await backUp(deps, {}, context);
       assert.deepEqual(platform.calls, ['resume', 'create']);
     });
 
     it('after a plan that gets the same options and answers', async () => {
-      const { items } = await planBackup(parts, { on: 'main', answers: { a: 'b' } }, context);
+      const { items } = await planBackup(deps, { on: 'main', answers: { a: 'b' } }, context);
       assert.deepEqual(items, [told]);
       const { mode, on, answers } = platform.asked[0] as Record<string, unknown>;
       assert.deepEqual(
@@ -239,7 +239,7 @@ describe('backups on a platform', () => {
   });
 
   it('and then listed, with warnings about what may be missing', async () => {
-    const { backups, warnings } = await listHosted(parts, context);
+    const { backups, warnings } = await listHosted(deps, context);
     assert.deepEqual(backups, [kept]);
     assert.deepEqual(warnings, ['One was not reached.']);
   });
@@ -270,7 +270,7 @@ describe('backups on a platform', () => {
           ({ phase, done }) => phase === 'Safety backup: Making it' && done === 50,
         ),
       );
-      assert.deepEqual(await parts.vault.list('prod'), []);
+      assert.deepEqual(await deps.backupFolder.list('prod'), []);
       await isFree();
     });
 
@@ -319,7 +319,7 @@ describe('backups on a platform', () => {
     it('under the lock of the cluster', async () => {
       let locked = false;
       platform.during = async () => {
-        await assertFails(parts.vault.lock('prod', 'another'), 'vault.locked');
+        await assertFails(deps.backupFolder.lock('prod', 'another'), 'vault.locked');
         locked = true;
       };
       await run(await plan());
@@ -381,7 +381,7 @@ describe('backups on a platform', () => {
         stop.abort();
         throw coreErrors.cancelled({ message: 'Cancelled.', next: 'It goes on by itself.' });
       };
-      const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
+      const attempt = restore(ref, deps, { plan: made }, { ...context, signal: stop.signal });
       const error = await assertFails(attempt, 'core.cancelled');
       assert.match(error.next, /^It goes on by itself\. .*previous state .*safety backup made/);
       await isFree();
@@ -394,7 +394,7 @@ describe('backups on a platform', () => {
         stop.abort();
         return Promise.resolve({ ...kept, id: 'made' });
       };
-      const attempt = restore(ref, parts, { plan: made }, { ...context, signal: stop.signal });
+      const attempt = restore(ref, deps, { plan: made }, { ...context, signal: stop.signal });
       await assertFails(attempt, 'core.cancelled');
       assert.ok(!platform.calls.includes('restore'));
     });
@@ -409,7 +409,7 @@ describe('backups on a platform', () => {
       } as const;
       const told = (made: HostedRestorePlan) =>
         recordActivity(journal, activity, ['hush'], context, (c) =>
-          restore(ref, parts, { plan: made }, c),
+          restore(ref, deps, { plan: made }, c),
         );
       await told(await plan());
       const made = await plan();
@@ -462,14 +462,14 @@ describe('backups on a platform', () => {
 
   describe('have a retention policy that', () => {
     it('is read and planned without the lock, and written only under the lock', async () => {
-      const held = await parts.vault.lock('prod', 'backup');
-      assert.deepEqual(await (await hostedRetentionOf(parts)).read(context), settings);
+      const held = await deps.backupFolder.lock('prod', 'backup');
+      assert.deepEqual(await (await hostedRetentionOf(deps)).read(context), settings);
       const change = { kind: 'staging', policy: { schedules: [] } };
-      const made = await (await hostedRetentionOf(parts)).plan(change, context);
+      const made = await (await hostedRetentionOf(deps)).plan(change, context);
       assert.deepEqual(made.change, change);
       await held.release();
-      await refusedWhileLocked(() => writeRetention(parts, made, context));
-      assert.deepEqual(await writeRetention(parts, made, context), settings);
+      await refusedWhileLocked(() => writeRetention(deps, made, context));
+      assert.deepEqual(await writeRetention(deps, made, context), settings);
       assert.deepEqual(platform.asked, [made]);
       await isFree();
     });
@@ -482,9 +482,9 @@ describe('backups on a platform', () => {
     for (const [what, now] of changes) {
       it(`is not written if ${what} since the plan was made`, async () => {
         platform.policy = { items: [told] };
-        const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
+        const made = await (await hostedRetentionOf(deps)).plan(retentionPlan.change, context);
         platform.policy = { items: [told], ...now };
-        await assertFails(writeRetention(parts, made, context), 'core.planChanged');
+        await assertFails(writeRetention(deps, made, context), 'core.planChanged');
         assert.deepEqual(platform.calls, []);
         await isFree();
       });
@@ -492,8 +492,8 @@ describe('backups on a platform', () => {
 
     it('is not written if the plan is blocked', async () => {
       platform.policy = { items: [blocker] };
-      const made = await (await hostedRetentionOf(parts)).plan(retentionPlan.change, context);
-      await assertFails(writeRetention(parts, made, context), 'core.badRetention', /It is busy/);
+      const made = await (await hostedRetentionOf(deps)).plan(retentionPlan.change, context);
+      await assertFails(writeRetention(deps, made, context), 'core.badRetention', /It is busy/);
       assert.deepEqual(platform.calls, []);
       await isFree();
     });
@@ -512,21 +512,21 @@ describe('backups on a platform', () => {
       await assertFails(plan(), 'core.unsupported', /Letters/);
       await assertFails(planDeletion(), 'core.unsupported');
       await assertFails(
-        downloadHosted(parts, { id: 'one', origin: { kind: 'manual' } }, context),
+        downloadHosted(deps, { id: 'one', origin: { kind: 'manual' } }, context),
         'core.unsupported',
       );
       await isFree();
     });
 
     it('are refused if the cluster type has no such backups and no retention settings', async () => {
-      parts.definition = lettersSystem({ modes: parts.definition.capabilities.modes });
+      deps.definition = lettersSystem({ modes: deps.definition.capabilities.modes });
       await assertFails(
-        Promise.resolve().then(() => listHosted(parts, context)),
+        Promise.resolve().then(() => listHosted(deps, context)),
         'core.unsupported',
       );
-      await assertFails(backUp(parts, {}, context), 'core.unsupported');
+      await assertFails(backUp(deps, {}, context), 'core.unsupported');
       await assertFails(
-        writeRetention(parts, retentionPlan, context),
+        writeRetention(deps, retentionPlan, context),
         'core.unsupported',
         /no retention settings/,
       );
@@ -540,10 +540,10 @@ describe('backups on a platform', () => {
       size: 3,
       open: () => Promise.reject(new Error('Not read.')),
     };
-    const attempt = planRestore(source, parts, { safetyBackup: false }, context);
+    const attempt = planRestore(source, deps, { safetyBackup: false }, context);
     await assertFails(attempt, 'core.unsupported', /^Exports of Letters .*not restored/);
     const made = { cluster: 'prod', possible: true, items: [] } as unknown as RestorePlan;
-    await assertFails(restore(source, parts, { plan: made }, context), 'core.unsupported');
+    await assertFails(restore(source, deps, { plan: made }, context), 'core.unsupported');
     await isFree();
   });
 });

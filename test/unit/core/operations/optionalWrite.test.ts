@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { lockIfPossible, writeIfPossible } from '../../../../src/core/operations/optionalWrite';
-import type { Log, VaultLock } from '../../../../src/core/ports';
-import { vaultErrors } from '../../../../src/vault/errors';
+import type { Log, BackupFolderLock } from '../../../../src/core/ports';
+import { backupFolderErrors } from '../../../../src/backupFolder/errors';
 
 describe('an operation that can work without the backup folder', () => {
   let warned: string[];
@@ -11,7 +11,7 @@ describe('an operation that can work without the backup folder', () => {
   beforeEach(() => (warned = []));
 
   const lockOf = (signal: AbortSignal, release: () => Promise<void>) => ({
-    lock: () => Promise.resolve<VaultLock>({ signal, release }),
+    lock: () => Promise.resolve<BackupFolderLock>({ signal, release }),
   });
 
   it('waits only briefly for a hanging share, when it locks and when it unlocks', async () => {
@@ -24,8 +24,8 @@ describe('an operation that can work without the backup folder', () => {
   });
 
   it('releases a lock that is granted too late', async () => {
-    let give: (lock: VaultLock) => void = quiet;
-    const late = new Promise<VaultLock>((resolve) => (give = resolve));
+    let give: (lock: BackupFolderLock) => void = quiet;
+    const late = new Promise<BackupFolderLock>((resolve) => (give = resolve));
     await lockIfPossible({ lock: () => late }, 'prod', 'restore', log, 5);
     await new Promise<void>((released) => {
       const release = () => {
@@ -38,9 +38,9 @@ describe('an operation that can work without the backup folder', () => {
 
   it('continues if the lock cannot be renewed, and stops if another process has taken it', async () => {
     for (const [reason, stops] of [
-      [vaultErrors.notWritable({ message: 'The file system is read-only.' }), false],
-      [vaultErrors.ioFailed({ message: 'The share has gone.' }), false],
-      [vaultErrors.lockLost({ message: 'Another has it.' }), true],
+      [backupFolderErrors.notWritable({ message: 'The file system is read-only.' }), false],
+      [backupFolderErrors.ioFailed({ message: 'The share has gone.' }), false],
+      [backupFolderErrors.lockLost({ message: 'Another has it.' }), true],
     ] as const) {
       const held = new AbortController();
       const lock = lockOf(held.signal, () => Promise.resolve());
@@ -51,7 +51,7 @@ describe('an operation that can work without the backup folder', () => {
   });
 
   it('is refused if another process has the lock', async () => {
-    const locked = vaultErrors.locked({ message: 'In use.' });
+    const locked = backupFolderErrors.locked({ message: 'In use.' });
     const lock = () => Promise.reject(locked);
     await assert.rejects(lockIfPossible({ lock }, 'prod', 'restore', log), locked);
     await assert.rejects(writeIfPossible(Promise.reject(locked), '', log), locked);

@@ -3,13 +3,13 @@ import { stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { PlanLine } from '../../../../src/core/plan';
-import type { ClusterParts } from '../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
 import { scheduledBackup } from '../../../../src/core/operations/scheduledRuns';
 import type { RecordRun, ScheduledRun } from '../../../../src/core/operations/scheduledRuns';
-import type { Vault } from '../../../../src/core/ports';
-import type { FolderVault } from '../../../../src/vault/folderVault';
+import type { BackupFolder } from '../../../../src/core/ports';
+import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
-import { temporaryVault, writeBackup } from '../../vault/fixtures';
+import { temporaryBackupFolder, writeBackup } from '../../backupFolder/fixtures';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../mocks';
 import { notCalled } from '../../../support/capabilities';
 
@@ -17,18 +17,21 @@ const NOW = new Date('2026-11-22T12:00:00.000Z');
 const SINCE = '2026-11-22T11:00:00.000Z';
 
 describe('a scheduled backup', () => {
-  let vault: FolderVault;
+  let backupFolder: LocalBackupFolder;
   let remove: () => Promise<void>;
   let story: string[];
   let items: PlanLine[];
 
   beforeEach(async () => {
-    ({ vault, remove } = await temporaryVault());
+    ({ backupFolder, remove } = await temporaryBackupFolder());
     [story, items] = [[], []];
   });
   afterEach(() => remove());
 
-  const parts = (over: Partial<Vault> = {}, definition = lettersSystem()): ClusterParts => ({
+  const deps = (
+    over: Partial<BackupFolder> = {},
+    definition = lettersSystem(),
+  ): ClusterDependencies => ({
     name: 'prod',
     definition,
     adapter: {
@@ -43,7 +46,7 @@ describe('a scheduled backup', () => {
         return Promise.resolve([]);
       },
     } as never,
-    vault: { ...vault, ...over },
+    backupFolder: { ...backupFolder, ...over },
     format: lettersFormat,
     encryptor: createEncryptor(),
     encryption: { kind: 'none' },
@@ -53,31 +56,33 @@ describe('a scheduled backup', () => {
     story.push('recorded');
     return run(c);
   };
-  const run = (of = parts(), more: Partial<ScheduledRun> = {}, now = NOW) =>
+  const run = (of = deps(), more: Partial<ScheduledRun> = {}, now = NOW) =>
     scheduledBackup(of, { schedule: '1h', since: SINCE, ...more }, record, {
       ...coreContext(),
       clock: { now: () => now },
     });
-  const made = async () => (await vault.list('prod')).map(({ manifest }) => manifest.id);
+  const made = async () => (await backupFolder.list('prod')).map(({ manifest }) => manifest.id);
   async function addBackup(created: string, kind: 'schedule' | 'manual' = 'schedule') {
-    const { manifest } = await writeBackup(vault, Buffer.from('x'), { created: new Date(created) });
+    const { manifest } = await writeBackup(backupFolder, Buffer.from('x'), {
+      created: new Date(created),
+    });
     const origin = kind === 'schedule' ? { kind, schedule: '1h' } : { kind };
-    await vault.update(manifest.id, (before) => ({ ...before, origin }));
+    await backupFolder.update(manifest.id, (before) => ({ ...before, origin }));
   }
 
   it('runs the before hook and the cleanup first, and records its schedule', async () => {
     const before = () => Promise.resolve(void story.push('hook'));
-    const { id } = (await run(parts(), { before })) ?? {};
+    const { id } = (await run(deps(), { before })) ?? {};
     assert.deepEqual(story, ['recorded', 'hook', 'resumed', 'asked']);
-    const { origin, created } = (await vault.get(id ?? ''))?.manifest ?? {};
+    const { origin, created } = (await backupFolder.get(id ?? ''))?.manifest ?? {};
     assert.deepEqual(origin, { kind: 'schedule', schedule: '1h' });
     assert.equal(created, NOW.toISOString(), 'the moment it was begun');
-    await (await vault.lock('prod', 'test')).release();
+    await (await backupFolder.lock('prod', 'test')).release();
   });
 
   it('deletes the partial file of a killed backup once it has the lock', async () => {
-    const lock = await vault.lock('prod', 'backup');
-    const left = join(vault.location, 'prod', 'killed.snap.partial');
+    const lock = await backupFolder.lock('prod', 'backup');
+    const left = join(backupFolder.location, 'prod', 'killed.snap.partial');
     await writeFile(left, 'half');
     await lock.release();
     assert.ok((await run()) !== undefined);
@@ -86,9 +91,9 @@ describe('a scheduled backup', () => {
 
   it('is not made if a before hook fails', async () => {
     const before = () => Promise.reject(new Error('No.'));
-    await assert.rejects(run(parts(), { before }), /No\./);
+    await assert.rejects(run(deps(), { before }), /No\./);
     assert.deepEqual([story, await made()], [['recorded'], []]);
-    await (await vault.lock('prod', 'test')).release();
+    await (await backupFolder.lock('prod', 'test')).release();
   });
 
   it('is not made if one was started at or after the scheduled time', async () => {
@@ -108,7 +113,7 @@ describe('a scheduled backup', () => {
   it('is not repeated for its scheduled time, even if it was deleted', async () => {
     await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
-    await vault.remove(id ?? '');
+    await backupFolder.remove(id ?? '');
     assert.equal(await run(), undefined);
     assert.deepEqual(
       story,
@@ -116,49 +121,49 @@ describe('a scheduled backup', () => {
       'nothing was begun for the second one',
     );
     const next = '2026-11-22T13:00:00.000Z';
-    assert.ok((await run(parts(), { since: next }, new Date(next))) !== undefined);
+    assert.ok((await run(deps(), { since: next }, new Date(next))) !== undefined);
   });
 
   it('is repeated if it was deleted and no good backup is left', async () => {
     await addBackup('2026-11-22T09:00:00.000Z');
     const { id } = (await run()) ?? {};
-    await vault.remove(id ?? '');
-    const [other] = await vault.list('prod');
+    await backupFolder.remove(id ?? '');
+    const [other] = await backupFolder.list('prod');
     const verification = { result: 'damaged' as const, at: NOW.toISOString(), by: '1.0.0' };
-    await vault.update(other?.manifest.id ?? '', (before) => ({ ...before, verification }));
+    await backupFolder.update(other?.manifest.id ?? '', (before) => ({ ...before, verification }));
     assert.ok((await run()) !== undefined);
   });
 
   it('is not repeated if the clock is set back by up to an hour, but is if it is set back more', async () => {
-    assert.ok((await run(parts(), {}, new Date('2026-11-22T12:30:00Z'))) !== undefined);
-    assert.equal(await run(parts(), {}, new Date('2026-11-22T11:30:00Z')), undefined);
-    assert.ok((await run(parts(), {}, new Date('2026-11-22T11:29:59Z'))) !== undefined);
+    assert.ok((await run(deps(), {}, new Date('2026-11-22T12:30:00Z'))) !== undefined);
+    assert.equal(await run(deps(), {}, new Date('2026-11-22T11:30:00Z')), undefined);
+    assert.ok((await run(deps(), {}, new Date('2026-11-22T11:29:59Z'))) !== undefined);
   });
 
   it('is made even if its scheduled time cannot be recorded', async () => {
     const full = () => Promise.reject(new Error('There is no room.'));
-    assert.ok((await run(parts({ writeLastScheduled: full }))) !== undefined);
+    assert.ok((await run(deps({ writeLastScheduled: full }))) !== undefined);
     assert.equal((await made()).length, 1);
   });
 
   it('has its scheduled time recorded only after it is made', async () => {
     const before = () => Promise.reject(new Error('No.'));
-    await assert.rejects(run(parts(), { before }));
-    assert.equal(await vault.readLastScheduled('prod'), undefined);
+    await assert.rejects(run(deps(), { before }));
+    assert.equal(await backupFolder.readLastScheduled('prod'), undefined);
     await run();
     const served = { moment: Date.parse(SINCE), at: NOW.getTime() };
-    assert.deepEqual(await vault.readLastScheduled('prod'), served);
+    assert.deepEqual(await backupFolder.readLastScheduled('prod'), served);
   });
 
   it('is not made twice, because the check for an existing backup comes after the lock', async () => {
     let release: () => void = () => undefined;
     const first = new Promise<void>((done) => (release = done));
     // The second run requests the lock before the first has started, and gets it when the first has finished.
-    const lock: Vault['lock'] = async (...args) => {
+    const lock: BackupFolder['lock'] = async (...args) => {
       await first;
-      return vault.lock(...args);
+      return backupFolder.lock(...args);
     };
-    const second = run(parts({ lock }));
+    const second = run(deps({ lock }));
     assert.ok((await run()) !== undefined);
     release();
     assert.equal(await second, undefined);
@@ -166,7 +171,7 @@ describe('a scheduled backup', () => {
   });
 
   it('fails at once if the cluster is locked', async () => {
-    const held = await vault.lock('prod', 'restore');
+    const held = await backupFolder.lock('prod', 'restore');
     await assertFails(run(), 'vault.locked');
     await held.release();
     assert.deepEqual([story, await made()], [[], []]);
@@ -176,25 +181,25 @@ describe('a scheduled backup', () => {
     const announcing = lettersSystem({ backupPlan: { plan: () => Promise.resolve({ items }) } });
     items = [{ severity: 'blocker', code: 'x.stop', title: 'It is broken', detail: 'Mend it' }];
     const blocked = await assertFails(
-      run(parts({}, announcing)),
+      run(deps({}, announcing)),
       'core.backupBlocked',
       /It is broken/,
     );
     assert.equal(blocked.next, 'Mend it.');
     items = [{ severity: 'warning', code: 'x.off', title: 'Services stop', destructive: true }];
     await assertFails(
-      run(parts({}, announcing)),
+      run(deps({}, announcing)),
       'core.backupBlocked',
       /can't run automatically.*Services stop/,
     );
     assert.deepEqual(await made(), []);
     items = [{ severity: 'warning', code: 'x.slow', title: 'It is slow' }];
-    assert.ok((await run(parts({}, announcing))) !== undefined);
+    assert.ok((await run(deps({}, announcing))) !== undefined);
   });
 
   it('is refused if the platform has its own schedules', async () => {
     const own = lettersSystem({ retention: { open: notCalled } });
-    await assertFails(run(parts({}, own)), 'core.unsupported', /its own schedules/);
+    await assertFails(run(deps({}, own)), 'core.unsupported', /its own schedules/);
     assert.deepEqual(story, []);
   });
 });

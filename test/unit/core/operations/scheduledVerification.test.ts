@@ -7,35 +7,35 @@ import { verifyUnattended } from '../../../../src/core/operations/verify/verifyB
 import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { Encryptor } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
-import { sha256, temporaryVault, writeBackup } from '../../vault/fixtures';
-import type { FolderVault } from '../../../../src/vault/folderVault';
+import { sha256, temporaryBackupFolder, writeBackup } from '../../backupFolder/fixtures';
+import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat } from '../mocks';
 
 describe('a scheduled verification', () => {
-  let vault: FolderVault;
+  let backupFolder: LocalBackupFolder;
   let remove: () => Promise<void>;
   let backup: Backup;
 
   beforeEach(async () => {
-    ({ vault, remove } = await temporaryVault());
-    backup = await writeBackup(vault, Buffer.from('all of it, to the end'));
+    ({ backupFolder, remove } = await temporaryBackupFolder());
+    backup = await writeBackup(backupFolder, Buffer.from('all of it, to the end'));
   });
   afterEach(() => remove());
 
   const context = coreContext();
-  const run = () => ({ vault, cluster: 'prod', id: backup.manifest.id });
+  const run = () => ({ backupFolder, cluster: 'prod', id: backup.manifest.id });
   const check = async (found: Backup, encryptor: Encryptor = createEncryptor()) =>
     verifyUnattended(
       {
         name: found.manifest.file,
         size: found.manifest.bytes,
         backup: found,
-        open: () => vault.read(found),
+        open: () => backupFolder.read(found),
       },
-      { vault, format: lettersFormat, encryptor, decryption: {} },
+      { backupFolder, format: lettersFormat, encryptor, decryption: {} },
       coreContext(),
     );
-  const stored = async () => (await vault.get(backup.manifest.id))?.manifest.verification;
+  const stored = async () => (await backupFolder.get(backup.manifest.id))?.manifest.verification;
 
   it('records its result, and releases its lock', async () => {
     const result = await scheduledVerification(run(), (found) => check(found), context);
@@ -44,19 +44,19 @@ describe('a scheduled verification', () => {
     assert.equal((await stored())?.of, undefined, 'it was read to its end');
     const { file, id } = backup.manifest;
     assert.ok(context.logged.includes(`prod: verified ${file} (id ${id}): it is intact`));
-    await (await vault.lock('prod', 'verify', 'check')).release();
+    await (await backupFolder.lock('prod', 'verify', 'check')).release();
   });
 
   it('neither blocks a backup nor is blocked by one', async () => {
-    const working = await vault.lock('prod', 'backup');
+    const working = await backupFolder.lock('prod', 'backup');
     let begun = 0;
     await scheduledVerification(
       run(),
       async (found) => {
         begun += 1;
-        await assertFails(vault.lock('prod', 'prune'), 'vault.locked', /in use/);
+        await assertFails(backupFolder.lock('prod', 'prune'), 'vault.locked', /in use/);
         await working.release();
-        await (await vault.lock('prod', 'prune')).release();
+        await (await backupFolder.lock('prod', 'prune')).release();
         return check(found);
       },
       context,
@@ -97,7 +97,7 @@ describe('a scheduled verification', () => {
     const result = await scheduledVerification(
       run(),
       async (found) => {
-        await vault.remove(found.manifest.id);
+        await backupFolder.remove(found.manifest.id);
         return check(found);
       },
       context,
@@ -112,7 +112,7 @@ describe('a scheduled verification', () => {
     await rm(backup.path);
     const missing = scheduledVerification(run(), (found) => check(found), context);
     await assertFails(missing, 'vault.missingFile');
-    await (await vault.lock('prod', 'verify', 'check')).release();
+    await (await backupFolder.lock('prod', 'verify', 'check')).release();
   });
 
   it('reports damage as a result, and records the code in the manifest', async () => {
@@ -151,7 +151,7 @@ describe('a scheduled verification', () => {
     });
 
     it('does not clear damage that an earlier full verification found', async () => {
-      await vault.update(backup.manifest.id, (manifest) => ({
+      await backupFolder.update(backup.manifest.id, (manifest) => ({
         ...manifest,
         verification: {
           at: '2026-01-01T00:00:00.000Z',
@@ -170,7 +170,7 @@ describe('a scheduled verification', () => {
 
     it('does not count a backup as verified if it was never decrypted', async () => {
       await scheduledVerification(run(), (found) => check(found, locked), context);
-      const now = await vault.get(backup.manifest.id);
+      const now = await backupFolder.get(backup.manifest.id);
       assert.ok(now !== undefined);
       assert.equal(now.manifest.sha256.content, undefined);
       assert.equal(toPolicyBackup(now).check, 'none');

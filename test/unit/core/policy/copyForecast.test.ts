@@ -41,7 +41,7 @@ describe('the forecast of copies', () => {
     const figures = { place: PLACE, own: false, count: 1, bytes: 3.4e9, most: 5.1e9 };
     assert.equal(
       copiesText(figures, 'year'),
-      's3://box: 1 copy expected now, 3.40 GB; up to 5.10 GB within the year. Copies are kept as long as the backups in the vault.',
+      's3://box: 1 copy expected now, 3.40 GB; up to 5.10 GB within the year. Copies are kept as long as the backups in the backup folder.',
     );
     assert.match(copiesText({ ...figures, own: true }, 'year'), /its own “keep”/);
   });

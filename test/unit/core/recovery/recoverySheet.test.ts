@@ -21,7 +21,7 @@ describe('The recovery sheet', () => {
     }) as Backup;
 
   it('has commands that find the newest backup, or name the file if names do not sort by time', () => {
-    const place = { name: 'prod', vault: "/it's", encryption: 'none' as const };
+    const place = { name: 'prod', backupFolder: "/it's", encryption: 'none' as const };
     const copies = ['rclone:box:theirs', '/mnt/usb'];
     const commands = (newest: Backup, ...others: Backup[]) => {
       const backups = [...others, newest];
@@ -59,7 +59,7 @@ cp "$from/$name" backup.plain`,
     ]);
     const place = {
       name: 'prod',
-      vault: '/v',
+      backupFolder: '/v',
       encryption: 'none' as const,
       copies: ['rclone:safe:'],
     };
@@ -74,7 +74,7 @@ cp "$from/$name" backup.plain`,
 
   it('shows passphrases, names and addresses unchanged, also in rendered Markdown', () => {
     const odd = 'blue*fish*swim_ <at>  noon &amp; \\#7 ``` ';
-    const of = { name: 'prod', system: 'Consul', address: odd, vault: `/${odd}`, steps: [] };
+    const of = { name: 'prod', system: 'Consul', address: odd, backupFolder: `/${odd}`, steps: [] };
     const encryption = { passphrase: { env: 'PP' } };
     const sheet = recoverySheet(
       [{ ...of, copies: [odd], encryption, passphrase: odd }],
@@ -92,7 +92,7 @@ cp "$from/$name" backup.plain`,
 
   it('shows the newest rehearsal, also one that failed or used an older backup', () => {
     const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none' } } });
-    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultVault: '/v' }).clusters;
+    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultBackupFolder: '/v' }).clusters;
     assert.ok(config);
     const sheet = (backups: Backup[] | string) => {
       const facts = { backups, remotes: new Map(), env: {} };
@@ -113,7 +113,12 @@ cp "$from/$name" backup.plain`,
 
   it('names what the newest backup has read live', () => {
     const newest = backup('a.swarm.tar', { readLive: ['volume/node1/data'] });
-    const of = { name: 'prod', system: 'Docker Swarm', address: 'unix:///x', vault: '/vault' };
+    const of = {
+      name: 'prod',
+      system: 'Docker Swarm',
+      address: 'unix:///x',
+      backupFolder: '/vault',
+    };
     const steps = [{ title: 'Unpack it', commands: 'tar -xf backup.plain' }];
     const sheet = recoverySheet(
       [{ ...of, newest, copies: [], steps, encryption: 'none' }],

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
-import type { VaultRetention } from '../../../../src/core/config/policy';
+import type { FolderRetention } from '../../../../src/core/config/policy';
 
 const NOW = new Date('2026-11-22T12:00:00Z');
 
@@ -19,7 +19,7 @@ function backup(created: string, more: Partial<PolicyBackup> = {}): PolicyBackup
   };
 }
 
-function rows(policy: VaultRetention | undefined, backups: readonly PolicyBackup[], now = NOW) {
+function rows(policy: FolderRetention | undefined, backups: readonly PolicyBackup[], now = NOW) {
   return decideRetention(policy, backups, now).decisions.map(
     ({ id, keep, keptBy, why }) => `${keep ? '+' : '-'} ${id} [${keptBy.join(' ')}] ${why}`,
   );
@@ -55,7 +55,7 @@ describe('Retention: the decision', () => {
     ]);
   });
 
-  const ids = (policy: VaultRetention, all: readonly PolicyBackup[], now = NOW) =>
+  const ids = (policy: FolderRetention, all: readonly PolicyBackup[], now = NOW) =>
     decideRetention(policy, all, now)
       .decisions.filter(({ keep }) => keep)
       .map(({ id }) => id);
@@ -173,7 +173,7 @@ describe('Retention: the decision', () => {
     // Uses three backups, because the older of two may be the newest verified one, which is always kept.
     const third = backup('2026-11-19T00:00:00Z');
     const old = backup('2026-11-20T00:00:00Z');
-    const told = (more: Partial<PolicyBackup>, policy: VaultRetention = daily(1)) => {
+    const told = (more: Partial<PolicyBackup>, policy: FolderRetention = daily(1)) => {
       const { decisions, stopped } = decideRetention(
         policy,
         [third, old, backup('2026-11-22T00:00:00Z', more)],
@@ -248,7 +248,7 @@ describe('Retention: the decision', () => {
   });
 
   it('keeps hourly, daily, weekly, monthly and yearly backups over ten years', () => {
-    const policy: VaultRetention = {
+    const policy: FolderRetention = {
       timeZone: 'Europe/Berlin',
       schedules: [
         { interval: '1h', count: 24 },

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
-import type { VaultRetention } from '../../../../src/core/config/policy';
+import type { FolderRetention } from '../../../../src/core/config/policy';
 import { backups, moments, policies, intactBackups } from './policies';
 import { slowDecide } from './slowDecide';
 
 const RUNS = { numRuns: 400 };
 
-function kept(policy: VaultRetention, all: readonly PolicyBackup[], now: number): Set<string> {
+function kept(policy: FolderRetention, all: readonly PolicyBackup[], now: number): Set<string> {
   const { decisions } = decideRetention(policy, all, new Date(now));
   return new Set(decisions.filter(({ keep }) => keep).map(({ id }) => id));
 }
@@ -20,7 +20,7 @@ function assertWithin(some: Set<string>, all: Set<string>): void {
 describe('Retention: the decision for random backups and policies', () => {
   it('matches a simple reference model, and gives a reason for each backup', () => {
     const seen = new Map<string, number>();
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const { decisions, stopped } = decideRetention(given, all, new Date(now));
       const slow = slowDecide(given, all, now);
       assert.equal(stopped?.code, slow.stopped);
@@ -47,7 +47,7 @@ describe('Retention: the decision for random backups and policies', () => {
   });
 
   it('keeps everything when it is applied again to the kept backups', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const first = kept(given, all, now);
       const left = all.filter(({ id }) => first.has(id));
       assert.deepEqual(kept(given, left, now), first);
@@ -59,14 +59,14 @@ describe('Retention: the decision for random backups and policies', () => {
     const shuffled = backups.chain((all) =>
       fc.tuple(fc.constant(all), fc.shuffledSubarray(all, { minLength: all.length })),
     );
-    const run = (given: VaultRetention, [a, b]: PolicyBackup[][], now: number) => {
+    const run = (given: FolderRetention, [a, b]: PolicyBackup[][], now: number) => {
       assert.deepEqual(kept(given, a ?? [], now), kept(given, b ?? [], now));
     };
     fc.assert(fc.property(policies, shuffled, moments, run), RUNS);
   });
 
   it('never deletes a backup because another one is pinned', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number, which: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number, which: number) => {
       const pinned = all.map((one, at) => (at === which ? { ...one, pinned: true } : one));
       assertWithin(kept(given, all, now), kept(given, pinned, now));
     };
@@ -74,7 +74,7 @@ describe('Retention: the decision for random backups and policies', () => {
   });
 
   it('never deletes more with a higher count, or without a limit for manual backups', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number, more: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number, more: number) => {
       const { schedules, manualCount, maxBackups } = given;
       const greater = [
         { ...given, ...(manualCount === undefined ? {} : { manualCount: manualCount + more }) },
@@ -100,7 +100,7 @@ describe('Retention: the decision for random backups and policies', () => {
   });
 
   it('always keeps the newest restorable backup and the last restored one', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number) => {
       const left = kept(given, all, now);
       assert.equal(left.size === 0, all.length === 0);
       const verified = all
@@ -124,7 +124,7 @@ describe('Retention: the decision for random backups and policies', () => {
       }),
     );
     const run = (
-      { maxBackups: _, ...given }: VaultRetention,
+      { maxBackups: _, ...given }: FolderRetention,
       all: PolicyBackup[],
       more: PolicyBackup[],
       now: number,
@@ -142,7 +142,7 @@ describe('Retention: the decision for random backups and policies', () => {
   });
 
   it('keeps damaged, missing and future backups, which do not affect the others', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number, which: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number, which: number) => {
       const others = all.filter((_, at) => at !== which);
       const one = all[which];
       if (one === undefined) return;
@@ -162,7 +162,7 @@ describe('Retention: the decision for random backups and policies', () => {
   });
 
   it('deletes no kept backup only because the clock is set back or forward', () => {
-    const run = (given: VaultRetention, all: PolicyBackup[], now: number, hours: number) => {
+    const run = (given: FolderRetention, all: PolicyBackup[], now: number, hours: number) => {
       const past = all.filter(({ created }) => created <= now);
       const left = past.filter(({ id }) => kept(given, past, now).has(id));
       const ids = new Set(left.map(({ id }) => id));

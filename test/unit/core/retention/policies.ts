@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import type { VaultRetention } from '../../../../src/core/config/policy';
+import type { FolderRetention } from '../../../../src/core/config/policy';
 
 export const ZONES = [
   'UTC',
@@ -38,7 +38,7 @@ const schedule = fc.record({
   count: fc.integer({ min: 1, max: 6 }),
 });
 
-export const policies: fc.Arbitrary<VaultRetention> = fc.record(
+export const policies: fc.Arbitrary<FolderRetention> = fc.record(
   {
     schedules: fc.uniqueArray(schedule, { maxLength: 4, selector: ({ interval }) => interval }),
     manualCount: fc.integer({ min: 0, max: 4 }),

@@ -1,5 +1,5 @@
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import type { VaultRetention } from '../../../../src/core/config/policy';
+import type { FolderRetention } from '../../../../src/core/config/policy';
 
 /** The decision of the reference model. */
 export interface SlowDecision {
@@ -13,7 +13,7 @@ export interface SlowDecision {
  * dates from Intl's output. It shares no code with the product, not even the calendar.
  */
 export function slowDecide(
-  policy: VaultRetention,
+  policy: FolderRetention,
   backups: readonly PolicyBackup[],
   now: number,
 ): SlowDecision {
@@ -73,7 +73,7 @@ export function slowDecide(
 }
 
 function stopOf(
-  { smallerBy = 50 }: VaultRetention,
+  { smallerBy = 50 }: FolderRetention,
   backups: readonly PolicyBackup[],
   now: number,
 ): string | undefined {

@@ -11,7 +11,7 @@ import { toWallTime } from '../../../../src/core/retention/timeZone';
 import { moments, ZONES } from './policies';
 
 const interval = (text: string): Interval => {
-  const parsed = parseInterval(text, 'vault');
+  const parsed = parseInterval(text, 'backupFolder');
   assert.ok(parsed, text);
   return parsed;
 };

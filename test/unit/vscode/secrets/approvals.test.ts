@@ -14,7 +14,7 @@ function cluster(more: Partial<ResolvedCluster> = {}, dumps?: unknown[]): Resolv
       connection: { host: 'unix:///x', dumps },
       secrets: {},
     },
-    vault: '/vault',
+    backupFolder: '/vault',
     encryption: { kind: 'passphrase', passphrase: 'one' },
     decryption: {},
     ...more,

@@ -36,7 +36,7 @@ describe('The notification after a backup', () => {
     );
   });
 
-  it('says that a backup on the platform is not in the vault', async () => {
+  it('says that a backup on the platform is not in the backup folder', async () => {
     const hosted: HostedBackup = {
       id: 'a1',
       name: 'nightly',
@@ -50,7 +50,7 @@ describe('The notification after a backup', () => {
     const context = { cluster: 'shop', downloads: false, took: '2 s' };
     assert.match(
       await shown(newHostedSheet('Backed up shop', hosted, context)),
-      /^info: Backed up shop: ready, main, 2(\.0+)? kB, in 2 s\. .* on the platform, not in the vault\.$/,
+      /^info: Backed up shop: ready, main, 2(\.0+)? kB, in 2 s\. .* on the platform, not in the backup folder\.$/,
     );
   });
 });

@@ -5,16 +5,16 @@ import { ulid } from 'ulid';
 import * as z from 'zod';
 import { messageOf } from '../../../../core/errors';
 import type { Log } from '../../../../core/ports';
-import { syncFolder } from '../../../../vault/fs/files';
-import { STALE_MS, startHeartbeat } from '../../../../vault/locks/heartbeat';
-import { rm, writeFileAtomic } from '../../../../vault/fs/retryingFs';
+import { syncFolder } from '../../../../backupFolder/fs/files';
+import { STALE_MS, startHeartbeat } from '../../../../backupFolder/locks/heartbeat';
+import { rm, writeFileAtomic } from '../../../../backupFolder/fs/retryingFs';
 import {
   FileLimitError,
   readSmallText,
   unreadableReasonText,
-} from '../../../../vault/fs/smallFile';
+} from '../../../../backupFolder/fs/smallFile';
 import { configErrors } from '../../../../core/config/configErrors';
-import { ownerHasEnded, pidScope } from '../../../../vault/locks/processOwner';
+import { ownerHasEnded, pidScope } from '../../../../backupFolder/locks/processOwner';
 
 /** The fields that all journals have. */
 export const journalFields = {

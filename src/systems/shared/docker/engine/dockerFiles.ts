@@ -3,7 +3,7 @@ import { access, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { succeeds, tryParse } from '../../../../core/util/catchErrors';
-import { readSmallText, unreadableReasonText } from '../../../../vault/fs/smallFile';
+import { readSmallText, unreadableReasonText } from '../../../../backupFolder/fs/smallFile';
 import type { TlsFields } from '../../http/fields';
 import type { TlsSettings } from '../../http/settings';
 import { readTls } from '../../http/tlsFiles';

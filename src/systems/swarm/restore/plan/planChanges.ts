@@ -3,7 +3,7 @@ import type { BackupScope, ItemSelector } from '../../../../core/model';
 import type { CachedReads, PlannedChange } from '../../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
-import { mapLimited } from '../../../../vault/fs/files';
+import { mapLimited } from '../../../../backupFolder/fs/files';
 import type { ReachedEngines } from '../../../shared/docker/cluster/engines';
 import { RunHelpers } from '../../../shared/docker/cluster/helperContainers';
 import { advertisableAddresses } from '../../../shared/docker/cluster/nodes';

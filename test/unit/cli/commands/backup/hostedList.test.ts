@@ -392,7 +392,10 @@ describe('create on a platform that stores its own backups', () => {
     const plan = paramsOfCall(outcome, 'planBackup') as Record<string, unknown>;
     assert.deepEqual(plan.answers, { target: 'stage' });
     assert.match(outcome.err, /--answer target=stage/);
-    assert.match(outcome.err, /Covers: One environment\.\n.* on the platform, not in the vault\./);
+    assert.match(
+      outcome.err,
+      /Covers: One environment\.\n.* on the platform, not in the backup folder\./,
+    );
     assert.match(outcome.out, /^Backed up "prod": aaaaaa1111, ready, main, 1\.50 MB\n/);
   });
 

@@ -57,7 +57,7 @@ describe('cluster-backup prune', () => {
     );
     assert.equal(paramsOfCall(outcome, 'prune'), undefined);
     assert.deepEqual(paramsOfCall(outcome, 'planPrune'), {
-      vault: '/vault',
+      backupFolder: '/vault',
       cluster: 'prod',
       policy: POLICY,
     });
@@ -179,8 +179,11 @@ describe('cluster-backup prune', () => {
     const config = { clusters: [cluster({ system: 'keeping', policy })] };
     const outcome = await run(['prune', 'prod', '--dry-run'], { ...world(), config });
     assert.equal(outcome.code, 0, outcome.err);
-    const p = paramsOfCall(outcome, 'planPrune') as { mode: string; cluster: { vault: string } };
-    assert.deepEqual([p.mode, p.cluster.vault], ['kept', '/vault']);
+    const p = paramsOfCall(outcome, 'planPrune') as {
+      mode: string;
+      cluster: { backupFolder: string };
+    };
+    assert.deepEqual([p.mode, p.cluster.backupFolder], ['kept', '/vault']);
   });
 });
 
@@ -196,8 +199,8 @@ describe('cluster-backup pin', () => {
     assert.match(pinned.out, new RegExp(`${ID} is pinned.*\\n${OTHER_ID} is pinned`));
     const calls = pinned.calls.filter(({ name }) => name === 'pin').map(({ p }) => p);
     assert.deepEqual(calls, [
-      { vault: '/vault', cluster: 'prod', id: ID, pin: true },
-      { vault: '/vault', cluster: 'prod', id: OTHER_ID, pin: true },
+      { backupFolder: '/vault', cluster: 'prod', id: ID, pin: true },
+      { backupFolder: '/vault', cluster: 'prod', id: OTHER_ID, pin: true },
     ]);
     const freed = await run(['unpin', ID], { backups: two, operations });
     assert.equal((paramsOfCall(freed, 'pin') as { pin: boolean }).pin, false);
@@ -293,7 +296,7 @@ describe('cluster-backup verify --due', () => {
       [OTHER_ID, ID],
     );
     assert.deepEqual(calls[0]?.p, {
-      vault: '/vault',
+      backupFolder: '/vault',
       cluster: 'prod',
       id: OTHER_ID,
       decryption: {},

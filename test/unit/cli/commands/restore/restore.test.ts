@@ -169,7 +169,7 @@ Ready to restore
 });
 
 describe('delete on the command line', () => {
-  const title = 'This is the last backup of cluster "prod" in the vault';
+  const title = 'This is the last backup of cluster "prod" in the backup folder';
   const noneLeft = { severity: 'warning', code: 'vault.noneLeft', title };
 
   it('requires --yes or the typed end of the ID, and warns about the last backup', async () => {
@@ -182,11 +182,14 @@ describe('delete on the command line', () => {
     assert.equal(refused.code, 2);
     const outcome = await run(['delete', 'eaya38', '--yes'], world());
     assert.equal(outcome.code, 0);
-    const deleted = { vault: '/vault', plans: [{ backup: backup(), items: [noneLeft] }] };
+    const deleted = { backupFolder: '/vault', plans: [{ backup: backup(), items: [noneLeft] }] };
     assert.deepEqual(paramsOfCall(outcome, 'remove'), deleted);
     const typed = await run(['delete', ID], world({ typed: 'EAYA38' }));
     assert.deepEqual(paramsOfCall(typed, 'remove'), deleted);
-    assert.match(typed.err, /WARNING: This is the last backup of cluster "prod" in the vault/);
+    assert.match(
+      typed.err,
+      /WARNING: This is the last backup of cluster "prod" in the backup folder/,
+    );
     const wrong = await run(['delete', ID], world({ typed: 'y' }));
     assert.equal(wrong.code, 130);
     assert.equal(paramsOfCall(wrong, 'remove'), undefined);

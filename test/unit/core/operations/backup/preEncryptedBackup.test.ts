@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { downloadHosted } from '../../../../../src/core/operations/backup/backup';
 import type {
   BackupSource,
@@ -14,11 +14,11 @@ import type {
   SnapshotFormat,
   SnapshotReport,
   SystemDefinition,
-  Vault,
+  BackupFolder,
 } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { snapshotErrors } from '../../../../../src/systems/shared/snapshotErrors';
-import { openFolderVault } from '../../../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { testContext } from '../../../systems/shared/context';
 
 const PASSPHRASE = 'four words of mine';
@@ -51,7 +51,7 @@ interface Overrides {
   check?: (chunk: Uint8Array) => Promise<void>;
   /** Called at the end of the check. */
   finish?: () => void;
-  vault?: (vault: Vault) => Vault;
+  backupFolder?: (backupFolder: BackupFolder) => BackupFolder;
   source?: Partial<BackupSource>;
   passphrase?: string;
 }
@@ -63,8 +63,8 @@ describe('a backup that arrives as an OpenPGP message', () => {
   });
   afterEach(() => rm(folder, { recursive: true, force: true }));
 
-  const vaultOf = () =>
-    openFolderVault({
+  const backupFolderOf = () =>
+    openBackupFolder({
       folder,
       clock: { now: () => new Date() },
     });
@@ -121,17 +121,17 @@ describe('a backup that arrives as an OpenPGP message', () => {
       },
       format: { ending: '.plain' },
     } as unknown as SystemDefinition;
-    const parts: ClusterParts = {
+    const deps: ClusterDependencies = {
       name: 'prod',
       definition,
-      adapter: {} as ClusterParts['adapter'],
-      vault: (wishes.vault ?? ((vault) => vault))(vaultOf()),
+      adapter: {} as ClusterDependencies['adapter'],
+      backupFolder: (wishes.backupFolder ?? ((backupFolder) => backupFolder))(backupFolderOf()),
       format: formatOf(wishes),
       encryptor,
       encryption: { kind: 'none' },
       decryption: { passphrase: wishes.passphrase ?? PASSPHRASE },
     };
-    return downloadHosted(parts, { id: '1', origin: { kind: 'manual' } }, context);
+    return downloadHosted(deps, { id: '1', origin: { kind: 'manual' } }, context);
   }
 
   async function sealed(content: Buffer): Promise<Buffer> {
@@ -154,7 +154,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
   const content = Buffer.from('what a platform keeps\n'.repeat(20_000));
 
   async function assertNothingStored(): Promise<void> {
-    assert.deepEqual(await vaultOf().list(), []);
+    assert.deepEqual(await backupFolderOf().list(), []);
     const files = await readdir(folder, { recursive: true, withFileTypes: true });
     const left = files.filter((f) => f.isFile() && !f.name.includes('lock')).map((f) => f.name);
     assert.deepEqual(left, []);
@@ -186,9 +186,9 @@ describe('a backup that arrives as an OpenPGP message', () => {
     assert.equal(manifest.sha256.stored, sha256(message));
     assert.equal(manifest.bytes, message.length);
     assert.equal(manifest.verification?.result, 'ok');
-    const [kept] = await vaultOf().list();
+    const [kept] = await backupFolderOf().list();
     assert.ok(kept !== undefined);
-    const stored = await buffer(await vaultOf().read(kept));
+    const stored = await buffer(await backupFolderOf().read(kept));
     assert.ok(stored.equals(message));
   });
 
@@ -252,7 +252,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
     );
   });
 
-  for (const at of ['the vault', 'the check'] as const) {
+  for (const at of ['the backup folder', 'the check'] as const) {
     it(`reads no further than a few megabytes ahead of ${at}`, async () => {
       const large = Buffer.alloc(48 << 20, 'x');
       const message = await sealed(large);
@@ -260,7 +260,7 @@ describe('a backup that arrives as an OpenPGP message', () => {
       const closed = gate();
       const fetching = fetch(
         streamOf(message, (bytes) => (given = bytes)),
-        at === 'the check' ? { check: () => closed.pass() } : { vault: slow(closed) },
+        at === 'the check' ? { check: () => closed.pass() } : { backupFolder: slow(closed) },
       );
       fetching.catch(() => undefined);
       assert.ok((await settled(() => given)) < 12 << 20, `${given} bytes were read`);
@@ -318,13 +318,13 @@ describe('a backup that arrives as an OpenPGP message', () => {
     assert.deepEqual(warnings, []);
   });
 
-  /** A vault that accepts no writes until the gate is open. */
-  const slow = (closed: Gate) => (vault: Vault) => ({
-    ...vault,
-    location: vault.location,
-    lock: vault.lock.bind(vault),
-    create: async (options: Parameters<Vault['create']>[0]) => {
-      const writer = await vault.create(options);
+  /** A backup folder that accepts no writes until the gate is open. */
+  const slow = (closed: Gate) => (backupFolder: BackupFolder) => ({
+    ...backupFolder,
+    location: backupFolder.location,
+    lock: backupFolder.lock.bind(backupFolder),
+    create: async (options: Parameters<BackupFolder['create']>[0]) => {
+      const writer = await backupFolder.create(options);
       return {
         file: writer.file,
         write: async (chunk: Uint8Array) => {

@@ -3,24 +3,27 @@ import { cp, readdir, rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
 import { copyBackups } from '../../../../../src/core/operations/copy/copyBackups';
-import type { CopyParts, CopyReport } from '../../../../../src/core/operations/copy/updateLocation';
-import { listCopies } from '../../../../../src/vault/copies/copyVault';
-import { copyErrors } from '../../../../../src/vault/copies/errors';
-import { openCopies } from '../../../../../src/vault/copies/openCopies';
-import type { FolderVault } from '../../../../../src/vault/folderVault';
-import { someManifest, temporaryVault } from '../../../vault/fixtures';
+import type {
+  CopyDependencies,
+  CopyReport,
+} from '../../../../../src/core/operations/copy/updateLocation';
+import { listCopies } from '../../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { copyErrors } from '../../../../../src/backupFolder/copies/errors';
+import { openCopies } from '../../../../../src/backupFolder/copies/openCopies';
+import type { LocalBackupFolder } from '../../../../../src/backupFolder/backupFolder';
+import { someManifest, temporaryBackupFolder } from '../../../backupFolder/fixtures';
 import { coreContext } from '../../mocks';
 import { MemoryStore } from '../../memoryStore';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 
 describe('copies of backups', () => {
-  let vault: FolderVault;
+  let backupFolder: LocalBackupFolder;
   let remove: () => Promise<void>;
   let stores: Record<'a' | 'b', MemoryStore>;
 
   beforeEach(async () => {
-    ({ vault, remove } = await temporaryVault());
+    ({ backupFolder, remove } = await temporaryBackupFolder());
     stores = { a: new MemoryStore(), b: new MemoryStore() };
   });
   afterEach(() => remove());
@@ -28,7 +31,7 @@ describe('copies of backups', () => {
   async function make(day: number, cluster = 'prod'): Promise<string> {
     const created = new Date(NOW.getTime() - day * 86_400_000);
     const manifest = someManifest(cluster, created, ulid(created.getTime()));
-    const writer = await vault.create({ ...manifest, created, ending: '.snap' });
+    const writer = await backupFolder.create({ ...manifest, created, ending: '.snap' });
     await writer.write(Buffer.from(`of ${day} days ago`));
     await writer.commit({
       ...manifest,
@@ -39,10 +42,10 @@ describe('copies of backups', () => {
     return manifest.id;
   }
 
-  async function copy(changes: Partial<CopyParts> = {}): Promise<CopyReport[]> {
+  async function copy(changes: Partial<CopyDependencies> = {}): Promise<CopyReport[]> {
     const context = { ...coreContext(), clock: { now: () => NOW } };
-    const parts: CopyParts = {
-      vault,
+    const deps: CopyDependencies = {
+      backupFolder,
       cluster: 'prod',
       targets: [{ to: 'a' }],
       open: (to) => Promise.resolve(stores[to as 'a' | 'b']),
@@ -50,11 +53,11 @@ describe('copies of backups', () => {
         listCopies(store, { address, folders, signal }),
       ...changes,
     };
-    return (await copyBackups(parts, context)) ?? [];
+    return (await copyBackups(deps, context)) ?? [];
   }
 
   /** The report of the first location. */
-  async function copyToOne(changes: Partial<CopyParts> = {}): Promise<CopyReport> {
+  async function copyToOne(changes: Partial<CopyDependencies> = {}): Promise<CopyReport> {
     const [report] = await copy(changes);
     assert.ok(report);
     return report;
@@ -99,7 +102,7 @@ describe('copies of backups', () => {
     };
   };
   const files = () => [...stores.a.files.keys()].filter((name) => name.endsWith('.snap'));
-  const notes = async (id: string) => (await vault.get(id))?.manifest.copies;
+  const notes = async (id: string) => (await backupFolder.get(id))?.manifest.copies;
 
   it('are not made again if they cannot be read, but are reported with the reason', async () => {
     const id = await make(1);
@@ -197,7 +200,7 @@ describe('copies of backups', () => {
   it('of a renamed cluster are used where they are, and deleted there', async () => {
     const ids = [await make(3), await make(2)];
     await copy();
-    await rename(join(vault.location, 'prod'), join(vault.location, 'production'));
+    await rename(join(backupFolder.location, 'prod'), join(backupFolder.location, 'production'));
     const young = await make(1, 'production');
     const stranger = await make(4);
     await copy();
@@ -229,7 +232,7 @@ describe('copies of backups', () => {
       Object.assign(stores.a, { move: stores.a.moving });
     });
     const renameCluster = () =>
-      rename(join(vault.location, 'prod'), join(vault.location, 'production'));
+      rename(join(backupFolder.location, 'prod'), join(backupFolder.location, 'production'));
 
     it('move with the cluster, and stay complete wherever the move is interrupted', async () => {
       await renameCluster();
@@ -264,7 +267,7 @@ describe('copies of backups', () => {
     });
 
     it('stay if a link makes both folders the same one', async () => {
-      const there = `${vault.location}-copies`;
+      const there = `${backupFolder.location}-copies`;
       const open = () => openCopies(there);
       await copy({ open });
       await renameCluster();
@@ -277,7 +280,7 @@ describe('copies of backups', () => {
     });
 
     it('stay if the cluster with the old name still has the backups', async () => {
-      await cp(join(vault.location, 'prod'), join(vault.location, 'production'), {
+      await cp(join(backupFolder.location, 'prod'), join(backupFolder.location, 'production'), {
         recursive: true,
       });
       const before = names();

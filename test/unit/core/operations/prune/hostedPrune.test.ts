@@ -2,27 +2,27 @@ import assert from 'node:assert/strict';
 import { dcos } from '../../../../../src/systems/dcos/definition';
 import { labelProblem } from '../../../../../src/core/model';
 import type { HostedBackup, HostedState } from '../../../../../src/core/model';
-import { backupStorageOf } from '../../../../../src/core/operations/clusterParts';
-import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
+import { backupStorageOf } from '../../../../../src/core/operations/clusterDependencies';
+import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planPrune, prune } from '../../../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../../../src/core/operations/scheduledRuns';
 import { parseScheduledLabel, scheduledLabel } from '../../../../../src/core/policy/hostedPolicy';
 import type { Capabilities, HostedBackups } from '../../../../../src/core/ports';
-import { temporaryVault } from '../../../vault/fixtures';
+import { temporaryBackupFolder } from '../../../backupFolder/fixtures';
 import { coreContext, assertFails, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 0 };
 
-const onPlatform = (parts: ClusterParts) => ({
-  ...backupStorageOf(parts, undefined),
+const onPlatform = (deps: ClusterDependencies) => ({
+  ...backupStorageOf(deps, undefined),
   policy: POLICY,
 });
 
 describe('scheduled backups on a platform', () => {
   const listed: HostedBackup[] = [];
-  let parts: ClusterParts;
+  let deps: ClusterDependencies;
   let remove: () => Promise<void>;
 
   const deletion: NonNullable<HostedBackups['remove']> = {
@@ -44,7 +44,7 @@ describe('scheduled backups on a platform', () => {
   const hosted = { ...withoutDeletion, remove: deletion };
 
   beforeEach(async () => {
-    const { vault, remove: away } = await temporaryVault();
+    const { backupFolder, remove: away } = await temporaryBackupFolder();
     remove = away;
     listed.length = 0;
     const definition = lettersSystem({
@@ -52,7 +52,7 @@ describe('scheduled backups on a platform', () => {
       hosted,
     });
     const encryption = { kind: 'none' };
-    parts = { name: 'prod', definition, vault, encryption, adapter: {} } as never;
+    deps = { name: 'prod', definition, backupFolder, encryption, adapter: {} } as never;
   });
   afterEach(() => remove());
 
@@ -90,10 +90,10 @@ describe('scheduled backups on a platform', () => {
     const record = (c: typeof context, make: (c: never) => Promise<{ id: string }>) =>
       make(c as never);
     add('by-hand');
-    const made = await scheduledBackup(parts, run, record as never, context);
+    const made = await scheduledBackup(deps, run, record as never, context);
     assert.equal(made?.id, 'auto-1d-261122120000.0');
     const later = { ...context, clock: { now: () => new Date(NOW.getTime() + 5_000) } };
-    assert.equal(await scheduledBackup(parts, run, record as never, later), undefined);
+    assert.equal(await scheduledBackup(deps, run, record as never, later), undefined);
     assert.deepEqual(names(), ['by-hand', 'auto-1d-261122120000']);
   });
 
@@ -105,12 +105,12 @@ describe('scheduled backups on a platform', () => {
     add(auto(2));
     add(auto(1));
     const stay = ['by-hand', auto(3), auto(2), auto(1)];
-    const plan = await planPrune(onPlatform(parts), context);
+    const plan = await planPrune(onPlatform(deps), context);
     assert.deepEqual(
       plan.items.flatMap(({ keep, file }) => (keep ? [] : [file])),
       [auto(4), auto(5)],
     );
-    const { removed } = await prune({ ...onPlatform(parts), plan }, context);
+    const { removed } = await prune({ ...onPlatform(deps), plan }, context);
     assert.deepEqual(
       removed.map(({ file }) => file),
       [auto(5), auto(4)],
@@ -121,18 +121,18 @@ describe('scheduled backups on a platform', () => {
   it('are kept if the newest one failed, or if the platform refuses to delete them', async () => {
     add(auto(5));
     add(auto(1), 'failed');
-    assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
+    assert.deepEqual((await prune(onPlatform(deps), context)).removed, []);
     listed.length = 0;
     for (const day of [5, 4, 3]) add(auto(day));
     add(auto(1), 'failed');
-    const plan = await planPrune(onPlatform(parts), context);
+    const plan = await planPrune(onPlatform(deps), context);
     assert.equal(plan.stopped?.code, 'newestDamaged');
-    assert.deepEqual((await prune(onPlatform(parts), context)).removed, []);
+    assert.deepEqual((await prune(onPlatform(deps), context)).removed, []);
     // The platform refuses the deletion by the time it is requested.
     listed.pop();
-    const { definition } = parts;
-    const withCapabilities = (more: Partial<Capabilities>): ClusterParts => ({
-      ...parts,
+    const { definition } = deps;
+    const withCapabilities = (more: Partial<Capabilities>): ClusterDependencies => ({
+      ...deps,
       definition: { ...definition, capabilities: { ...definition.capabilities, ...more } },
     });
     const items = [{ severity: 'blocker' as const, code: 'x', title: 'It is in use' }];

@@ -9,21 +9,21 @@ import {
   planPrune,
   prune,
 } from '../../../../../src/core/operations/prune/prune';
-import type { Vault } from '../../../../../src/core/ports';
-import type { FolderVault } from '../../../../../src/vault/folderVault';
-import { vaultErrors } from '../../../../../src/vault/errors';
-import { someManifest, temporaryVault } from '../../../vault/fixtures';
+import type { BackupFolder } from '../../../../../src/core/ports';
+import type { LocalBackupFolder } from '../../../../../src/backupFolder/backupFolder';
+import { backupFolderErrors } from '../../../../../src/backupFolder/errors';
+import { someManifest, temporaryBackupFolder } from '../../../backupFolder/fixtures';
 import { coreContext, assertFails } from '../../mocks';
 
 const NOW = new Date('2026-11-22T12:00:00.000Z');
 const POLICY = { schedules: [{ interval: '1d', count: 2 }], manualCount: 1 };
 
 describe('a prune', () => {
-  let vault: FolderVault;
+  let backupFolder: LocalBackupFolder;
   let folder: string;
   let remove: () => Promise<void>;
 
-  beforeEach(async () => ({ vault, folder, remove } = await temporaryVault()));
+  beforeEach(async () => ({ backupFolder, folder, remove } = await temporaryBackupFolder()));
   afterEach(() => remove());
 
   const contextAt = (now = NOW, signal?: AbortSignal) => ({
@@ -34,7 +34,7 @@ describe('a prune', () => {
   async function make(day: number, changes: Partial<Manifest> = {}): Promise<string> {
     const created = new Date(NOW.getTime() - day * 86_400_000);
     const manifest = someManifest('prod', created, ulid(created.getTime()));
-    const writer = await vault.create({ ...manifest, created, ending: '.snap' });
+    const writer = await backupFolder.create({ ...manifest, created, ending: '.snap' });
     await writer.write(Buffer.from(`of ${day} days ago`));
     await writer.commit({
       ...manifest,
@@ -45,9 +45,9 @@ describe('a prune', () => {
     });
     return manifest.id;
   }
-  const there = async () => (await vault.list('prod')).map(({ manifest }) => manifest.id);
-  const parts = (policy = POLICY, over: Partial<Vault> = {}) => ({
-    vault: { ...vault, ...over },
+  const there = async () => (await backupFolder.list('prod')).map(({ manifest }) => manifest.id);
+  const deps = (policy = POLICY, over: Partial<BackupFolder> = {}) => ({
+    backupFolder: { ...backupFolder, ...over },
     cluster: 'prod',
     policy,
   });
@@ -55,7 +55,7 @@ describe('a prune', () => {
   it('plans with a reason for each backup, and changes nothing', async () => {
     const old = await make(3);
     const ids = [await make(2), await make(1)];
-    const plan = await planPrune(parts(), contextAt());
+    const plan = await planPrune(deps(), contextAt());
     assert.deepEqual(
       plan.items.map(({ id, keep, holds }) => [id, keep, holds]),
       [
@@ -75,7 +75,7 @@ describe('a prune', () => {
     const gone = [await make(9), await make(8), await make(7)];
     const kept = [await make(1), await make(2)];
     const context = contextAt();
-    const result = await prune(parts(), context);
+    const result = await prune(deps(), context);
     assert.deepEqual(
       result.removed.map(({ id }) => id),
       gone,
@@ -86,25 +86,25 @@ describe('a prune', () => {
     for (const { file, why } of result.removed) {
       assert.ok(context.logged.includes(`Deleted ${file}: ${why}.`));
     }
-    await (await vault.lock('prod', 'test')).release();
-    assert.deepEqual((await prune(parts(), contextAt())).removed, [], 'a second one finds nothing');
+    await (await backupFolder.lock('prod', 'test')).release();
+    assert.deepEqual((await prune(deps(), contextAt())).removed, [], 'a second one finds nothing');
   });
 
   it('deletes only backups that the shown plan names and that are still due for deletion', async () => {
     const first = await make(9);
     const second = await make(8);
     await make(2);
-    const plan = await planPrune(parts(), contextAt());
+    const plan = await planPrune(deps(), contextAt());
     assert.deepEqual(
       itemsToDelete(plan, undefined).map(({ id }) => id),
       [first],
     );
     // Now one more backup could be deleted, and the one in the plan is pinned.
     await make(1);
-    await vault.update(first, (manifest) => ({ ...manifest, pin: true }));
-    assert.deepEqual((await prune({ ...parts(), plan }, contextAt())).removed, []);
+    await backupFolder.update(first, (manifest) => ({ ...manifest, pin: true }));
+    assert.deepEqual((await prune({ ...deps(), plan }, contextAt())).removed, []);
     assert.equal((await there()).length, 4);
-    const without = await prune(parts(), contextAt());
+    const without = await prune(deps(), contextAt());
     assert.deepEqual(
       without.removed.map(({ id }) => id),
       [second],
@@ -116,16 +116,16 @@ describe('a prune', () => {
     await make(2);
     await make(1);
     const newest = await make(0.1, { verification: undefined });
-    const plan = await planPrune(parts(), contextAt());
+    const plan = await planPrune(deps(), contextAt());
     assert.equal(plan.stopped?.code, 'newestUnverified');
     assert.ok(isStoppedByGuard(plan));
     assert.equal(plan.frees, 0);
-    const result = await prune(parts(), contextAt());
+    const result = await prune(deps(), contextAt());
     assert.deepEqual([result.removed, result.stopped?.code], [[], 'newestUnverified']);
     assert.equal((await there()).length, 4);
     const ok = { at: NOW.toISOString(), by: '0', result: 'ok' as const };
-    await vault.update(newest, (manifest) => ({ ...manifest, verification: ok }));
-    assert.equal((await prune(parts(), contextAt())).removed.length, 2);
+    await backupFolder.update(newest, (manifest) => ({ ...manifest, verification: ok }));
+    assert.equal((await prune(deps(), contextAt())).removed.length, 2);
   });
 
   it('stops at the first backup that cannot be deleted, and says how many were deleted', async () => {
@@ -134,17 +134,17 @@ describe('a prune', () => {
     await make(2);
     const failing = (id: string) =>
       id === ids[1]
-        ? Promise.reject(vaultErrors.notRemoved({ message: 'It sticks.' }))
-        : vault.remove(id);
+        ? Promise.reject(backupFolderErrors.notRemoved({ message: 'It sticks.' }))
+        : backupFolder.remove(id);
     const error = await assertFails(
-      prune(parts(POLICY, { remove: failing }), contextAt()),
+      prune(deps(POLICY, { remove: failing }), contextAt()),
       'vault.notRemoved',
       /It sticks\. 1 of 3 .*was deleted.* others were kept/,
     );
     assert.notEqual(error.next, '');
     assert.deepEqual((await there()).includes(ids[0] ?? ''), false);
     assert.equal((await there()).length, 4);
-    await (await vault.lock('prod', 'test')).release();
+    await (await backupFolder.lock('prod', 'test')).release();
   });
 
   it('does not fail if another process deleted a backup first', async () => {
@@ -152,10 +152,10 @@ describe('a prune', () => {
     await make(1);
     await make(2);
     const raced = async (which: string) => {
-      await vault.remove(which);
-      return vault.remove(which);
+      await backupFolder.remove(which);
+      return backupFolder.remove(which);
     };
-    const { removed } = await prune(parts(POLICY, { remove: raced }), contextAt());
+    const { removed } = await prune(deps(POLICY, { remove: raced }), contextAt());
     assert.deepEqual(
       removed.map((item) => item.id),
       [id],
@@ -167,15 +167,15 @@ describe('a prune', () => {
     const stop = new AbortController();
     let left = 2;
     const removing = async (id: string) => {
-      await vault.remove(id);
+      await backupFolder.remove(id);
       if (--left === 0) stop.abort();
     };
-    const cut = prune(parts(POLICY, { remove: removing }), contextAt(NOW, stop.signal));
+    const cut = prune(deps(POLICY, { remove: removing }), contextAt(NOW, stop.signal));
     const told = /^Cancelled.* 2 of 4 .*were deleted.* others were kept/;
     const error = await assertFails(cut, 'core.cancelled', told);
     assert.doesNotMatch(error.next, /Nothing was kept/);
     assert.equal((await there()).length, 4);
-    await (await vault.lock('prod', 'test')).release();
+    await (await backupFolder.lock('prod', 'test')).release();
   });
 
   it('keeps a backup that is pinned or found damaged just before its deletion', async () => {
@@ -183,15 +183,15 @@ describe('a prune', () => {
     await make(1);
     await make(2);
     const bad = { at: NOW.toISOString(), by: '0', result: 'damaged' as const };
-    const racing: Vault['remove'] = async (id, discard, still) => {
-      if (id === pinned) await vault.update(id, (manifest) => ({ ...manifest, pin: true }));
+    const racing: BackupFolder['remove'] = async (id, discard, still) => {
+      if (id === pinned) await backupFolder.update(id, (manifest) => ({ ...manifest, pin: true }));
       if (id === damaged) {
-        await vault.update(id, (manifest) => ({ ...manifest, verification: bad }));
+        await backupFolder.update(id, (manifest) => ({ ...manifest, verification: bad }));
       }
-      return vault.remove(id, discard, still);
+      return backupFolder.remove(id, discard, still);
     };
     const context = contextAt();
-    const { removed, frees } = await prune(parts(POLICY, { remove: racing }), context);
+    const { removed, frees } = await prune(deps(POLICY, { remove: racing }), context);
     assert.deepEqual(
       removed.map(({ id }) => id),
       [gone],
@@ -205,29 +205,29 @@ describe('a prune', () => {
     [
       'newestDamaged',
       (id: string) =>
-        vault.update(id, (manifest) => ({
+        backupFolder.update(id, (manifest) => ({
           ...manifest,
           verification: { at: NOW.toISOString(), by: '0', result: 'damaged' },
         })),
     ],
-    ['newestMissing', async (id: string) => rm((await vault.get(id))?.path ?? '')],
+    ['newestMissing', async (id: string) => rm((await backupFolder.get(id))?.path ?? '')],
   ] as const) {
     it(`stops if a guard starts to apply during the prune: ${what}`, async () => {
       const first = await make(9);
       for (const day of [8, 7, 2]) await make(day);
       const newest = await make(1);
-      const removing: Vault['remove'] = async (...args) => {
-        await vault.remove(...args);
+      const removing: BackupFolder['remove'] = async (...args) => {
+        await backupFolder.remove(...args);
         await spoil(newest);
       };
-      const { removed, stopped } = await prune(parts(POLICY, { remove: removing }), contextAt());
+      const { removed, stopped } = await prune(deps(POLICY, { remove: removing }), contextAt());
       assert.deepEqual([removed.map(({ id }) => id), stopped?.code], [[first], what]);
       assert.equal((await there()).length, 4);
     });
   }
 
   const OLD = { at: '2026-01-01T00:00:00.000Z', by: '0', result: 'ok' } as const;
-  const pathOf = async (id: string) => (await vault.get(id))?.path ?? '';
+  const pathOf = async (id: string) => (await backupFolder.get(id))?.path ?? '';
 
   it('deletes nothing if the newest file was emptied or truncated after its verification', async () => {
     for (const day of [9, 8]) await make(day);
@@ -235,10 +235,10 @@ describe('a prune', () => {
     const policy = { ...POLICY, schedules: [{ interval: '1d', count: 1 }] };
     for (const length of [3, 0]) {
       await truncate(await pathOf(newest), length);
-      const { removed, stopped } = await prune(parts(policy), contextAt());
+      const { removed, stopped } = await prune(deps(policy), contextAt());
       assert.deepEqual([removed, stopped?.code], [[], 'newestDamaged']);
     }
-    assert.equal((await planPrune(parts(policy), contextAt())).stopped?.code, 'newestDamaged');
+    assert.equal((await planPrune(deps(policy), contextAt())).stopped?.code, 'newestDamaged');
     assert.equal((await there()).length, 3);
   });
 
@@ -254,33 +254,33 @@ describe('a prune', () => {
     bytes[2] = (bytes[2] ?? 0) ^ 1;
     await writeFile(await pathOf(good), bytes);
     const policy = { schedules: [{ interval: '1d', count: 1 }], manualCount: 1 };
-    const plan = await planPrune(parts(policy), contextAt());
+    const plan = await planPrune(deps(policy), contextAt());
     const going = (one: typeof plan) => itemsToDelete(one, undefined).map(({ id }) => id);
     assert.ok(going(plan).includes(before), 'by what the checks say');
-    const { removed } = await prune({ ...parts(policy), plan }, contextAt());
+    const { removed } = await prune({ ...deps(policy), plan }, contextAt());
     assert.equal(removed.length, 2);
     assert.deepEqual(
       (await there()).filter((id) => [before, good].includes(id)),
       [good, before],
       'the damaged one is set aside, the one before it is the last good one',
     );
-    const [found, read] = [await vault.get(good), await vault.get(before)];
+    const [found, read] = [await backupFolder.get(good), await backupFolder.get(before)];
     assert.equal(found?.manifest.verification?.code, 'verify.storedHash');
     assert.deepEqual(read?.manifest.verification?.result, 'ok');
   });
 
   it('reads no backup that was verified within a week, or if there is nothing to delete', async () => {
-    const read: Vault['read'] = () => Promise.reject(new Error('It was read.'));
+    const read: BackupFolder['read'] = () => Promise.reject(new Error('It was read.'));
     for (const day of [9, 8]) await make(day, { verification: OLD });
-    assert.equal((await prune(parts(POLICY, { read }), contextAt())).removed.length, 0);
+    assert.equal((await prune(deps(POLICY, { read }), contextAt())).removed.length, 0);
     await make(1);
-    assert.equal((await prune(parts(POLICY, { read }), contextAt())).removed.length, 1);
+    assert.equal((await prune(deps(POLICY, { read }), contextAt())).removed.length, 1);
   });
 
   it('fails at once if the cluster is locked', async () => {
     await make(9);
-    const held = await vault.lock('prod', 'backup');
-    await assertFails(prune(parts(), contextAt()), 'vault.locked');
+    const held = await backupFolder.lock('prod', 'backup');
+    await assertFails(prune(deps(), contextAt()), 'vault.locked');
     await held.release();
   });
 
@@ -290,7 +290,7 @@ describe('a prune', () => {
     const others = ['stray.snap', 'odd.snap', 'odd.snap.manifest.json'];
     for (const name of others) await writeFile(join(prod, name), '{"version": 99}');
     const policy = { ...POLICY, manualCount: 0, maxBackups: 1 };
-    const { removed } = await prune(parts(policy), contextAt());
+    const { removed } = await prune(deps(policy), contextAt());
     assert.equal(removed.length, 2);
     const files = await readdir(prod);
     for (const name of others) assert.ok(files.includes(name), name);

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import type { ClusterBackupError } from '../../../../../src/core/errors';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../../src/core/model';
 import { backUp } from '../../../../../src/core/operations/backup/backup';
-import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
 import { resumeInterrupted } from '../../../../../src/core/operations/interruptedRuns';
@@ -14,7 +14,7 @@ import type { StoredSource } from '../../../../../src/core/operations/storedSour
 import type { PlannedChange, RestorePlanItem } from '../../../../../src/core/plan';
 import type { ItemisedAdapter } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
-import { openFolderVault } from '../../../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';
@@ -76,17 +76,17 @@ const definition = lettersSystem({
 describe('a restore of selected objects', () => {
   let folder: string;
   let cluster: LettersCluster;
-  let parts: ClusterParts;
+  let deps: ClusterDependencies;
   const choices: RestoreChoices = { conflict: 'rename' };
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'cluster-backup-items-'));
     cluster = new LettersCluster();
-    parts = {
+    deps = {
       name: 'prod',
       definition,
       adapter: cluster,
-      vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
+      backupFolder: openBackupFolder({ folder, clock: context.clock, log: context.log }),
       format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
@@ -101,7 +101,7 @@ describe('a restore of selected objects', () => {
     open: () => Promise.resolve(Readable.from([Buffer.from(text)])),
   });
   const plan = (text = 'then end') =>
-    planRestore(source(text), parts, { safetyBackup: true, choices }, context);
+    planRestore(source(text), deps, { safetyBackup: true, choices }, context);
 
   it('plans changes instead of a comparison, and keeps the choices', async () => {
     const made = await plan();
@@ -137,21 +137,21 @@ describe('a restore of selected objects', () => {
       },
     };
     // Each plan reads the start of the backup.
-    const first = await planRestore(counting, parts, { safetyBackup: true }, context);
+    const first = await planRestore(counting, deps, { safetyBackup: true }, context);
     assert.equal(opened, 2);
     const known = { safetyBackup: true, known: first };
-    const second = await planRestore(counting, parts, known, context);
+    const second = await planRestore(counting, deps, known, context);
     assert.equal(opened, 3);
     assert.equal(second.fingerprint, first.fingerprint);
     const damaged = await plan('cut off');
-    await planRestore(counting, parts, { safetyBackup: true, known: damaged }, context);
+    await planRestore(counting, deps, { safetyBackup: true, known: damaged }, context);
     assert.equal(opened, 5);
   });
 
   it('makes a safety backup of the affected objects, then applies the verified backup', async () => {
     const made = await plan();
     const payloads = { 'secret/x': 'eA==' };
-    const result = await restore(source('then end'), parts, { plan: made, payloads }, context);
+    const result = await restore(source('then end'), deps, { plan: made, payloads }, context);
     assert.deepEqual(cluster.calls.slice(1), [
       `plan then end ${JSON.stringify(choices)}`,
       'backup {"only":[{"kind":"letter","name":"a"}]}',
@@ -160,7 +160,7 @@ describe('a restore of selected objects', () => {
     assert.equal(cluster.applied, 'then end');
     assert.deepEqual(cluster.payloads.at(-1), payloads);
     assert.deepEqual(result.changes, cluster.results);
-    const safety = (await parts.vault.list('prod')).at(0)?.manifest;
+    const safety = (await deps.backupFolder.list('prod')).at(0)?.manifest;
     assert.equal(safety?.id, result.safetyBackup);
     assert.equal(safety?.origin.kind, 'safety');
     assert.deepEqual(safety.scope, cluster.safety);
@@ -170,11 +170,11 @@ describe('a restore of selected objects', () => {
     const soon = { code: 'openpgp.keyExpires', message: 'Key A expires soon.', next: 'Extend it.' };
     const asked: unknown[] = [];
     const encryptor = {
-      ...parts.encryptor,
+      ...deps.encryptor,
       warnings: (request: unknown) => Promise.resolve(asked.push(request) > 0 ? [soon] : []),
     };
     const encryption = { kind: 'openpgp' as const, publicKeys: [] };
-    const own = { ...parts, encryptor, encryption };
+    const own = { ...deps, encryptor, encryption };
     const { items } = await planRestore(source('then end'), own, { safetyBackup: true }, context);
     const line = items.find(({ code }) => code === soon.code);
     assert.deepEqual([line?.severity, line?.title], ['warning', soon.message]);
@@ -184,7 +184,7 @@ describe('a restore of selected objects', () => {
 
     const warned: string[] = [];
     const log = { ...context.log, warn: (message: string) => void warned.push(message) };
-    const plain = { ...parts, encryptor };
+    const plain = { ...deps, encryptor };
     await backUp(plain, { origin: { kind: 'manual' } }, { ...context, log });
     assert.deepEqual(warned, ['Key A expires soon. Extend it.']);
   });
@@ -192,7 +192,7 @@ describe('a restore of selected objects', () => {
   it('restores nothing if the safety backup lacks an affected object', async () => {
     const made = await plan();
     cluster.lacks = ['letter/a'];
-    const run = restore(source('then end'), parts, { plan: made }, context);
+    const run = restore(source('then end'), deps, { plan: made }, context);
     await assertFails(run, 'core.notRestorable', /nothing was changed\. Missing: letter\/a/);
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
   });
@@ -200,28 +200,28 @@ describe('a restore of selected objects', () => {
   it('refuses if the action for a selected object changed after the plan', async () => {
     const made = await plan();
     cluster.changes = [change('letter/a', 'update'), change('letter/b', 'leave')];
-    const run = restore(source('then end'), parts, { plan: made }, context);
+    const run = restore(source('then end'), deps, { plan: made }, context);
     await assertFails(run, 'core.planChanged', /letter\/a/);
     assert.ok(!cluster.calls.some((call) => call.startsWith('apply')));
-    assert.deepEqual(await parts.vault.list('prod'), []);
+    assert.deepEqual(await deps.backupFolder.list('prod'), []);
   });
 
   it('ignores changes to objects that were not selected', async () => {
     const made = await plan();
     cluster.changes.push({ ...change('letter/c', 'conflict'), chosen: false });
-    await restore(source('then end'), parts, { plan: made }, context);
+    await restore(source('then end'), deps, { plan: made }, context);
   });
 
   it('refuses if a blocker appeared after the plan', async () => {
     const made = await plan();
     cluster.items = [{ severity: 'blocker', code: 'letters.gone', title: 'It is gone' }];
-    const run = restore(source('then end'), parts, { plan: made }, context);
+    const run = restore(source('then end'), deps, { plan: made }, context);
     await assertFails(run, 'core.notRestorable', /It is gone/);
   });
 
   it('never finishes sending a backup that differs from the planned one', async () => {
     const made = await plan();
-    const run = restore(source('else end'), parts, { plan: made }, context);
+    const run = restore(source('else end'), deps, { plan: made }, context);
     await assertFails(run, 'core.planChanged', /has changed since/);
     assert.equal(cluster.applied, '');
   });
@@ -234,7 +234,7 @@ describe('a restore of selected objects', () => {
       { id: 'letter/c', result: 'notReached' },
     ];
     await assert.rejects(
-      restore(source('then end'), parts, { plan: made }, context),
+      restore(source('then end'), deps, { plan: made }, context),
       (error: ClusterBackupError) => {
         assert.equal(error.code, 'core.restoreIncomplete');
         assert.match(error.message, /1 of 3 done.*letter\/b \(no ink\).*not started: letter\/c/);
@@ -243,33 +243,33 @@ describe('a restore of selected objects', () => {
       },
     );
     // The lock is free again.
-    await (await parts.vault.lock('prod', 'test')).release();
+    await (await deps.backupFolder.lock('prod', 'test')).release();
   });
 
   it('cleans up an interrupted run before a backup and before a restore', async () => {
     cluster.left = ['service x'];
-    await backUp(parts, { origin: { kind: 'manual' } }, context);
+    await backUp(deps, { origin: { kind: 'manual' } }, context);
     assert.deepEqual(cluster.calls, ['resume', 'backup undefined']);
     cluster.left = ['service x'];
     const made = await plan();
-    await restore(source('then end'), parts, { plan: made }, context);
+    await restore(source('then end'), deps, { plan: made }, context);
     assert.equal(cluster.calls[3], 'resume');
   });
 
   it('cleans up an interrupted run only while the cluster is not locked', async () => {
-    assert.deepEqual(await resumeInterrupted(parts, context), []);
+    assert.deepEqual(await resumeInterrupted(deps, context), []);
     cluster.left = ['service x'];
-    const held = await parts.vault.lock('prod', 'backup');
-    await assertFails(resumeInterrupted(parts, context), 'vault.locked', /prod/);
+    const held = await deps.backupFolder.lock('prod', 'backup');
+    await assertFails(resumeInterrupted(deps, context), 'vault.locked', /prod/);
     assert.deepEqual(cluster.calls, []);
     await held.release();
-    assert.deepEqual(await resumeInterrupted(parts, context), ['Brought back.']);
-    assert.deepEqual(await resumeInterrupted(parts, context), []);
+    assert.deepEqual(await resumeInterrupted(deps, context), ['Brought back.']);
+    assert.deepEqual(await resumeInterrupted(deps, context), []);
   });
 
   it('refuses unknown parts, unknown object types and an empty selection for a backup', async () => {
     const ask = (scope: BackupScope) =>
-      expectStored(backUp(parts, { scope, origin: { kind: 'manual' } }, context));
+      expectStored(backUp(deps, { scope, origin: { kind: 'manual' } }, context));
     await assertFails(ask({ parts: ['consonants'] }), 'core.unsupported', /part "consonants"/);
     await assertFails(
       ask({ only: [{ kind: 'word', name: 'a' }] }),

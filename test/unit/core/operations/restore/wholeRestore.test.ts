@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises';
 import { coreErrors } from '../../../../../src/core/errors';
-import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
 import type { RestoreOptions } from '../../../../../src/core/operations/restore/itemisedRestore';
@@ -20,7 +20,7 @@ import type {
 import { consul } from '../../../../../src/systems/consul/definition';
 import { swarm } from '../../../../../src/systems/swarm/definition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
-import { openFolderVault } from '../../../../../src/vault/folderVault';
+import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 
 const context = coreContext();
@@ -65,16 +65,16 @@ const warned: PlanLine = { ...told, severity: 'warning' };
 describe('a restore of a whole cluster', () => {
   let folder: string;
   let cluster: WholeCluster;
-  let parts: ClusterParts;
+  let deps: ClusterDependencies;
 
   beforeEach(async () => {
     folder = await mkdtemp(join(tmpdir(), 'cluster-backup-whole-'));
     cluster = new WholeCluster();
-    parts = {
+    deps = {
       name: 'prod',
       definition: lettersSystem(),
       adapter: cluster,
-      vault: openFolderVault({ folder, clock: context.clock, log: context.log }),
+      backupFolder: openBackupFolder({ folder, clock: context.clock, log: context.log }),
       format: lettersFormat,
       encryptor: createEncryptor(),
       encryption: { kind: 'none' },
@@ -94,10 +94,10 @@ describe('a restore of a whole cluster', () => {
     },
   });
   const plan = (from: StoredSource = source('then end'), safetyBackup = true) =>
-    planRestore(from, parts, { safetyBackup }, context);
+    planRestore(from, deps, { safetyBackup }, context);
   const run = (made: RestorePlan, more: Partial<RestoreOptions> = {}, from = source('then end')) =>
-    restore(from, parts, { plan: made, ...more }, context);
-  const kept = async () => (await parts.vault.list('prod')).map(({ manifest }) => manifest);
+    restore(from, deps, { plan: made, ...more }, context);
+  const kept = async () => (await deps.backupFolder.list('prod')).map(({ manifest }) => manifest);
 
   it('makes a safety backup, then restores, then checks the result', async () => {
     const made = await plan();
@@ -116,7 +116,7 @@ describe('a restore of a whole cluster', () => {
     function refuseDefaultMode({ capabilities: { modes } }: SystemDefinition): string[] {
       const requested: string[] = [];
       const { backup } = cluster;
-      parts.definition = lettersSystem({ modes });
+      deps.definition = lettersSystem({ modes });
       cluster.backup = (request, run) => {
         requested.push(request.mode);
         return request.mode === modes[0]?.id
@@ -143,7 +143,7 @@ describe('a restore of a whole cluster', () => {
 
   it('takes the titles of counts and the secret for the check from the cluster type', async () => {
     const asksForSecret = { field: 'password', reason: 'The passwords are replaced' };
-    parts.definition = { ...lettersSystem(), countTitles: { Letter: 'Letters' } };
+    deps.definition = { ...lettersSystem(), countTitles: { Letter: 'Letters' } };
     cluster.plan = { items: [], asksForSecret };
     const made = await plan();
     assert.deepEqual(made.comparison, [{ name: 'Letter', title: 'Letters', now: 7, after: 8 }]);
@@ -172,7 +172,7 @@ describe('a restore of a whole cluster', () => {
     const choices = { answers: { a: 'b' }, accept: ['letters.gap'] };
     const payloads = { 'secret/x': 'eA==' };
     const options = { safetyBackup: false, choices, payloads };
-    const made = await planRestore(source('then end'), parts, options, context);
+    const made = await planRestore(source('then end'), deps, options, context);
     assert.deepEqual(made.choices, choices);
     assert.ok(!JSON.stringify(made).includes('eA=='));
     await run(made, { payloads });
@@ -232,7 +232,7 @@ describe('a restore of a whole cluster', () => {
       assert.deepEqual(cluster.calls, ['plan', 'plan']);
       assert.deepEqual(await kept(), []);
       // The lock is free again.
-      await (await parts.vault.lock('prod', 'test')).release();
+      await (await deps.backupFolder.lock('prod', 'test')).release();
     });
   }
 

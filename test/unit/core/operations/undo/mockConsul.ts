@@ -1,10 +1,10 @@
 import { Readable } from 'node:stream';
-import type { ClusterParts } from '../../../../../src/core/operations/clusterParts';
+import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planUndo } from '../../../../../src/core/operations/undo/planUndo';
 import type { OpenedBackup, UndoSources } from '../../../../../src/core/operations/undo/planUndo';
 import { undo } from '../../../../../src/core/operations/undo/undo';
 import type { UndoChoices, UndoPlan } from '../../../../../src/core/operations/undo/undoPlan';
-import type { Contents, ContentsObject, VaultWriter } from '../../../../../src/core/ports';
+import type { Contents, ContentsObject, BackupFolderWriter } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import type { ConsulClient } from '../../../../../src/systems/consul/api/client';
 import { createConsulUndoer } from '../../../../../src/systems/consul/undo/undoer';
@@ -49,8 +49,9 @@ interface Body {
 }
 
 /**
- * A mock of Consul's keys, configuration entries and intentions, with a mock vault. The core and Consul's undoer are the
- * real ones. It follows agent/config_endpoint.go and agent/structs/config_entry_intentions.go of hashicorp/consul.
+ * A mock of Consul's keys, configuration entries and intentions, with a mock backup folder. The core and Consul's
+ * undoer are the real ones. It follows agent/config_endpoint.go and agent/structs/config_entry_intentions.go of
+ * hashicorp/consul.
  */
 export class MockConsul implements HistoryCluster {
   readonly paths: HistoryCluster['paths'];
@@ -66,7 +67,7 @@ export class MockConsul implements HistoryCluster {
   private safetyBackups = 0;
   private taken = this.contents();
 
-  private readonly parts = {
+  private readonly deps = {
     name: 'prod',
     definition: lettersSystem({
       undo: {
@@ -85,11 +86,11 @@ export class MockConsul implements HistoryCluster {
         return { stream: Readable.from([Buffer.from('end')]), notes: [] };
       },
     },
-    vault: {
+    backupFolder: {
       assertWritable: () => Promise.resolve(),
       lock: () =>
         Promise.resolve({ signal: new AbortController().signal, release: () => Promise.resolve() }),
-      create: (): Promise<VaultWriter> =>
+      create: (): Promise<BackupFolderWriter> =>
         Promise.resolve({
           file: 'backup',
           write: () => Promise.resolve(),
@@ -104,7 +105,7 @@ export class MockConsul implements HistoryCluster {
     encryptor: createEncryptor(),
     encryption: { kind: 'none' },
     decryption: {},
-  } as unknown as ClusterParts;
+  } as unknown as ClusterDependencies;
 
   private readonly client = {
     getText: (path: string) => {
@@ -156,12 +157,12 @@ export class MockConsul implements HistoryCluster {
 
   plan(backups: [string, string], choices: UndoChoices = {}) {
     const options = { choices, safetyBackup: true };
-    return planUndo(this.sources(backups), this.parts, options, this.context);
+    return planUndo(this.sources(backups), this.deps, options, this.context);
   }
 
   undo(backups: [string, string], plan: UndoPlan, turns: Partial<Turns> = {}) {
     [this.turns, this.safetyBackups] = [turns, 0];
-    return undo(this.sources(backups), this.parts, plan, this.context);
+    return undo(this.sources(backups), this.deps, plan, this.context);
   }
 
   private async writeEntry(url: string, body: Body, method: string, cas: string) {

@@ -286,7 +286,7 @@ describe('a damaged snapshot is refused with its own error', () => {
   });
 
   it('when it was written by another product', async () => {
-    const vault = Buffer.concat(
+    const backupFolder = Buffer.concat(
       ['core/audit', 'logical/1'].map((key) => {
         const entry = Buffer.concat([
           Buffer.from([0x0a, key.length]),
@@ -297,7 +297,7 @@ describe('a damaged snapshot is refused with its own error', () => {
       }),
     );
     const nomad = Buffer.concat([Buffer.from([0x80, 0]), encode({ ID: 'node', Name: 'n' })]);
-    for (const bytes of [vault, nomad]) {
+    for (const bytes of [backupFolder, nomad]) {
       for (const sizes of [[65_536], [1]]) {
         const { code } = await read(await snapOf(bytes), sizes);
         assert.equal(code, 'snapshot.otherProduct');

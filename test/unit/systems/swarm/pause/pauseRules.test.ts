@@ -57,7 +57,7 @@ describe('Containers that a backup never pauses', () => {
     assert.deepEqual(await ids({}), []);
   });
 
-  it('include the server that the vault is mounted from', async () => {
+  it('include the server that the backup folder is mounted from', async () => {
     const mounts = [
       '/dev/vda1 / ext4 rw 0 0',
       'nas:/a /mnt/my\\040vault nfs4 rw,port=0 0 0',

@@ -1,0 +1,188 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { basename, join } from 'node:path';
+import { Readable } from 'node:stream';
+import { systemById } from '../systems/registry';
+import { configErrors } from '../core/config/configErrors';
+import { coreErrors } from '../core/errors';
+import type { HostedRef } from '../core/model';
+import type { ClusterDependencies } from '../core/operations/clusterDependencies';
+import { locationText } from '../core/copies/copyAddress';
+import type { StoredSource } from '../core/operations/storedSource';
+import type {
+  AdapterFolders,
+  Encryptor,
+  Log,
+  SnapshotFormat,
+  SystemDefinition,
+} from '../core/ports';
+import { formatById, formatOfFile, defaultFormatId } from '../systems/formats';
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import { readManifestOfFile } from '../backupFolder/manifestReader';
+import { STDIN, stdinSource } from './stdinSource';
+import { withPreviousPassphrases } from './previousPassphrases';
+import type { ResolvedCluster } from './config/resolvedCluster';
+import { findCopy, isMissingOrDamaged, openFolderOrCopies } from './openFolderOrCopies';
+import { openEncryptedTempFile } from './state/encryptedTempFile';
+import { backupFolderOptions } from './backupFolderOptions';
+import { autoDetectingFormat } from '../systems/formatDetection';
+import { enforceMinimumRate } from '../backupFolder/reader';
+import { withFileTimeout } from '../backupFolder/fs/smallFile';
+
+/** Large reads need fewer turns of the event loop. */
+const READ_CHUNK_BYTES = 1 << 20;
+
+/** A reference to a backup: in a backup folder by ID, a file, or a backup on the platform. */
+export type SourceRef =
+  | { kind: 'backup'; backupFolder: string; id: string }
+  | { kind: 'file'; path: string }
+  | ({ kind: 'hosted' } & HostedRef);
+
+/** Loads the encryptor on first use. It also decrypts with previous passphrases. */
+export async function loadEncryptor(): Promise<Encryptor> {
+  const { createEncryptor } = await import('../openpgp/encryptor');
+  return withPreviousPassphrases(createEncryptor());
+}
+
+/** The folders and environment variables that an adapter gets. */
+export interface AdapterEnvironment extends AdapterFolders {
+  env: Readonly<Record<string, string | undefined>>;
+}
+
+/** Runs work with a cluster's parts, and closes its connections afterwards. */
+export async function withClusterDependencies<T>(
+  cluster: ResolvedCluster,
+  { env, state }: AdapterEnvironment,
+  log: Log,
+  run: (deps: ClusterDependencies) => Promise<T>,
+): Promise<T> {
+  const { connected } = cluster;
+  const definition = systemById(connected.system);
+  if (definition === undefined) {
+    throw coreErrors.unknownSystem({
+      message: `Cluster "${connected.name}" has an unknown cluster type: "${connected.system}".`,
+    });
+  }
+  const create = await definition.load();
+  const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
+  const adapter = create(connected, env, {
+    state,
+    backupFolder: cluster.backupFolder,
+    openTempFile,
+  });
+  try {
+    return await run({
+      name: connected.name,
+      definition,
+      adapter,
+      backupFolder: openBackupFolder(backupFolderOptions(cluster.backupFolder, log)),
+      format: await formatOfSystem(definition),
+      encryptor: await loadEncryptor(),
+      encryption: cluster.encryption,
+      decryption: cluster.decryption,
+    });
+  } finally {
+    await adapter.close();
+  }
+}
+
+/**
+ * Returns the format of a system's backups, or a placeholder that throws if the system stores none in a backup folder.
+ */
+async function formatOfSystem({ title, format }: SystemDefinition): Promise<SnapshotFormat> {
+  if (format !== undefined) return format.load();
+  return {
+    id: 'none',
+    title,
+    checker: () => {
+      throw coreErrors.unsupported({
+        message: `Backups of ${title} are stored on the platform, not in a backup folder.`,
+      });
+    },
+  };
+}
+
+/**
+ * Opens the stored bytes that a reference points to.
+ *
+ * @throws `core.unknownBackup`, `config.unreadable`, `core.unsupported` for a backup on the platform
+ */
+export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource> {
+  if (ref.kind === 'file') return openFileSource(ref.path);
+  if (ref.kind === 'hosted') {
+    throw coreErrors.unsupported({
+      message: `The backup ${ref.id} is stored on the platform and can't be read from here.`,
+      next: 'Restore it on the platform, or download it to the backup folder if the platform allows it.',
+    });
+  }
+  const backupFolder = await openFolderOrCopies(ref.backupFolder, log);
+  const backup = await backupFolder.get(ref.id);
+  if (backup === undefined) {
+    throw coreErrors.unknownBackup({
+      message: `There is no backup ${ref.id} in the backup folder ${ref.backupFolder}.`,
+    });
+  }
+  const { file, bytes } = backup.manifest;
+  const copy = isMissingOrDamaged(backup) ? await findCopy(backup, log) : undefined;
+  if (copy === undefined)
+    return { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
+  log.warn(
+    `${file} is missing or damaged in the backup folder. Using its copy at ${locationText(copy.at)}.`,
+  );
+  return {
+    name: file,
+    size: bytes,
+    backup,
+    open: copy.open,
+    copy: copy.at,
+  };
+}
+
+/** As `openSource`, but a file in a backup folder is treated as that backup even if it is opened by its path. */
+export async function openSourceWithManifest(ref: SourceRef, log: Log): Promise<StoredSource> {
+  const stored = await openSource(ref, log);
+  if (ref.kind !== 'file') return stored;
+  const manifest = await readManifestOfFile(ref.path);
+  return manifest === undefined
+    ? stored
+    : { ...stored, backup: { manifest, path: ref.path, state: 'present' } };
+}
+
+/** Opens any file as a source. */
+export async function openFileSource(path: string): Promise<StoredSource> {
+  if (path === STDIN) return stdinSource();
+  let size: number;
+  try {
+    const info = await withFileTimeout(path, () => stat(path));
+    if (!info.isFile()) throw new Error('Not a regular file.');
+    size = info.size;
+  } catch (cause) {
+    throw configErrors.unreadable({ message: `The file ${path} can't be read.`, cause });
+  }
+  async function* read() {
+    yield* enforceMinimumRate<Buffer>(
+      path,
+      createReadStream(path, { highWaterMark: READ_CHUNK_BYTES }),
+    );
+  }
+  const manifest = await readManifestOfFile(path);
+  return {
+    name: basename(path),
+    size,
+    manifest: manifest?.bytes === size ? manifest : undefined,
+    open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),
+  };
+}
+
+/**
+ * Returns the format of a source. The manifest decides; without one, the bytes, then the file name, then the `system`
+ * parameter.
+ */
+export async function formatOfSource(
+  source: StoredSource,
+  system = defaultFormatId,
+): Promise<SnapshotFormat> {
+  const stated = source.backup?.manifest.format;
+  if (stated !== undefined) return formatById(stated);
+  return autoDetectingFormat(await formatById(formatOfFile(source.name) ?? system));
+}

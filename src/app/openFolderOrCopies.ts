@@ -1,0 +1,125 @@
+import type { Readable } from 'node:stream';
+import { copyFolders } from '../core/copies/copyNames';
+import { throwIfCancelled, toErrorInfo } from '../core/errors';
+import type { ErrorInfo } from '../core/errors';
+import type { Backup } from '../core/model';
+import { isRemote, joinAddress, locationText } from '../core/copies/copyAddress';
+import type { CopyStore, Log, BackupFolder } from '../core/ports';
+import { openCopiesAsBackupFolder, listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
+import { openCopies } from '../backupFolder/copies/openCopies';
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import { openKnownBackupFolders } from './state/knownBackupFolders';
+import { userFolders } from './environment/userFolders';
+import { backupFolderOptions } from './backupFolderOptions';
+import { readCopyContents, withCopyTimeouts } from '../backupFolder/copies/timeouts';
+
+/** Opens a location of copies, with this user's list of known backup folders. */
+export function openCopyLocation(to: string): Promise<CopyStore> {
+  return openCopies(to, openKnownBackupFolders(userFolders(process.env).state));
+}
+
+/** Opens a backup folder, or a location of copies as a read-only backup folder. */
+export async function openFolderOrCopies(location: string, log: Log): Promise<BackupFolder> {
+  if (!isRemote(location)) return openBackupFolder(backupFolderOptions(location, log));
+  return openCopiesAsBackupFolder(await openCopyLocation(location), location, log);
+}
+
+/** Whether a backup's file in the backup folder is known to be missing or damaged. */
+export function isMissingOrDamaged({ state, manifest }: Backup): boolean {
+  return state === 'missing' || manifest.verification?.result === 'damaged';
+}
+
+/** A copy to read a backup from, and its location. */
+export interface FoundCopy {
+  at: string;
+  open: () => Promise<Readable>;
+}
+
+/**
+ * Finds a copy of a backup whose file is missing or damaged. A copy with an unreadable manifest counts too, because its
+ * bytes are compared with the checksum in the backup folder.
+ *
+ * @returns undefined if no copy exists or can be reached; the reason is logged
+ */
+export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | undefined> {
+  const { signal } = new AbortController();
+  const { id, cluster, file, bytes, sha256, copies = [] } = backup.manifest;
+  const folders = copyFolders(cluster, [backup]);
+  for (const { at } of copies) {
+    try {
+      const store = await openCopyLocation(at);
+      const listed = await listCopies(withCopyTimeouts(store, locationText(at)), {
+        address: at,
+        folders,
+        file,
+        signal,
+      });
+      const found =
+        listed.copies.find(({ backup: copy }) => {
+          const { id: copyId, sha256: checksums } = copy.manifest;
+          return copyId === id && checksums.stored === sha256.stored && !isMissingOrDamaged(copy);
+        }) ?? listed.unreadable.find((copy) => copy.bytes === bytes);
+      if (found !== undefined) {
+        const { name } = found;
+        return { at, open: () => readCopyContents(store, { name, bytes }, joinAddress(at, name)) };
+      }
+      store.close();
+      log.warn(`The copy of ${file} at ${locationText(at)} no longer exists, or is damaged.`);
+    } catch (error) {
+      const { message, code } = toErrorInfo(error);
+      log.warn(`The copy of ${file} can't be used: ${message} [${code}]`);
+    }
+  }
+  return undefined;
+}
+
+/**
+ * Checks whether a location has a copy of a backup.
+ *
+ * @param backup if undefined, only checks that the location can be listed
+ * @returns an error if the copy exists but can't be read
+ * @throws if the location can't be listed, so that the state of its copies is unknown
+ */
+export async function copyStatusAt(
+  to: string,
+  cluster: string,
+  backup: Backup | undefined,
+  signal: AbortSignal,
+): Promise<'present' | 'missing' | ErrorInfo> {
+  const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));
+  try {
+    if (backup === undefined) {
+      await store.list(cluster, signal);
+      return 'missing';
+    }
+    const { id, file } = backup.manifest;
+    const folders = copyFolders(cluster, [backup]);
+    const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
+    if (copies.some((copy) => copy.backup.manifest.id === id && !isMissingOrDamaged(copy.backup)))
+      return 'present';
+    return unreadable[0]?.error ?? 'missing';
+  } finally {
+    store.close();
+  }
+}
+
+/** The timeout for each location in a search that the user did not ask for. */
+const SEARCH_TIMEOUT_SECONDS = 10;
+
+/** Returns why a location can't list a cluster's files within the timeout, or undefined if it can. */
+export async function findListingProblem(
+  to: string,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const timeout = AbortSignal.timeout(SEARCH_TIMEOUT_SECONDS * 1000);
+  try {
+    await copyStatusAt(to, cluster, undefined, AbortSignal.any([signal, timeout]));
+    return undefined;
+  } catch (error) {
+    throwIfCancelled(signal);
+    return timeout.aborted
+      ? `it did not respond within ${SEARCH_TIMEOUT_SECONDS} seconds. To wait longer, run "cluster-backup list --at ADDRESS".`
+      : `it can't be listed. ${toErrorInfo(error).message}`;
+  }
+}

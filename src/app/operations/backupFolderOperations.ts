@@ -1,0 +1,206 @@
+import { join } from 'node:path';
+import { createHash } from 'node:crypto';
+import { importFile } from '../../core/operations/backup/importFile';
+import type { ImportOptions } from '../../core/operations/backup/importFile';
+import type { StoredSource } from '../../core/operations/storedSource';
+import { runWithLock } from '../../core/operations/optionalWrite';
+import { clusterOfFolder } from '../../core/util/paths';
+import type { RunContext } from '../../core/ports';
+import { formatOfFile } from '../../systems/formats';
+import { systemById } from '../../systems/registry';
+import { backupFolderError, backupFolderErrors } from '../../backupFolder/errors';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { isPlainName, MANIFEST_SUFFIX } from '../../backupFolder/names';
+import { rm, open, rename } from '../../backupFolder/fs/retryingFs';
+import { exists } from '../../backupFolder/writer';
+import {
+  loadEncryptor,
+  openFileSource,
+  formatOfSource,
+  openSource,
+} from '../createClusterDependencies';
+import type { Runtime, ActivityParams } from './runtime';
+import { isBackupWithGenericEnding, backupFolderOptions } from '../backupFolderOptions';
+import { throwIfCancelled } from '../../core/errors';
+import type { Backup } from '../../core/model';
+import { verifyErrors } from '../../core/operations/verify/verifySource';
+
+type BackupFolderParams = ActivityParams & { backupFolder: string };
+
+/** A cluster that has its backups in a backup folder. */
+interface OwningCluster {
+  name: string;
+  system: string;
+}
+
+/** Operations on the files of a backup folder, of any format. */
+export function createBackupFolderOperations({ record }: Runtime) {
+  return {
+    /** Imports files that were put into a backup folder by hand, and cleans up after crashed writers. */
+    async cleanUpBackupFolder(
+      params: { backupFolder: string; clusters: OwningCluster[] },
+      context: RunContext,
+    ) {
+      const { backupFolder: folder, clusters } = params;
+      const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
+      const removed = await backupFolder.cleanUp();
+      const adopted: string[] = [];
+      for (const unmanaged of await backupFolder.findUnmanagedFiles()) {
+        const only = clusters.length === 1 ? clusters[0] : undefined;
+        // A file that belongs to no known cluster is left alone.
+        const owner =
+          unmanaged.cluster === undefined ? only : clusterOfFolder(clusters, unmanaged.cluster);
+        if (owner === undefined) continue;
+        const definition = systemById(owner.system);
+        if (definition === undefined) continue;
+        // A file with a generic name is imported only if its content is a backup.
+        const hasKnownEnding = formatOfFile(unmanaged.path) !== undefined;
+        if (!hasKnownEnding && !(await isBackupWithGenericEnding(unmanaged.path, definition)))
+          continue;
+        const source = await openFileSource(unmanaged.path);
+        const importOptions = {
+          ...(await importOptionsOf(source, owner)),
+          previous: unmanaged.previous,
+        };
+        const { manifest } = await record(
+          { kind: 'adopt', cluster: owner.name, subject: source.name },
+          context,
+          (c) => importFile(source, unmanaged.path, backupFolder, importOptions, c),
+          (backup) => backup.manifest.id,
+        );
+        // A file that was only touched keeps its ID, and is not reported as imported.
+        if (manifest.id !== unmanaged.previous?.id) adopted.push(unmanaged.path);
+      }
+      return { adopted, removed };
+    },
+
+    /**
+     * Copies a file into the backup folder and reads it. It becomes a backup of the cluster, even if it is damaged.
+     *
+     * @throws `vault.exists`, `vault.locked`
+     */
+    async importFile(
+      params: BackupFolderParams & { cluster: OwningCluster; path: string },
+      context: RunContext,
+    ) {
+      const { activityId, backupFolder: folder, cluster, path } = params;
+      const { name } = cluster;
+      const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
+      const source = await openFileSource(path);
+      if (!isPlainName(source.name)) {
+        const message = `${JSON.stringify(source.name)} can't be used as a file name in a backup folder.`;
+        throw backupFolderErrors.badRequest({ message, next: 'Rename the file first.' });
+      }
+      const target = join(backupFolder.location, name, source.name);
+      const copyAndImport = async (c: RunContext) => {
+        try {
+          if (await exists(target)) {
+            const message = `The backup folder of "${name}" already has a file ${source.name}.`;
+            const next = 'If this is a different backup, rename the file first.';
+            throw backupFolderErrors.exists({ message, next });
+          }
+          await copyAtomically(source, target, c);
+          const copied = await openFileSource(target);
+          const importing = importFile(
+            copied,
+            target,
+            backupFolder,
+            await importOptionsOf(copied, cluster),
+            c,
+          );
+          return await importing.catch(async (error: unknown) => {
+            if (!(await exists(target + MANIFEST_SUFFIX))) await rm(target, { force: true });
+            throw error;
+          });
+        } catch (error) {
+          throw backupFolderError(error, `Copying ${path} into the backup folder`, target, 'write');
+        }
+      };
+      // Without the lock, the partial copy would be deleted as the leftover of a crash.
+      const run = async (c: RunContext) =>
+        runWithLock(await backupFolder.lock(name, 'adopt'), c, copyAndImport);
+      const about = { kind: 'adopt', id: activityId, cluster: name, subject: source.name } as const;
+      return record(about, context, run, ({ manifest }) => manifest.id);
+    },
+
+    /** Copies a backup's file out of the backup folder, as it is stored. */
+    async exportBackup(
+      params: BackupFolderParams & { id: string; to: string },
+      context: RunContext,
+    ) {
+      const { activityId, backupFolder: folder, id, to } = params;
+      const stored = await openSource({ kind: 'backup', backupFolder: folder, id }, context.log);
+      const { backup } = stored;
+      if (backup === undefined) return;
+      const { cluster, file: subject } = backup.manifest;
+      const run = (c: RunContext) => exportVerified({ ...stored, backup }, to, c);
+      await record({ kind: 'export', id: activityId, cluster, subject }, context, run, () => id);
+    },
+  };
+}
+
+/** Returns the options for importing a file as a backup of this cluster. */
+async function importOptionsOf(
+  source: StoredSource,
+  { name, system }: OwningCluster,
+): Promise<ImportOptions> {
+  return {
+    system,
+    cluster: name,
+    format: await formatOfSource(source, systemById(system)?.format?.id),
+    encryptor: await loadEncryptor(),
+  };
+}
+
+/**
+ * Copies a backup's file as it is stored, and verifies it against the manifest.
+ *
+ * @throws `verify.storedHash` if the bytes don't match; no file is left behind
+ */
+async function exportVerified(
+  source: StoredSource & { backup: Backup },
+  to: string,
+  context: RunContext,
+): Promise<void> {
+  const { file, sha256 } = source.backup.manifest;
+  await copyAtomically(source, to, context, (stored) => {
+    if (stored === sha256.stored) return;
+    throw verifyErrors.storedHash({
+      message: `The SHA-256 of ${file} does not match its manifest. Nothing was copied.`,
+    });
+  });
+}
+
+/**
+ * Copies stored bytes to a partial file, syncs it and renames it. Only the owner can read it.
+ *
+ * @param check receives the SHA-256 before the rename; if it throws, no file is left behind
+ */
+async function copyAtomically(
+  source: StoredSource,
+  to: string,
+  context: RunContext,
+  check: (sha256: string) => void = () => undefined,
+): Promise<void> {
+  const partial = `${to}.partial`;
+  const target = await open(partial, 'w', 0o600);
+  const hash = createHash('sha256');
+  let done = 0;
+  try {
+    for await (const chunk of (await source.open()) as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(context.signal);
+      hash.update(chunk);
+      await target.writeFile(chunk);
+      done += chunk.length;
+      context.progress({ phase: 'Copying', done, total: source.size, unit: 'bytes' });
+    }
+    check(hash.digest('hex'));
+    await target.sync();
+    await target.close();
+    await rename(partial, to);
+  } catch (error) {
+    await target.close().catch(() => undefined);
+    await rm(partial, { force: true });
+    throw error;
+  }
+}

@@ -1,0 +1,236 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname, join, resolve } from 'node:path';
+import { coreErrors } from '../core/errors';
+import { manifestSchema } from '../core/manifest';
+import type { Backup, Manifest } from '../core/model';
+import type { Clock, Log, BackupFolder } from '../core/ports';
+import { backupFolderError, backupFolderErrors } from './errors';
+import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
+import { lockCluster } from './locks/clusterLock';
+import {
+  keepUnknownFields,
+  replaceManifest,
+  type StoredManifest,
+  type BackupFolderProblem,
+} from './manifestFile';
+import { ManifestReader } from './manifestReader';
+import { BackupFolderIdentity, type KnownBackupFolders } from './backupFolderIdentity';
+import { STALE_MS } from './locks/heartbeat';
+import { withManifestLock, ownerFileState } from './locks/ownerFile';
+import { writeLastScheduled, readLastScheduled } from './lastSchedule';
+import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
+import { readIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
+import { readBackupFile } from './reader';
+import { cleanUpBackupFolder } from './crashCleanup';
+import { deleteFile, removeBackup } from './remove';
+import { listClusterFolders, findAtLastLocation, scanBackupFolder, type FoundBackup } from './scan';
+import { importUnmanagedFile, findUnmanagedFiles } from './unmanagedFiles';
+import { FolderWatch } from './watch';
+import { FolderWriter } from './writer';
+import { withFileTimeout } from './fs/smallFile';
+
+export type { BackupFolderProblem } from './manifestFile';
+
+/** Backup folders are opened often and briefly, so the manifest cache and the logged warnings are shared. */
+const reader = new ManifestReader();
+const loggedWarnings = new Set<string>();
+
+/** Enough for many backups on a slow network share. */
+const LISTING_TIMEOUT_MS = 600_000;
+
+export interface BackupFolderOptions {
+  /** The backup folder. It is created with the first backup. */
+  folder: string;
+  clock: Clock;
+  log?: Log;
+  /** Distinguishes an unmounted share from an empty backup folder. Without it, there is no such check. */
+  known?: KnownBackupFolders;
+  /** The endings of files to import, with the dot. `''` matches names without an ending. */
+  endings?: readonly string[];
+  /** How long a file must be unchanged before it is imported. */
+  settleMs?: number;
+  /** A process without a heartbeat for this long counts as dead. At least 2000. */
+  staleMs?: number;
+  /** How often to poll, for file systems that send no change events. */
+  pollMs?: number;
+  debounceMs?: number;
+  /** Called before each step of a change. For tests that kill the process at that step. */
+  onStep?: StepHook;
+}
+
+export interface LocalBackupFolder extends BackupFolder {
+  /** Manifests that the last `list()` found and could not use: damaged, or of a newer version. */
+  problems(): readonly BackupFolderProblem[];
+  /**
+   * Starts a backup folder in this folder, or accepts the one that is there. This is the answer to `vault.notMounted`.
+   */
+  begin(): Promise<void>;
+  watch(listener: (isUnlisted: boolean) => void): FolderWatch;
+}
+
+/**
+ * Opens a folder as a backup folder: `<folder>/<cluster>/<file>`, with `<file>.manifest.json` next to each file.
+ * Several processes may use one folder at once, also over a network share.
+ */
+export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolder {
+  const root = resolve(options.folder);
+  const { clock, log, onStep: step = () => undefined } = options;
+  const {
+    endings = ['.snap', '.snap.gpg'],
+    settleMs = 2_000,
+    staleMs = STALE_MS,
+    pollMs = 5_000,
+    debounceMs = 150,
+  } = options;
+  const identity = new BackupFolderIdentity(root, options.known);
+  let problems: BackupFolderProblem[] = [];
+
+  /** @param isStrict throws if a cluster's folder can't be read, because the requested backup may be in it */
+  async function listFound(cluster?: string, isStrict = true): Promise<FoundBackup[]> {
+    if (cluster !== undefined) assertValidClusterName(cluster);
+    const isRemembered = await identity.isRemembered();
+    const folder = join(root, cluster ?? '');
+    const scanAll = async () =>
+      scanBackupFolder(
+        root,
+        cluster ? [cluster] : await listClusterFolders(root),
+        reader,
+        isStrict,
+      );
+    const scanned = await withFileTimeout(folder, scanAll, LISTING_TIMEOUT_MS).catch(
+      (error: unknown) => {
+        throw backupFolderError(error, 'Listing the backup folder', folder, 'read');
+      },
+    );
+    const others = problems.filter(
+      ({ path }) => cluster !== undefined && dirname(path) !== join(root, cluster),
+    );
+    problems = [...others, ...scanned.problems];
+    for (const { path, error } of scanned.problems) {
+      // Unreadable folders are reported by the caller that lists all backups.
+      if (!path.endsWith(MANIFEST_SUFFIX)) continue;
+      if (!loggedWarnings.has(path + error.code)) log?.warn(`${error.message} ${error.next}`);
+      loggedWarnings.add(path + error.code);
+    }
+    if (scanned.found.length > 0 && !isRemembered) await identity.remember();
+    return scanned.found;
+  }
+
+  function clusterFolder(cluster: string): string {
+    assertValidClusterName(cluster);
+    return join(root, cluster);
+  }
+
+  async function find(id: string): Promise<FoundBackup | undefined> {
+    const cached = await findAtLastLocation(root, id, reader);
+    return cached ?? (await listFound()).find(({ backup }) => backup.manifest.id === id);
+  }
+
+  async function findOrThrow(id: string): Promise<FoundBackup> {
+    const found = await find(id);
+    if (found) return found;
+    throw coreErrors.unknownBackup({
+      message: `There is no backup ${id} in the backup folder ${root}.`,
+    });
+  }
+
+  /** Reads the current manifest. Call it while no other process can change the manifest. */
+  async function readCurrentManifest({ backup }: FoundBackup): Promise<StoredManifest> {
+    const { cluster, file, id } = backup.manifest;
+    const now = await reader.readForUpdate(root, cluster, file + MANIFEST_SUFFIX);
+    const isBeingDeleted = (await ownerFileState(backup.path + DELETING_SUFFIX)) === 'alive';
+    if (now && 'manifest' in now && now.manifest.id === id && !isBeingDeleted) return now;
+    throw coreErrors.unknownBackup({ message: `The backup ${backup.path} no longer exists.` });
+  }
+
+  async function update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup> {
+    const found = await findOrThrow(id);
+    const { path, state } = found.backup;
+    try {
+      return await withManifestLock(path, async () => {
+        const now = await readCurrentManifest(found);
+        const changed = manifestSchema.safeParse(change(structuredClone(now.manifest)));
+        if (!changed.success || changed.data.id !== id || changed.data.file !== now.manifest.file) {
+          const reason = changed.error?.message ?? 'its id or file changed';
+          throw backupFolderErrors.badRequest({
+            message: `The new manifest of ${id} is not valid: ${reason}`,
+          });
+        }
+        await replaceManifest(path, keepUnknownFields(now.raw, now.manifest, changed.data), step);
+        return { path, state, manifest: changed.data };
+      });
+    } catch (error) {
+      throw backupFolderError(error, 'Changing the manifest', path + MANIFEST_SUFFIX, 'write');
+    }
+  }
+
+  return {
+    location: root,
+    id: () => identity.read(),
+    problems: () => problems,
+    list: async (cluster) =>
+      (await listFound(cluster, cluster !== undefined)).map(({ backup }) => backup),
+    get: async (id) => (await find(id))?.backup,
+    begin: () => identity.begin(),
+    create: async (name) => {
+      await identity.assertMounted();
+      return FolderWriter.open(root, name, step, () => identity.remember());
+    },
+    read: async (backup) => readBackupFile(backupPath(root, backup.manifest)),
+    update,
+    remove: async (id, discard = deleteFile, shouldDelete) => {
+      const found = await findOrThrow(id);
+      const { path } = found.backup;
+      // Uses the current state on the disk: a file that was truncated meanwhile is damaged.
+      const isStillDeletable = async () => {
+        const { manifest } = await readCurrentManifest(found);
+        const now = await findAtLastLocation(root, id, reader);
+        return shouldDelete?.(now?.backup.manifest ?? manifest) !== false;
+      };
+      try {
+        await removeBackup(path, discard, step, isStillDeletable);
+      } catch (error) {
+        throw backupFolderError(error, 'Deleting the backup', path, 'write');
+      }
+      // Without a backup, nobody can open the index.
+      await removeUnusedIndex(dirname(path)).catch(() => undefined);
+    },
+    lock: async (cluster, purpose, kind, to) => {
+      assertValidClusterName(cluster);
+      await identity.assertMounted();
+      const folder = join(root, cluster);
+      return lockCluster({ folder, cluster, purpose, clock, staleMs, kind, to });
+    },
+    assertWritable: async () => {
+      await identity.assertMounted();
+      await assertFolderWritable(root);
+    },
+    readLastScheduled: async (cluster) => readLastScheduled(clusterFolder(cluster)),
+    writeLastScheduled: async (cluster, last) => writeLastScheduled(clusterFolder(cluster), last),
+    index: {
+      read: async (cluster) => readIndexFile(clusterFolder(cluster)),
+      write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
+    },
+    findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
+    importFile: (path, manifest, former) =>
+      importUnmanagedFile(root, resolve(path), manifest, step, former),
+    cleanUp: async (only) => {
+      try {
+        await identity.assertMounted();
+        await mkdir(root, { recursive: true, mode: FOLDER_MODE });
+        const clusters = await listClusterFolders(root);
+        const selected = clusters.filter((cluster) => only === undefined || cluster === only);
+        const done = await cleanUpBackupFolder(root, selected, staleMs);
+        for (const line of done) log?.info(`Backup folder ${root}: ${line}`);
+        return done;
+      } catch (error) {
+        throw backupFolderError(error, 'Cleaning up the backup folder', root, 'write');
+      }
+    },
+    watch: (listener) =>
+      new FolderWatch(
+        { root, debounceMs, pollMs, settleMs, assertCreatable: () => identity.assertMounted() },
+        listener,
+      ),
+  };
+}

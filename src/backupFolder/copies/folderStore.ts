@@ -1,0 +1,148 @@
+import { mkdir, readdir, stat } from 'node:fs/promises';
+import { dirname, join, relative, resolve, sep } from 'node:path';
+import { throwIfCancelled } from '../../core/errors';
+import type { CopyStore } from '../../core/ports';
+import { errnoOf, unlessMissing, backupFolderError, backupFolderErrors } from '../errors';
+import { FOLDER_MODE, openNewFile, renameSynced, syncFolder, writeNewFile } from '../fs/files';
+import { STALE_MS } from '../locks/heartbeat';
+import { lockCluster } from '../locks/clusterLock';
+import { BackupFolderIdentity } from '../backupFolderIdentity';
+import type { KnownBackupFolders } from '../backupFolderIdentity';
+import { PARTIAL_SUFFIX, TEMP_SUFFIX } from '../names';
+import { open, rename, rm } from '../fs/retryingFs';
+import { newOwner } from '../locks/processOwner';
+import { cleanUpBackupFolder } from '../crashCleanup';
+import { copyErrors } from './errors';
+import { FileList } from './fileList';
+import { verifyByReadingBack, readVerifiedChunks } from './verifiedReads';
+
+const CHUNK_BYTES = 1 << 18;
+
+/** Stores copies in a local folder or a mounted share. It has the layout of a backup folder, and can be used as one. */
+export function openFolderStore(folder: string, known?: KnownBackupFolders): CopyStore {
+  const root = resolve(folder);
+  const identity = new BackupFolderIdentity(root, known);
+  const pathOf = (name: string): string => {
+    const path = resolve(root, name);
+    if (path.startsWith(root + sep)) return path;
+    throw backupFolderErrors.outside({ message: `${JSON.stringify(name)} is outside of ${root}.` });
+  };
+  const createParentFolder = async (path: string): Promise<void> => {
+    await identity.assertMounted();
+    await mkdir(dirname(path), { recursive: true, mode: FOLDER_MODE });
+  };
+  const store: CopyStore = {
+    async lock(cluster) {
+      await identity.assertMounted();
+      const clock = { now: () => new Date() };
+      const lockRequest = { folder: pathOf(cluster), cluster, purpose: 'copy', clock };
+      const lock = await lockCluster({ ...lockRequest, staleMs: STALE_MS, kind: 'copy' });
+      try {
+        await cleanUpBackupFolder(root, [cluster], STALE_MS);
+      } catch (error) {
+        await lock.release();
+        throw backupFolderError(error, 'Cleaning up after a copy', lockRequest.folder, 'write');
+      }
+      return lock;
+    },
+
+    async list(inner, signal) {
+      await identity.assertMounted();
+      const found = new FileList(root);
+      const walk = async (at: string): Promise<void> => {
+        const listing = readdir(at, { withFileTypes: true });
+        const entries = (await unlessMissing(listing, 'Listing copies', at)) ?? [];
+        const above = at === root ? '' : `${relative(root, at).replaceAll(sep, '/')}/`;
+        for (const entry of entries) {
+          throwIfCancelled(signal);
+          const path = join(at, entry.name);
+          if (entry.isDirectory()) await walk(path);
+          else if (entry.isFile() && !/^\.|\.(partial|tmp)$/.test(entry.name)) {
+            const file = await unlessMissing(stat(path), 'Listing copies', path);
+            if (file !== undefined) found.add(above + entry.name, file.size);
+          }
+        }
+      };
+      await walk(inner === '' ? root : pathOf(inner));
+      return found.files;
+    },
+
+    async put(name, file, { signal, progress }) {
+      const path = pathOf(name);
+      const partial = path + PARTIAL_SUFFIX;
+      try {
+        await createParentFolder(path);
+        await rm(partial, { force: true });
+        const target = await openNewFile(partial);
+        try {
+          let done = 0;
+          for await (const chunk of readVerifiedChunks(file, CHUNK_BYTES, { signal })) {
+            await target.appendFile(chunk);
+            done += chunk.length;
+            progress({ phase: `Copying to ${root}`, done, total: file.bytes, unit: 'bytes' });
+          }
+          await target.sync();
+        } finally {
+          await target.close();
+        }
+        const check = await verifyByReadingBack(store, name + PARTIAL_SUFFIX, file, root, {
+          signal,
+          progress,
+        });
+        await rename(partial, path);
+        await syncFolder(dirname(path));
+        await identity.remember();
+        return check;
+      } catch (error) {
+        await rm(partial, { force: true }).catch(() => undefined);
+        throw backupFolderError(error, 'Copying the backup', path, 'write');
+      }
+    },
+
+    async write(name, text) {
+      const path = pathOf(name);
+      try {
+        await createParentFolder(path);
+        // Named like a backup folder's temporary files, so that the same cleanup deletes it.
+        const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
+        await writeNewFile(temp, text);
+        await renameSynced(temp, path);
+      } catch (error) {
+        throw backupFolderError(error, 'Copying the manifest', path, 'write');
+      }
+    },
+
+    async move(from, to) {
+      const path = pathOf(to);
+      try {
+        await createParentFolder(path);
+        await renameSynced(pathOf(from), path);
+      } catch (error) {
+        throw backupFolderError(error, 'Moving the copy', path, 'write');
+      }
+    },
+
+    async read(name) {
+      const path = pathOf(name);
+      await identity.assertMounted();
+      try {
+        return (await open(path, 'r')).createReadStream({ highWaterMark: CHUNK_BYTES });
+      } catch (cause) {
+        if (errnoOf(cause) !== 'ENOENT')
+          throw backupFolderError(cause, 'Reading the copy', path, 'read');
+        throw copyErrors.notThere({ message: `${path} does not exist.`, cause });
+      }
+    },
+
+    async remove(name) {
+      const path = pathOf(name);
+      await identity.assertMounted();
+      await rm(path, { force: true }).catch((error: unknown) => {
+        throw backupFolderError(error, 'Deleting the copy', path, 'write');
+      });
+    },
+
+    close: () => undefined,
+  };
+  return store;
+}

@@ -1,0 +1,108 @@
+import { join } from 'node:path';
+import { CLUSTER_NAME_PATTERN, labelForFileName } from '../core/model';
+import type { Manifest } from '../core/model';
+import { isPartialScope } from '../core/policy/policyBackup';
+import type { BackupFolder } from '../core/ports';
+import { backupFolderErrors } from './errors';
+
+/** The manifest next to each backup. */
+export const MANIFEST_SUFFIX = '.manifest.json';
+/** A backup that is being written. */
+export const PARTIAL_SUFFIX = '.partial';
+/** The owner file that exists while a manifest is replaced. */
+export const UPDATING_SUFFIX = '.updating';
+/** The owner file that exists from the first step of a deletion to the last. */
+export const DELETING_SUFFIX = '.deleting';
+/** A manifest that has not been renamed yet. */
+export const TEMP_SUFFIX = '.tmp';
+/** A dead process's owner file that is being removed. */
+export const DEAD_SUFFIX = '.dead';
+/** A cluster's lock: a folder whose time is the heartbeat, and a file that names the holder. */
+export const LOCK = '.lock';
+export const LOCK_HOLDER = '.lock.json';
+/** A separate lock for verification, so that a slow one blocks no other work. */
+export const CHECK_LOCK = '.verify.lock';
+export const CHECK_LOCK_HOLDER = '.verify.lock.json';
+/** The prefix of the locks for copying. Each target location has its own. */
+export const COPY_LOCK = '.copy.lock';
+
+/** The file in a backup folder's root that contains its ID. */
+export const IDENTITY_FILE = '.vault.json';
+/** Records the last scheduled time that got its backup. */
+export const LAST_SCHEDULED_FILE = '.schedule.json';
+/** The index of a cluster's backups. */
+export const INDEX_FILE = '.notes';
+
+const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
+const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
+
+export type BackupName = Parameters<BackupFolder['create']>[0];
+
+/**
+ * Returns `<cluster>-<UTC yyyymmddThhmmssZ>[-<label>]-<last 6 of the ULID>.snap[.gpg]`, which is unique, descriptive
+ * and sorts by time.
+ *
+ * @throws `vault.badRequest` if a part is not valid in a file name
+ */
+export function backupFileName({ id, cluster, created, label, ending }: BackupName): string {
+  assertValidClusterName(cluster);
+  if (!ULID.test(id)) throw backupFolderErrors.badRequest({ message: `"${id}" is not a ULID.` });
+  if (!ENDING.test(ending)) {
+    throw backupFolderErrors.badRequest({ message: `"${ending}" is not a file ending.` });
+  }
+  const time = created
+    .toISOString()
+    .replace(/\.\d+Z$/, 'Z')
+    .replace(/[-:]/g, '');
+  const parts = [cluster, time, labelForFileName(label), id.slice(-6).toLowerCase()];
+  return parts.filter((part) => part !== '').join('-') + ending;
+}
+
+/**
+ * Marks the name of a safety, partial or incomplete backup: `….safety.snap`, `….part.swarm.tar`,
+ * `….incomplete.swarm.tar`. Someone who restores by hand sees only file names.
+ */
+export function markedFileName(
+  file: string,
+  ending: string,
+  { origin, scope, incomplete }: Pick<Manifest, 'origin' | 'scope' | 'incomplete'>,
+): string {
+  const mark =
+    (origin.kind === 'safety' && 'safety') ||
+    (isPartialScope(scope) && 'part') ||
+    (incomplete !== undefined && 'incomplete');
+  return mark === false ? file : `${file.slice(0, -ending.length)}.${mark}${ending}`;
+}
+
+const GENERATED_NAME = /-\d{8}T\d{6}Z-(.+-)?[0-9a-hjkmnp-tv-z]{6}\./;
+
+/** Whether `backupFileName` generated this name. Such a file is written only once. */
+export function isGeneratedName(file: string): boolean {
+  return GENERATED_NAME.test(file);
+}
+
+/** @throws `vault.badRequest` for a name that cannot be a folder of the backup folder */
+export function assertValidClusterName(cluster: string): void {
+  if (CLUSTER_NAME_PATTERN.test(cluster)) return;
+  throw backupFolderErrors.badRequest({
+    message: `"${cluster}" can't be used as the name of a cluster.`,
+  });
+}
+
+/** Whether a name has no path, is not hidden, and has no character that is special on any system. */
+export function isPlainName(file: string): boolean {
+  // eslint-disable-next-line no-control-regex -- exactly these must not be in a name
+  return file !== '' && !file.startsWith('.') && !/[/\\:*?"<>|\u0000-\u001f]/.test(file);
+}
+
+/**
+ * Returns the path of a backup's file, which is never outside its cluster's folder.
+ *
+ * @throws `vault.outside` if the manifest's names would lead out of the backup folder
+ */
+export function backupPath(root: string, { cluster, file }: { cluster: string; file: string }) {
+  if (CLUSTER_NAME_PATTERN.test(cluster) && isPlainName(file)) return join(root, cluster, file);
+  throw backupFolderErrors.outside({
+    message: `The manifest of "${cluster}" refers to the file "${file}" outside the backup folder.`,
+  });
+}

@@ -1,0 +1,55 @@
+import { constants } from 'node:fs';
+import { open } from './fs/retryingFs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { errnoOf } from './errors';
+import { LAST_SCHEDULED_FILE } from './names';
+import { newOwner, ownerHasEnded, ownerSchema } from './locks/processOwner';
+import { readSmallText } from './fs/smallFile';
+
+const KINDS = ['agent', 'editor', 'once'] as const;
+/** What runs the schedules of a cluster; `once` is `agent --once`. */
+export type RunnerKind = (typeof KINDS)[number];
+
+const runnerRecordSchema = ownerSchema.extend({ at: z.iso.datetime() });
+/** A record is renewed once a minute. The rest allows for clock differences. */
+const RUNNER_STALE_MS = 5 * 60_000;
+
+// All releases ignore files whose names start like this.
+const pathOf = (folder: string, kind: RunnerKind) => join(folder, `${LAST_SCHEDULED_FILE}.${kind}`);
+
+/** Records that this process runs a cluster's schedules. Creates no folder: the share may not be mounted. */
+export async function recordRunner(folder: string, kind: RunnerKind, now: Date): Promise<void> {
+  const { O_WRONLY, O_CREAT, O_NOFOLLOW, O_NONBLOCK } = constants;
+  const flags = O_WRONLY | O_CREAT | O_NOFOLLOW | O_NONBLOCK;
+  const file = await open(pathOf(folder, kind), flags, 0o600);
+  try {
+    // In place and at a fixed length: after a rename, every watcher would list the backup folder again.
+    await file.writeFile(JSON.stringify({ ...newOwner(), at: now }).padEnd(1024));
+  } finally {
+    await file.close();
+  }
+}
+
+/**
+ * Returns the processes that have run the schedules of the cluster in this folder, newest first. Throws if a record
+ * can't be read.
+ */
+export async function readRunners(folder: string, now: Date) {
+  const found = [];
+  for (const kind of KINDS) {
+    try {
+      const record = runnerRecordSchema.parse(
+        JSON.parse(await readSmallText(pathOf(folder, kind))),
+      );
+      const at = Date.parse(record.at);
+      const isRunning =
+        kind !== 'once' && now.getTime() - at < RUNNER_STALE_MS && !ownerHasEnded(record);
+      found.push({ kind, host: record.host, at, isRunning });
+    } catch (error) {
+      // A full disk or a crash leaves an empty record.
+      if (errnoOf(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;
+    }
+  }
+  return found.sort((a, b) => b.at - a.at);
+}

@@ -1,0 +1,206 @@
+import type { Dirent, Stats } from 'node:fs';
+import { lstat, opendir, readdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
+import { storedSizeError } from '../core/operations/verify/verifySource';
+import { VERSION } from '../core/version';
+import { errnoOf, unlessMissing, backupFolderError } from './errors';
+import { mapLimited } from './fs/files';
+import { ownerFileState } from './locks/ownerFile';
+import { backupFolderProblem, type BackupFolderProblem } from './manifestFile';
+import {
+  backupFileOf,
+  type CachedManifest,
+  type FileStamp,
+  type ManifestReader,
+} from './manifestReader';
+import { DELETING_SUFFIX, isGeneratedName, MANIFEST_SUFFIX } from './names';
+import { FileLimitError } from './fs/smallFile';
+
+const PARALLEL_READS = 32;
+const MAX_FILES_PER_CLUSTER = 2_000_000;
+
+export interface FoundBackup {
+  backup: Backup;
+  /** `manifest.created` as a number. */
+  time: number;
+}
+
+export interface ScanResult {
+  /** Newest first. */
+  found: FoundBackup[];
+  problems: BackupFolderProblem[];
+}
+
+/** Lists a folder. A missing folder is empty. */
+export async function readFolder(folder: string): Promise<Dirent[]> {
+  return (
+    (await unlessMissing(
+      readdir(folder, { withFileTypes: true }),
+      'Listing the backup folder',
+      folder,
+    )) ?? []
+  );
+}
+
+/** Maps each name in a cluster's folder to whether it is a regular file. It reads in batches, to stop at the limit. */
+async function readClusterFolder(folder: string): Promise<Map<string, boolean>> {
+  const entries = new Map<string, boolean>();
+  try {
+    for await (const entry of await opendir(folder, { bufferSize: 512 })) {
+      entries.set(entry.name, entry.isFile());
+      if (entries.size > MAX_FILES_PER_CLUSTER)
+        throw new FileLimitError('size', 'has more than 2,000,000 files');
+    }
+    return entries;
+  } catch (error) {
+    if (errnoOf(error) === 'ENOENT') return new Map();
+    throw backupFolderError(error, 'Listing the backup folder', folder, 'read');
+  }
+}
+
+/** Lists the clusters that have a subfolder of the backup folder. Links are ignored. */
+export async function listClusterFolders(root: string): Promise<string[]> {
+  const entries = await readFolder(root);
+  return entries
+    .filter((entry) => entry.isDirectory() && CLUSTER_NAME_PATTERN.test(entry.name))
+    .map((entry) => entry.name);
+}
+
+/**
+ * Reads all manifests of the given clusters.
+ *
+ * @param isStrict throws if a folder can't be read, instead of returning it as a problem
+ */
+export async function scanBackupFolder(
+  root: string,
+  clusters: readonly string[],
+  reader: ManifestReader,
+  isStrict: boolean,
+): Promise<ScanResult> {
+  const scans = await mapLimited(clusters, 4, (cluster) =>
+    scanCluster(root, cluster, reader).catch((error: unknown): ScanResult => {
+      if (isStrict) throw error;
+      return { found: [], problems: [backupFolderProblem(join(root, cluster), error)] };
+    }),
+  );
+  const found = scans.flatMap((one) => one.found);
+  found.sort((a, b) => b.time - a.time || (idOf(a) < idOf(b) ? 1 : -1));
+  return { found, problems: scans.flatMap((one) => one.problems) };
+}
+
+async function scanCluster(
+  root: string,
+  cluster: string,
+  reader: ManifestReader,
+): Promise<ScanResult> {
+  const entries = await readClusterFolder(join(root, cluster));
+  // A Mac leaves a file `._NAME` next to each file on a share.
+  const names = [...entries.keys()].filter(
+    (name) => name.endsWith(MANIFEST_SUFFIX) && !name.startsWith('._'),
+  );
+  const result: ScanResult = { found: [], problems: [] };
+  await mapLimited(names, PARALLEL_READS, async (name) => {
+    const reading = await reader.read(root, cluster, name, entries.get(name));
+    if (reading === undefined) return;
+    const file = backupFileOf(name);
+    const path = join(root, cluster, file);
+    try {
+      const facts = entries.get(file) === true ? await statRegularFile(path) : undefined;
+      const isBeingDeleted = entries.has(file + DELETING_SUFFIX) && !('error' in reading);
+      if (isBeingDeleted && (await isDeleted(path, facts !== undefined))) return;
+      if ('error' in reading) result.problems.push(reading);
+      else result.found.push(toFoundBackup(root, reading, facts));
+    } catch (error) {
+      // One unreadable file must not hide the others.
+      result.problems.push(backupFolderProblem(path + MANIFEST_SUFFIX, error));
+    }
+  });
+  reader.keepOnly(root, cluster, names);
+  return result;
+}
+
+const idOf = ({ backup }: FoundBackup): string => backup.manifest.id;
+
+/**
+ * Reads a backup again from its last known path, which avoids scanning the whole backup folder. Returns undefined if it
+ * is no longer there, or was never read.
+ */
+export async function findAtLastLocation(
+  root: string,
+  id: string,
+  reader: ManifestReader,
+): Promise<FoundBackup | undefined> {
+  const location = reader.lastLocationOf(root, id);
+  if (location === undefined) return undefined;
+  const reading = await reader.read(root, location.cluster, location.name);
+  if (reading === undefined || 'error' in reading || reading.manifest.id !== id) return undefined;
+  const path = join(root, location.cluster, reading.manifest.file);
+  const [folder, file] = await Promise.all([lstatIfExists(dirname(path)), statRegularFile(path)]);
+  if (folder?.isDirectory() !== true) return undefined;
+  const ownerState = await ownerFileState(path + DELETING_SUFFIX);
+  if (ownerState === 'alive' || (ownerState === 'dead' && file === undefined)) return undefined;
+  return toFoundBackup(root, reading, file);
+}
+
+/** @param file undefined if the file is missing */
+function toFoundBackup(
+  root: string,
+  { manifest, time }: CachedManifest,
+  file: FileStamp | undefined,
+): FoundBackup {
+  const path = join(root, manifest.cluster, manifest.file);
+  if (file === undefined) return { time, backup: { manifest, path, state: 'missing' } };
+  return {
+    time,
+    backup: { manifest: withCurrentVerification(manifest, file), path, state: 'present' },
+  };
+}
+
+/**
+ * Whether an imported file was overwritten since its import, for example by a program that writes the same name every
+ * night. Its manifest then describes the old content.
+ */
+export function isOverwritten(manifest: Manifest, { mtimeMs, size }: FileStamp): boolean {
+  const { origin, file, finished, bytes, encryption, verification } = manifest;
+  if (origin.kind !== 'adopted' || isGeneratedName(file)) return false;
+  if (Math.floor(mtimeMs) > Date.parse(finished)) return true;
+  // Some programs set the file's time back. For an encrypted file, damage can't be distinguished from new content.
+  const differs = size !== bytes || verification?.code?.startsWith('verify.') === true;
+  return differs && encryption.kind === 'none';
+}
+
+/** Adjusts a manifest's verification result if the file has changed since it was verified. */
+function withCurrentVerification(manifest: Manifest, file: FileStamp): Manifest {
+  const { size, ctimeMs } = file;
+  if (isOverwritten(manifest, file)) {
+    const { verification: _, ...unverified } = manifest;
+    return unverified;
+  }
+  if (size === manifest.bytes || manifest.verification?.result === 'damaged') return manifest;
+  const { code, message } = storedSizeError(manifest.file, size, manifest.bytes);
+  const at = new Date(ctimeMs).toISOString();
+  return {
+    ...manifest,
+    verification: { at, by: VERSION, result: 'damaged', of: 'stored', code, message },
+  };
+}
+
+/** Returns undefined unless the path is a regular file. */
+async function statRegularFile(path: string): Promise<Stats | undefined> {
+  const stat = await lstatIfExists(path);
+  return stat?.isFile() === true ? stat : undefined;
+}
+
+/** Returns the stats of a path without following a link, or undefined if it does not exist. */
+export function lstatIfExists(path: string): Promise<Stats | undefined> {
+  return unlessMissing(lstat(path), 'Looking for the backup', path);
+}
+
+/**
+ * A backup is hidden while it is being deleted. It reappears if the deletion was interrupted before the file was
+ * deleted.
+ */
+async function isDeleted(path: string, present: boolean): Promise<boolean> {
+  return !present || (await ownerFileState(path + DELETING_SUFFIX)) === 'alive';
+}

@@ -1,0 +1,200 @@
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import type { WriteStream } from 'node:fs';
+import { lstat, type FileHandle } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { finished } from 'node:stream/promises';
+import { succeeds } from '../core/util/catchErrors';
+import { rename, rm } from './fs/retryingFs';
+import { manifestSchema } from '../core/manifest';
+import type { Backup } from '../core/model';
+import { AS_STORED } from '../core/ports';
+import type { BackupFolderWriter } from '../core/ports';
+import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
+import { makeFolder, openNewFile, syncFolder, type StepHook } from './fs/files';
+import { prepareManifest, type PreparedManifest } from './manifestFile';
+import { withManifestLock } from './locks/ownerFile';
+import {
+  backupFileName,
+  MANIFEST_SUFFIX,
+  markedFileName,
+  PARTIAL_SUFFIX,
+  type BackupName,
+} from './names';
+
+/** How far the source may be ahead of the disk, so that they don't wait for each other. */
+const MAX_QUEUED_BYTES = 1024 * 1024;
+
+/** The partial files that this process is writing. The crash cleanup skips them, even without a lock. */
+export const activePartials = new Set<string>();
+
+type CommitManifest = Parameters<BackupFolderWriter['commit']>[0];
+
+/** Writes one backup under a temporary name. See `BackupFolderWriter`. */
+export class FolderWriter implements BackupFolderWriter {
+  private readonly hash = createHash('sha256');
+  private bytes = 0;
+  private readonly stream: WriteStream;
+  private state: 'open' | 'committed' | 'aborted' = 'open';
+  private renamed = false;
+
+  private constructor(
+    public file: string,
+    private path: string,
+    private readonly ending: string,
+    private readonly partial: string,
+    private readonly handle: FileHandle,
+    private readonly step: StepHook,
+    private readonly onCommitted: () => Promise<void>,
+  ) {
+    // The file stays open after the last write, for the sync.
+    this.stream = handle.createWriteStream({ highWaterMark: MAX_QUEUED_BYTES, autoClose: false });
+    // The next `write` or `commit` throws the error.
+    this.stream.on('error', () => undefined);
+  }
+
+  /** @param onCommitted called when the backup is complete; never fails */
+  static async open(
+    root: string,
+    name: BackupName,
+    step: StepHook,
+    onCommitted: () => Promise<void>,
+  ): Promise<FolderWriter> {
+    const file = backupFileName(name);
+    const folder = join(root, name.cluster);
+    const path = join(folder, file);
+    try {
+      await makeClusterFolder(folder);
+      if (await exists(path)) {
+        throw backupFolderErrors.exists({ message: `The backup ${path} already exists.` });
+      }
+      await step('create:partial');
+      const partial = path + PARTIAL_SUFFIX;
+      const handle = await openNewFile(partial);
+      activePartials.add(partial);
+      return new FolderWriter(file, path, name.ending, partial, handle, step, onCommitted);
+    } catch (error) {
+      throw backupFolderError(error, 'Starting the backup', path, 'write');
+    }
+  }
+
+  async write(chunk: Uint8Array): Promise<void> {
+    this.assertOpen();
+    try {
+      await this.step('write');
+      if (this.stream.errored !== null) throw this.stream.errored;
+      this.hash.update(chunk);
+      this.bytes += chunk.length;
+      if (!this.stream.write(chunk)) await once(this.stream, 'drain');
+    } catch (error) {
+      throw backupFolderError(error, 'Writing the backup', this.path, 'write');
+    }
+  }
+
+  async commit(manifest: CommitManifest): Promise<Backup> {
+    this.assertOpen();
+    try {
+      await finished(this.stream.end());
+      await this.step('commit:sync');
+      await this.handle.sync();
+      await this.close();
+      this.file = markedFileName(this.file, this.ending, manifest);
+      this.path = join(dirname(this.path), this.file);
+      const { data, raw } = this.fullManifest(manifest);
+      await withManifestLock(this.path, async () => {
+        const prepared = await prepareManifest(this.path, raw, this.step);
+        await this.renameIntoPlace(prepared);
+      });
+      this.state = 'committed';
+      activePartials.delete(this.partial);
+      await this.onCommitted();
+      return { manifest: data, path: this.path, state: 'present' };
+    } catch (error) {
+      await this.abort();
+      throw backupFolderError(error, 'Completing the backup', this.path, 'write');
+    }
+  }
+
+  async abort(): Promise<void> {
+    if (this.state !== 'open') return;
+    this.state = 'aborted';
+    await this.close().catch(() => undefined);
+    activePartials.delete(this.partial);
+    await rm(this.partial, { force: true }).catch(() => undefined);
+    if (!this.renamed) return;
+    // Deletes only the files that this writer created.
+    await rm(this.path + MANIFEST_SUFFIX, { force: true }).catch(() => undefined);
+    await rm(this.path, { force: true }).catch(() => undefined);
+  }
+
+  private async renameIntoPlace(prepared: PreparedManifest): Promise<void> {
+    try {
+      await this.step('commit:rename');
+      await this.renameFile();
+      this.renamed = true;
+      await this.step('commit:renamed');
+      await syncFolder(dirname(this.path));
+      await prepared.commit();
+      await this.step('commit:done');
+    } catch (error) {
+      await prepared.discard().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  private async renameFile(): Promise<void> {
+    try {
+      await rename(this.partial, this.path);
+    } catch (cause) {
+      if (errnoOf(cause) !== 'ENOENT') throw cause;
+      throw backupFolderErrors.writerGone({
+        message: `The unfinished backup ${this.partial} was deleted while it was being written.`,
+        cause,
+      });
+    }
+  }
+
+  private fullManifest(manifest: CommitManifest) {
+    const stored = this.hash.digest('hex');
+    const { content } = manifest.sha256;
+    const raw = {
+      ...manifest,
+      file: this.file,
+      bytes: this.bytes,
+      sha256: {
+        ...manifest.sha256,
+        ...(content === AS_STORED && { content: stored }),
+        stored,
+      },
+    };
+    const parsed = manifestSchema.safeParse(raw);
+    if (parsed.success) return { data: parsed.data, raw };
+    throw backupFolderErrors.badRequest({
+      message: `The manifest of ${this.file} is not valid: ${parsed.error.message}`,
+    });
+  }
+
+  private async close(): Promise<void> {
+    // A handle does not close while a stream uses it.
+    this.stream.destroy();
+    await this.handle.close();
+  }
+
+  private assertOpen(): void {
+    if (this.state === 'open') return;
+    throw backupFolderErrors.writerGone({
+      message: `The backup ${this.path} is already ${this.state}.`,
+    });
+  }
+}
+
+/** Creates the folder of a cluster. A link with that name is rejected. */
+export async function makeClusterFolder(folder: string): Promise<void> {
+  await makeFolder(folder);
+  if ((await lstat(folder)).isDirectory()) return;
+  throw backupFolderErrors.outside({
+    message: `${folder} is a link. Links are not allowed in a backup folder.`,
+  });
+}
+
+export const exists = (path: string): Promise<boolean> => succeeds(lstat(path));

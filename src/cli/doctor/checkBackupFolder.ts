@@ -1,0 +1,83 @@
+import { statfs } from 'node:fs/promises';
+import { defined } from '../../core/util/defined';
+import type { ClusterConfig } from '../../core/config/parse';
+import { toErrorInfo } from '../../core/errors';
+import type { Backup } from '../../core/model';
+import { bytesText, counted } from '../../text/figures';
+import type { Check } from './check';
+import type { Cli } from '../cli';
+import { containerBackupFolderWarning } from './containerBackupFolder';
+
+/** Checks that a backup folder can be read and written, and has free space. */
+export async function checkBackupFolder(
+  cli: Cli,
+  folder: string,
+  clusters: readonly ClusterConfig[],
+): Promise<Check[]> {
+  const checks: Check[] = [];
+  const containerWarnings = await Promise.all(
+    clusters.map((one) => containerBackupFolderWarning(cli.terminal, one)),
+  );
+  for (const one of containerWarnings.filter((found) => found !== undefined).slice(0, 1)) {
+    checks.push({ of: folder, what: 'vault', state: 'warning', ...one });
+  }
+  try {
+    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
+    const backups = await backupFolder.list();
+    checks.push(await checkFreeSpace(folder, backups));
+    await backupFolder.assertWritable();
+    const missing = backups.filter(({ state }) => state === 'missing').length;
+    const problems = backupFolder.problems();
+    const facts = [
+      counted(backups.length, 'backup'),
+      ...(missing === 0 ? [] : [`${missing} with a missing file`]),
+      ...(problems.length === 0 ? [] : [`${problems.length} more that can't be read`]),
+    ];
+    const next =
+      problems[0]?.error.next ??
+      (missing === 0
+        ? undefined
+        : 'Restore the missing files, or delete these backups from the list. To see them, run "cluster-backup list".');
+    checks.push({
+      of: folder,
+      what: 'vault',
+      state: next === undefined ? 'ok' : 'warning',
+      message: [
+        `${facts.join(', ')}.`,
+        ...problems.slice(0, 1).map(({ error }) => error.message),
+      ].join(' '),
+      ...defined({ next }),
+    });
+  } catch (error) {
+    const { message, next } = toErrorInfo(error);
+    checks.push({ of: folder, what: 'vault', state: 'bad', message, next });
+  }
+  return checks;
+}
+
+/** Checks that the disk has room for one more backup of each cluster. */
+async function checkFreeSpace(folder: string, backups: readonly Backup[]): Promise<Check> {
+  const newestSizes = new Map<string, number>();
+  for (const { manifest } of backups) {
+    if (!newestSizes.has(manifest.cluster)) newestSizes.set(manifest.cluster, manifest.bytes);
+  }
+  const neededBytes = [...newestSizes.values()].reduce((sum, bytes) => sum + bytes, 0);
+  const disk = await statfs(folder).catch(() => undefined);
+  const check = { of: folder, what: 'space' as const };
+  if (disk === undefined || disk.blocks === 0) {
+    const reason = disk
+      ? 'the share does not report its size'
+      : "the folder does not exist yet or can't be read";
+    return {
+      ...check,
+      state: 'warning',
+      message: `The free space is not known, because ${reason}.`,
+    };
+  }
+  const freeBytes = disk.bavail * disk.bsize;
+  const message = `The disk has ${bytesText(freeBytes)} left, and the next backups need about ${bytesText(neededBytes)}.`;
+  if (freeBytes > neededBytes) return { ...check, state: 'ok', message, freeBytes };
+  const next =
+    'Free up space there, or keep fewer backups ("policy") and run "cluster-backup prune --all".';
+  return { ...check, state: 'bad', message, next, freeBytes };
+}

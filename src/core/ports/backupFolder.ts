@@ -1,0 +1,126 @@
+import type { Readable } from 'node:stream';
+import type { ErrorInfo } from '../errors';
+import type { Backup, Manifest } from '../model';
+
+/** The manifest that a writer is given. The backup folder adds the file name, size and stored checksum. */
+export type NewManifest = Omit<Manifest, 'bytes' | 'file' | 'sha256'> & {
+  /** `asStored`: nothing was encrypted, so the content has the checksum of the stored file. */
+  sha256: { content?: string | undefined };
+};
+
+/** Stands for the content's checksum if the content is stored unchanged. */
+export const AS_STORED = 'asStored';
+
+/** A backup being written. Nothing of it is visible until `commit` has returned. */
+export interface BackupFolderWriter {
+  /** The name of the file. `commit` may add the kind of backup to it. */
+  readonly file: string;
+  /** Appends, and resolves when the bytes are accepted (back-pressure). Don't change the chunk afterwards. */
+  write(chunk: Uint8Array): Promise<void>;
+  /**
+   * Syncs and renames the file, then writes the manifest: last, so that a crash leaves no half backup.
+   * The backup folder fills in `bytes` and `sha256.stored`, which it counted itself.
+   */
+  commit(manifest: NewManifest): Promise<Backup>;
+  /** Removes what was written. Safe after a failure at any point. */
+  abort(): Promise<void>;
+}
+
+export interface BackupFolderLock {
+  /** Aborted if the lock is lost, e.g. when another process took it while the machine was suspended. */
+  readonly signal: AbortSignal;
+  release(): Promise<void>;
+}
+
+/** A backup that is not listed because its manifest can't be read, and why. */
+export interface BackupFolderProblem {
+  /** The absolute path of the manifest. For copies, the address of the backup's file. */
+  path: string;
+  error: ErrorInfo;
+}
+
+export interface BackupFolder {
+  /** Absolute folder, for people. */
+  readonly location: string;
+  /**
+   * Returns the backup folder's unique ID, which does not depend on where it is mounted. Undefined if it is not known
+   * now.
+   */
+  id?(): Promise<string | undefined>;
+  /**
+   * Lists backups, newest first. All callers share the returned objects, which can't be changed. A backup whose file
+   * has the wrong size is damaged, whatever its last verification found.
+   */
+  list(cluster?: string): Promise<Backup[]>;
+  /** Backups that the last `list()` found and could not read. */
+  problems(): readonly BackupFolderProblem[];
+  get(id: string): Promise<Backup | undefined>;
+  create(options: {
+    id: string;
+    cluster: string;
+    created: Date;
+    label?: string | undefined;
+    ending: string;
+  }): Promise<BackupFolderWriter>;
+  read(backup: Backup): Promise<Readable>;
+  update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup>;
+  /**
+   * @param discard disposes of a file, e.g. into the system's trash. Default: delete
+   * @param shouldRemove called with the current manifest while no other process can change it; false keeps the backup
+   */
+  remove(
+    id: string,
+    discard?: (path: string) => Promise<void>,
+    shouldRemove?: (manifest: Manifest) => boolean,
+  ): Promise<void>;
+  /**
+   * Allows one writer per cluster. Throws `vault.locked` with the lock's owner and start time.
+   *
+   * @param kind `check` and `copy` are separate locks for verifying and copying; no kind blocks another
+   * @param to with `copy`: the copy location, each of which has its own lock
+   */
+  lock(
+    cluster: string,
+    purpose: string,
+    kind?: 'work' | 'check' | 'copy',
+    to?: string,
+  ): Promise<BackupFolderLock>;
+  /**
+   * Writes nothing.
+   * @throws if the backup folder can't be written now: `vault.diskFull`, `vault.notWritable` …
+   */
+  assertWritable(): Promise<void>;
+  /** Returns the last scheduled time that got a backup, even if that backup was deleted since. Undefined if unknown. */
+  readLastScheduled(cluster: string): Promise<LastScheduled | undefined>;
+  /** Replaces that record atomically. The caller has the cluster's lock. */
+  writeLastScheduled(cluster: string, lastScheduled: LastScheduled): Promise<void>;
+  /** The file with each cluster's index. Absent at a location for copies. */
+  readonly index?: {
+    read(cluster: string): Promise<Buffer | undefined>;
+    /** Replaces the file atomically. It needs no lock. */
+    write(cluster: string, bytes: Buffer): Promise<void>;
+  };
+  /**
+   * Finds files without a manifest that no process is writing, and imported files that were overwritten, with their
+   * previous manifest. The caller imports them.
+   */
+  findUnmanagedFiles(): Promise<
+    { path: string; cluster: string | undefined; previous?: Manifest }[]
+  >;
+  /**
+   * Writes a manifest next to an unmanaged file.
+   * @param previousId the backup whose manifest is replaced
+   */
+  importFile(path: string, manifest: Omit<Manifest, 'file'>, previousId?: string): Promise<Backup>;
+  /** Removes the leftovers of crashed writers, for one cluster or all, and returns what it removed. */
+  cleanUp(cluster?: string): Promise<string[]>;
+  /** Calls the listener (debounced) when any process changes the folder. */
+  watch(listener: () => void): { dispose(): void };
+}
+
+/** The last scheduled time that got a backup. Times are in milliseconds since 1970. */
+export interface LastScheduled {
+  moment: number;
+  /** When that backup started, by the clock at that time. */
+  at: number;
+}

@@ -1,0 +1,191 @@
+import type { PolicyBackup } from '../policy/policyBackup';
+import type { ScheduleSettings } from '../schedule/scheduledTimes';
+import { scheduledTimesFor } from '../schedule/scheduledTimes';
+import { backupDueOf } from '../schedule/backupDue';
+import { computeLifetimes } from './lifetimes';
+import type { ForecastPeriod, ForecastBackup } from './lifetimes';
+
+import type { FolderRetention } from '../config/policy';
+import { isUsable } from './guards';
+import { olderFirst } from './order';
+import { retentionPolicyOf } from './settings';
+
+/** The size of future backups is the mean of this many recent ones. */
+const SIZE_SAMPLES = 10;
+
+/** An existing or future backup in a backup folder, with its lifetime. */
+export interface FolderForecastBackup extends ForecastBackup {
+  /** An estimate, for a future backup. */
+  bytes: number;
+  pinned: boolean;
+}
+
+/** The estimated size of future backups. */
+export interface SizeEstimate {
+  bytes: number;
+  /** The basis of the mean: the newest usable `scheduled` backups, `all` usable ones, or `none`. */
+  of: 'scheduled' | 'all' | 'none';
+  /** The number of backups in the mean. */
+  count: number;
+}
+
+export interface BackupFolderForecast {
+  /** Oldest first. */
+  backups: FolderForecastBackup[];
+  size: SizeEstimate;
+}
+
+/**
+ * Forecasts a cluster's backups in a backup folder: what `decideRetention` would keep if it ran after every backup. It
+ * assumes that each scheduled backup is made on time and verified as intact, that no manual ones are made, and so that
+ * no guard stops pruning.
+ *
+ * @param backups in any order; those that are deleted immediately get `now` as their `until`
+ * @param until the end of the forecast
+ * @param options `key` is for the jitter, see `backupDueOf`; `keep` overrides the policy's retention
+ */
+export function forecastBackupFolder(
+  policy: FolderRetention & ScheduleSettings,
+  backups: readonly PolicyBackup[],
+  now: Date,
+  until: Date,
+  { key = '', keep = policy }: { key?: string; keep?: FolderRetention | undefined } = {},
+): BackupFolderForecast {
+  const size = estimateBackupSize(backups);
+  const span: ForecastPeriod = { from: now.getTime(), until: until.getTime() };
+  const future = futureBackupTimes(policy, backups, { key, now, until });
+  const counted = [
+    ...backups.filter(isUsable),
+    ...future.map((one) => toFutureBackup(one, size.bytes)),
+  ];
+  counted.sort(olderFirst);
+  const futureIds = new Set(future.map(({ id }) => id));
+  const options = { storage: 'backupFolder', zone: keep.timeZone, isGuarded: true } as const;
+  const entries = counted.map((backup) => ({ ...backup, existing: !futureIds.has(backup.id) }));
+  const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
+  const forecasted = lifetimes.map((one, at): FolderForecastBackup => {
+    const { bytes, pinned, created } = counted[at] as PolicyBackup;
+    const isAhead = one.existing && created > span.from;
+    return { ...one, bytes, pinned, ...(isAhead && withFutureReason(one)) };
+  });
+  const aside = backups.filter((backup) => !isUsable(backup)).map(toUnusableForecastBackup);
+  const all = [...forecasted, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());
+  return { backups: all, size };
+}
+
+/**
+ * Returns the backups of a backup folder's forecast that exist at a time. An existing backup counts even if its date is
+ * later.
+ */
+export function presentInBackupFolder(
+  backups: readonly FolderForecastBackup[],
+  at: Date,
+): FolderForecastBackup[] {
+  return backups.filter(
+    ({ made, until, existing }) => (existing || made <= at) && (until === undefined || at < until),
+  );
+}
+
+/** Returns the estimated total size of the backups at a time. */
+export function storageAt(backups: readonly FolderForecastBackup[], at: Date): number {
+  return presentInBackupFolder(backups, at).reduce((sum, { bytes }) => sum + bytes, 0);
+}
+
+/** Returns the total size at the start of a period, and its peak with the time of that peak. */
+export function storageDuringPeriod(
+  backups: readonly FolderForecastBackup[],
+  { from, until }: { from: Date; until: Date },
+): { now: number; highest: { bytes: number; at: Date } } {
+  const changes: [time: number, bytes: number][] = backups.flatMap(
+    ({ made, existing, until: end, bytes }) => [
+      [existing ? from.getTime() : made.getTime(), bytes] as [number, number],
+      ...(end === undefined ? [] : [[end.getTime(), -bytes] as [number, number]]),
+    ],
+  );
+  // At equal times, deletions come before new backups.
+  changes.sort(([a, plus], [b, minus]) => a - b || plus - minus);
+  const now = storageAt(backups, from);
+  let bytes = 0;
+  let highest = { bytes: now, at: from };
+  for (const [time, change] of changes) {
+    if (time > until.getTime()) break;
+    bytes += change;
+    if (time > from.getTime() && bytes > highest.bytes) highest = { bytes, at: new Date(time) };
+  }
+  return { now, highest };
+}
+
+/** Estimates the size of future backups from the existing ones. */
+export function estimateBackupSize(backups: readonly PolicyBackup[]): SizeEstimate {
+  const usable = backups.filter(isUsable);
+  const scheduled = usable.filter((backup) => backup.scheduled).sort(olderFirst);
+  const samples = scheduled.length > 0 ? scheduled.slice(-SIZE_SAMPLES) : usable;
+  const count = samples.length;
+  if (count === 0) return { bytes: 0, of: 'none', count };
+  const bytes = Math.round(samples.reduce((sum, one) => sum + one.bytes, 0) / count);
+  return { bytes, of: scheduled.length > 0 ? 'scheduled' : 'all', count };
+}
+
+interface FutureBackup {
+  id: string;
+  at: number;
+}
+
+/** Returns the times of future backups: now if one is due, then each scheduled time. */
+function futureBackupTimes(
+  policy: FolderRetention & ScheduleSettings,
+  backups: readonly PolicyBackup[],
+  { key, now, until }: { key: string; now: Date; until: Date },
+): FutureBackup[] {
+  const scheduledTimes = scheduledTimesFor(policy, key);
+  if (scheduledTimes === undefined) return [];
+  const times = backupDueOf(policy, key, backups, now)?.due === true ? [now.getTime()] : [];
+  for (
+    let at = scheduledTimes.after(now.getTime());
+    at <= until.getTime();
+    at = scheduledTimes.after(at)
+  ) {
+    times.push(at);
+  }
+  return times.map((at) => ({ id: `${scheduledTimes.schedule}@${at}`, at }));
+}
+
+function toFutureBackup({ id, at }: FutureBackup, bytes: number): PolicyBackup {
+  const made = { created: at, scheduled: true, pinned: false, missing: false } as const;
+  return { id, ...made, check: 'ok', bytes, alike: '' };
+}
+
+/** A damaged or missing backup is kept until a user deletes it. */
+function toUnusableForecastBackup({
+  id,
+  created,
+  scheduled,
+  pinned,
+  missing,
+  bytes,
+}: PolicyBackup) {
+  const by = missing ? 'missing' : 'damaged';
+  return {
+    id,
+    made: new Date(created),
+    until: undefined,
+    automated: scheduled,
+    existing: true,
+    keptBy: [by],
+    keepReasons: [{ by, until: undefined }],
+    bytes,
+    pinned,
+  };
+}
+
+/** A backup with a future date is kept until that date, in addition to its other reasons. */
+function withFutureReason({
+  keptBy,
+  keepReasons,
+  made,
+}: ForecastBackup): Pick<ForecastBackup, 'keptBy' | 'keepReasons'> {
+  return {
+    keptBy: ['future', ...keptBy],
+    keepReasons: [{ by: 'future', until: made }, ...keepReasons],
+  };
+}

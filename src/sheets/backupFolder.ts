@@ -1,0 +1,48 @@
+import type { ErrorInfo } from '../core/errors';
+import type { SystemDefinition } from '../core/ports';
+import type { ClusterEntry } from '../app/clusterEntry';
+
+/** Returns the terms for a system's files in the backup folder, or undefined if the system stores none there. */
+export function backupFolderLabels({
+  format,
+  capabilities: { exports },
+}: Pick<SystemDefinition, 'format' | 'capabilities'>):
+  { title: string; plural: string; heading: string } | undefined {
+  if (format === undefined) return undefined;
+  if (exports === undefined) return { title: 'Backup', plural: 'Backups', heading: 'Backups' };
+  // The system also has backups on its platform, so the heading must name the backup folder.
+  return { ...exports, heading: `${exports.plural} in the Backup Folder` };
+}
+
+/** Returns a row's label for a backup folder that can't be read, and whose contents are therefore unknown. */
+export function backupFolderErrorLabel({ code }: Pick<ErrorInfo, 'code'>): string {
+  return code === 'vault.notMounted' ? 'backup folder not found' : 'backup folder not readable';
+}
+
+type BackupFolderListing = Pick<
+  ClusterEntry,
+  'backups' | 'backupFolderError' | 'backupFolderProblems'
+>;
+
+/**
+ * Whether a cluster may have backups although none is listed, because its backup folder or its manifests can't be read.
+ */
+export function isBackupCountUnknown({
+  backups,
+  backupFolderError,
+  backupFolderProblems,
+}: BackupFolderListing): boolean {
+  return (
+    backups.length === 0 && (backupFolderError !== undefined || backupFolderProblems.length > 0)
+  );
+}
+
+/** Formats the number of a cluster's backups in its backup folder. */
+export function backupCountText(entry: BackupFolderListing): string {
+  return isBackupCountUnknown(entry) ? 'unknown' : String(entry.backups.length);
+}
+
+/** Whether the system's files in the backup folder are backups that can be restored. */
+export function restoresFromBackupFolder({ format, capabilities }: SystemDefinition): boolean {
+  return format !== undefined && capabilities.exports === undefined;
+}

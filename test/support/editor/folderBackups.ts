@@ -1,0 +1,58 @@
+import { mkdir, rename, writeFile } from 'node:fs/promises';
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { ulid } from 'ulid';
+import type { Manifest } from '../../../src/core/model';
+import { IDENTITY_FILE } from '../../../src/backupFolder/names';
+
+/** Options for a small sample backup with a matching manifest, as another program might have written it. */
+export interface SampleBackupOptions {
+  created: Date;
+  origin?: Manifest['origin'];
+  check?: 'ok' | 'damaged';
+  pin?: boolean;
+  label?: string;
+  /** What it lacks. */
+  incomplete?: string[];
+}
+
+/** Writes a sample backup into a cluster's subfolder of a backup folder. */
+export async function writeSampleBackup(
+  backupFolder: string,
+  cluster: string,
+  { created, origin = { kind: 'manual' }, check, pin, label, incomplete }: SampleBackupOptions,
+): Promise<Manifest> {
+  const folder = join(backupFolder, cluster);
+  const id = ulid(created.getTime());
+  const bytes = Buffer.from(`a snapshot made at ${created.toISOString()}`);
+  const sum = createHash('sha256').update(bytes).digest('hex');
+  const at = created.toISOString();
+  const manifest: Manifest = {
+    version: 1,
+    id,
+    cluster,
+    system: { kind: 'consul' },
+    format: 'consul',
+    file: `${id}.snap`,
+    mode: 'consistent',
+    origin,
+    created: at,
+    finished: at,
+    bytes: bytes.length,
+    sha256: { content: sum, stored: sum },
+    encryption: { kind: 'none' },
+    ...(check === undefined ? {} : { verification: { at, by: 'test', result: check } }),
+    ...(pin === true ? { pin } : {}),
+    ...(label === undefined ? {} : { label }),
+    ...(incomplete === undefined ? {} : { incomplete }),
+  };
+  await mkdir(folder, { recursive: true });
+  // All tests use the same backup folder identity. Otherwise a late listing from the previous test would remember the
+  // wrong one.
+  const mark = join(backupFolder, IDENTITY_FILE);
+  await writeFile(`${mark}.new`, JSON.stringify({ version: 1, backupFolder: 'laid-down' }));
+  await rename(`${mark}.new`, mark);
+  await writeFile(join(folder, manifest.file), bytes);
+  await writeFile(join(folder, `${manifest.file}.manifest.json`), JSON.stringify(manifest));
+  return manifest;
+}
