@@ -164,7 +164,7 @@ export interface RestorePlan extends PlannedRestore {
   /** What was chosen when the changes were planned. */
   choices?: RestoreChoices;
   /** Cached reads of the cluster, for planning again soon with other choices. */
-  looks?: CachedReads;
+  cachedReads?: CachedReads;
   /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;
   /** Set if the restore may invalidate the secret in this field, so that the check afterwards needs another one. */

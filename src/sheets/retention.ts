@@ -118,9 +118,9 @@ const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
   scheduled: 'no limit set',
   newestVerified: 'newest intact backup',
   restored: 'last used for a restore',
-  damaged: 'set aside: damaged',
-  missing: 'set aside: its file is missing',
-  future: 'set aside: dated in the future',
+  damaged: 'not counted: damaged',
+  missing: 'not counted: its file is missing',
+  future: 'not counted: dated in the future',
 };
 
 /**

@@ -20,7 +20,7 @@ interface IndexEntry {
   rank: number;
   /** The offset of the slash that ends the folder's name. Negative for an object. */
   slash: number;
-  things: number;
+  objectCount: number;
   size: number;
 }
 
@@ -52,7 +52,7 @@ export function indexedContents<T extends ListedObject>(
         end[slash] = SLASH + 1;
         cursor = index.from(end);
       }
-      lines.push({ rank, slash, things: cursor.rank - rank, size: cursor.sum - sum });
+      lines.push({ rank, slash, objectCount: cursor.rank - rank, size: cursor.sum - sum });
     }
     return lines;
   };
@@ -82,10 +82,10 @@ export function indexedContents<T extends ListedObject>(
   const folder = (path: string, { from, limit, sort, facts }: ContentsListQuery): ContentsPage => {
     const prefix = Buffer.from(path);
     const entry = (line: IndexEntry): ContentsEntry => {
-      const { rank, slash, things, size } = line;
+      const { rank, slash, objectCount, size } = line;
       if (slash < 0) return entryOf(objectAt(line), facts);
       const name = index.at(rank).path.toString('utf8', 0, slash + 1);
-      return { path: name, kind: 'folder', things, size };
+      return { path: name, kind: 'folder', objectCount, size };
     };
     if (sort !== undefined && (sort.by !== 'name' || sort.descending)) {
       const lines = sorted(childrenOf(prefix, prefix, Infinity), sort);

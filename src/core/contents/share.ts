@@ -31,21 +31,21 @@ export async function shareContents(
   folder: string,
   { from = folder, limit, secrets }: ContentsQuery & { secrets: boolean },
   signal: AbortSignal,
-): Promise<{ things: SharedObject[]; next?: string }> {
-  const things: SharedObject[] = [];
+): Promise<{ objects: SharedObject[]; next?: string }> {
+  const objects: SharedObject[] = [];
   for await (const object of contents.walk(from)) {
     throwIfCancelled(signal);
     const { path, kind, size } = object;
     if (!path.startsWith(folder)) break;
-    if (things.length === limit) return { things, next: path };
+    if (objects.length === limit) return { objects, next: path };
     const entry = { path, kind, size };
-    if (size > MAX_SHARED_BYTES) things.push(entry);
+    if (size > MAX_SHARED_BYTES) objects.push(entry);
     else if (!secrets && kind === 'key' && SECRET_NAME.test(path.slice(path.indexOf('/')))) {
-      things.push({ ...entry, text: MASK, masked: true });
+      objects.push({ ...entry, text: MASK, masked: true });
     } else {
       const { bytes, masked } = await object.content(secrets);
       const { form } = formatValue(bytes);
-      things.push({
+      objects.push({
         ...entry,
         ...(form === 'binary'
           ? { base64: bytes.toString('base64') }
@@ -54,5 +54,5 @@ export async function shareContents(
       });
     }
   }
-  return { things };
+  return { objects };
 }

@@ -122,7 +122,7 @@ export interface ItemisedPlan {
   /** The scope of a safety backup that can undo all chosen changes. */
   safety?: BackupScope;
   /** Reads that a plan with other choices can reuse. */
-  looks?: CachedReads;
+  cachedReads?: CachedReads;
 }
 
 /** An adapter of a system that is restored object by object. */
@@ -132,11 +132,14 @@ export interface ItemisedAdapter extends Adapter {
   comparesContent?: true;
   /**
    * @param request `open` returns the backup's plain bytes from the start; destroy a stream that is not read to its
-   *   end. `looks` are the cached reads of an earlier plan, usable while fresh. The plan that is carried out is made
+   *   end. `cachedReads` are the cached reads of an earlier plan, usable while fresh. The plan that is carried out is made
    *   without them
    */
   planChanges(
-    request: ItemisedRequest & { open: () => Promise<Readable>; looks?: CachedReads | undefined },
+    request: ItemisedRequest & {
+      open: () => Promise<Readable>;
+      cachedReads?: CachedReads | undefined;
+    },
     context: RunContext,
   ): Promise<ItemisedPlan>;
   /**

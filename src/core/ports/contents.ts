@@ -79,7 +79,7 @@ export interface ContentsEntry {
   /** The bytes of an object, or of everything below a folder. */
   size?: number;
   /** The number of objects below a folder, at any depth. */
-  things?: number;
+  objectCount?: number;
   /** Part of the content is masked unless secrets are requested. */
   secret?: boolean;
   facts?: Content['facts'];

@@ -68,8 +68,8 @@ export function forecastBackupFolder(
     const isAhead = one.existing && created > span.from;
     return { ...one, bytes, pinned, ...(isAhead && withFutureReason(one)) };
   });
-  const aside = backups.filter((backup) => !isUsable(backup)).map(toUnusableForecastBackup);
-  const all = [...forecasted, ...aside].sort((a, b) => a.made.getTime() - b.made.getTime());
+  const unusable = backups.filter((backup) => !isUsable(backup)).map(toUnusableForecastBackup);
+  const all = [...forecasted, ...unusable].sort((a, b) => a.made.getTime() - b.made.getTime());
   return { backups: all, size };
 }
 

@@ -162,7 +162,7 @@ export async function compareBackup(
 /** Reads an object's text again for a document that VS Code reopens, for example after a window reload. */
 export async function reloadObjectText(
   services: Services,
-  { file, path, secrets }: Extract<DefinitionQuery, { of: 'thing' }>,
+  { file, path, secrets }: Extract<DefinitionQuery, { of: 'object' }>,
 ): Promise<string> {
   if (file === undefined) {
     throw coreErrors.unknownBackup({ message: 'The source of this document no longer exists.' });
@@ -319,10 +319,10 @@ async function exportFolderAsJson(
   folder: string,
 ): Promise<void> {
   const query = { folder, limit: MAX_EXPORTED_OBJECTS, secrets: false };
-  const { things, next } = await withReadProgress(folder, (options) =>
+  const { objects, next } = await withReadProgress(folder, (options) =>
     contents.withSession((session) => client.call('contentsShare', { session, ...query }, options)),
   );
-  const content = `${JSON.stringify({ from: contents.name, things }, null, 2)}\n`;
+  const content = `${JSON.stringify({ from: contents.name, things: objects }, null, 2)}\n`;
   const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
   await vscode.window.showTextDocument(document);
   if (next !== undefined) {
@@ -372,7 +372,7 @@ async function showHistory(
     if (one?.content === undefined)
       return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
     const { text, form } = formatValue(Buffer.from(one.content.bytes));
-    const query = { of: 'thing', path, form, ...defined({ file: fileOf(one.id) }) } as const;
+    const query = { of: 'object', path, form, ...defined({ file: fileOf(one.id) }) } as const;
     return openReadOnlyText(
       `${path} (${shortTimeText(one.created, new Date())})`,
       query,
@@ -414,7 +414,7 @@ async function readObject(
     );
     const { form, text } = formatValue(Buffer.from(bytes));
     const documentQuery = {
-      ...({ of: 'thing', path, form } as const),
+      ...({ of: 'object', path, form } as const),
       ...defined({ file, secrets }),
     };
     const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;

@@ -110,7 +110,7 @@ function documentsOf(tab: vscode.Tab): readonly ComparedDocument[] {
 /** Returns the object that a document shows, and the file of its backup unless it comes from a live cluster. */
 export function locationOf(uri: vscode.Uri): { file?: string | undefined; path?: string } {
   const query = uri.scheme === DEFINITION_SCHEME ? parseDefinitionUri(uri) : undefined;
-  if (query?.of === 'thing') return query;
+  if (query?.of === 'object') return query;
   return query?.of === 'backup' ? { file: query.path, path: query.id } : {};
 }
 

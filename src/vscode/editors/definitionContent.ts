@@ -53,7 +53,7 @@ export async function provideDefinitionText(services: Services, uri: vscode.Uri)
   if (query === undefined) throw sourceGoneError('Cluster Backup did not create this document.');
   if (query.of === 'nothing') return '';
   if (query.of === 'retention' || query.of === 'config') return query.text;
-  if (query.of === 'thing')
+  if (query.of === 'object')
     return (await import('../commands/browseContents')).reloadObjectText(services, query);
   if (query.of === 'backup' || query.of === 'export')
     return (await readBackupText(services, query)).text ?? '';

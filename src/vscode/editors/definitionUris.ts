@@ -13,7 +13,7 @@ const querySchema = z.discriminatedUnion('of', [
   }),
   /** An object in a backup's contents, by its path. */
   z.object({
-    of: z.literal('thing'),
+    of: z.literal('object'),
     /** The backup's file. Missing for an object of a live cluster. */
     file: z.string().optional(),
     path: z.string(),
@@ -53,7 +53,7 @@ export function definitionUri(title: string, query: DefinitionQuery): vscode.Uri
 
 function fileExtensionOf(query: DefinitionQuery): string {
   if (query.of === 'config') return 'jsonc';
-  if (query.of === 'thing') return query.form === 'json' ? 'json' : 'txt';
+  if (query.of === 'object') return query.form === 'json' ? 'json' : 'txt';
   if (query.of === 'prune') return 'txt';
   return 'as' in query && query.as === 'compose' ? 'yaml' : 'json';
 }

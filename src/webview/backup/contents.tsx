@@ -213,7 +213,7 @@ function Cells({
   name: string;
   whole: number;
 }) {
-  const { kind, path, size, things, changed = '', isOpen, facts = {} } = node;
+  const { kind, path, size, objectCount, changed = '', isOpen, facts = {} } = node;
   return useMemo(() => {
     const isFolder = kind === 'folder';
     const more = () => send({ type: isFolder ? 'folderActions' : 'objectActions', on: path });
@@ -229,7 +229,7 @@ function Cells({
             <Icon name={isOpen ? 'chevron-down' : 'chevron-right'} class={isFolder ? '' : 'leaf'} />
             <Icon name={isFolder ? (isOpen ? 'folder-opened' : 'folder') : 'file'} class="muted" />
             <code>{name}</code>
-            {things !== undefined && <small>{counted(things, 'entry', 'entries')}</small>}
+            {objectCount !== undefined && <small>{counted(objectCount, 'entry', 'entries')}</small>}
             {node.secret && <Icon name="lock" class="muted" />}
             <IconButton icon="ellipsis" title={`More for ${name}`} onClick={more} />
           </div>

@@ -160,14 +160,14 @@ export function SearchField(props: FieldProps<string> & { label: string; placeho
 export function Region(props: {
   id: string;
   title: string;
-  aside?: ComponentChildren;
+  subtitle?: ComponentChildren;
   children: ComponentChildren;
 }) {
   return (
     <section id={props.id} aria-labelledby={`${props.id}-title`}>
       <div class="section-head">
         <h2 id={`${props.id}-title`}>{props.title}</h2>
-        {props.aside && <p class="muted">{props.aside}</p>}
+        {props.subtitle && <p class="muted">{props.subtitle}</p>}
       </div>
       {props.children}
     </section>

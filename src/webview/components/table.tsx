@@ -62,7 +62,7 @@ export function TableView({
     </tr>
   );
   return (
-    <Region id={id} title={title} aside={count + truncationNote}>
+    <Region id={id} title={title} subtitle={count + truncationNote}>
       {table.about && <p class="muted lead">{table.about}</p>}
       {(rows.length >= MIN_ROWS_FOR_FILTER || filter !== '') && (
         <SearchField label={`Filter ${title.toLowerCase()}`} value={filter} onChange={setFilter} />

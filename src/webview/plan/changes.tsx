@@ -67,7 +67,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
   ] as const;
   const title = isOver ? 'Result for each object' : 'What happens to each object';
   return (
-    <Region id="changes" title={title} aside={`${objects.statusCountsText(changes)}.`}>
+    <Region id="changes" title={title} subtitle={`${objects.statusCountsText(changes)}.`}>
       <div class="actions" role="group" aria-label="Which objects">
         <SearchField
           label="Filter"

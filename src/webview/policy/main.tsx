@@ -171,7 +171,7 @@ function Form(props: {
       {review?.kind === subject.id ? (
         <Review {...review} title={subject.title} busy={!!busy} />
       ) : (
-        <Region id="policy" title={title} aside={settings && ['Read ', <Age time={at} />]}>
+        <Region id="policy" title={title} subtitle={settings && ['Read ', <Age time={at} />]}>
           <PolicyFields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
           <div class={input ? 'draft changed' : 'draft'} hidden={locked !== undefined}>
             {input &&

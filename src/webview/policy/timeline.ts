@@ -62,7 +62,7 @@ export function lanesOf(
   }
   titles.set('manual', `By hand${kept(policy.manualCount)}`);
   titles.set('pin', 'Pinned, kept permanently');
-  titles.set('aside', 'Set aside: damaged, missing or dated in the future');
+  titles.set('notCounted', 'Not counted: damaged, missing or dated in the future');
   titles.set('none', 'Automatic, kept by no schedule');
   const rules = backups.map(longestKeepingRule).map((rule) => (titles.has(rule) ? rule : 'none'));
   return [...titles].flatMap(([id, title], index) => {
@@ -74,7 +74,7 @@ export function lanesOf(
 
 function longestKeepingRule({ automated, keptBy, keepReasons }: ForecastBackup): string {
   if (keptBy.includes('pin')) return 'pin';
-  if (keptBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'aside';
+  if (keptBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'notCounted';
   if (!automated) return 'manual';
   const rules = keepReasons.filter(({ by }) => keptBy.includes(by));
   const ends = rules.map(({ until }) => until?.getTime() ?? Infinity);

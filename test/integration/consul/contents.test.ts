@@ -106,7 +106,7 @@ describe('The tree of a snapshot and the APIs of its cluster', function () {
       assert.deepEqual(content.facts, omitEmpty(facts), Key);
     }
     const { entries } = contents.list('', { limit: 100 });
-    assert.equal(entries.find(({ path }) => path === 'kv/')?.things, keys.length);
+    assert.equal(entries.find(({ path }) => path === 'kv/')?.objectCount, keys.length);
   });
 
   it('have the same nodes, services and checks', async () => {

@@ -67,7 +67,7 @@ describe('The page of a backup, in a browser', function () {
   it('lists the contents, and opens an object with the keyboard', async () => {
     const { id } = await asked({ folder: '', text: '' });
     const entries = [
-      { path: 'service/', kind: 'folder', things: 1, size: 300 },
+      { path: 'service/', kind: 'folder', objectCount: 1, size: 300 },
       { path: 'swarm', kind: 'swarm', size: 100, secret: true },
     ];
     await page.reply({ type: 'rows', id, rows: { entries, next: 'volume/' } });

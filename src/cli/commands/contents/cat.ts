@@ -43,7 +43,7 @@ export function catCommand(program: Command, withCli: WithCli): void {
         const objects = await readAllPages(async (query) => {
           const request = { session, folder, secrets, ...query };
           const page = await operations.contentsShare(request, cli.context);
-          return { ...page, items: page.things };
+          return { ...page, items: page.objects };
         });
         if (objects.length === 0) throw pathNotFoundError(folder);
         cli.out.document({ source: sourceDocument(source), path: folder, things: objects });

@@ -26,9 +26,13 @@ export function lsCommand(program: Command, withCli: WithCli): void {
       const request = { source: source.ref, decryption, path };
       const entries = await (await cli.operations()).contentsFolder(request, cli.context);
       if (entries.length === 0 && path !== '') throw pathNotFoundError(path);
-      cli.out.document({ source: sourceDocument(source), path, entries });
+      cli.out.document({
+        source: sourceDocument(source),
+        path,
+        entries: entries.map(entryDocument),
+      });
       if (entries.length === 0) cli.out.text(`${source.name} is empty.\n`);
-      const columns = ['Path', 'Kind', 'Holds'].map((title) => ({ title }));
+      const columns = ['Path', 'Kind', 'Contains'].map((title) => ({ title }));
       const rows = entries.map((entry) => ({ cells: entryRow(entry) }));
       const noun = ['entry', 'entries'] as const;
       cli.out.sheet({ tables: [{ id: 'entries', title: '', noun, columns, rows }] });
@@ -36,7 +40,12 @@ export function lsCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-function entryRow({ path, kind, size = 0, things: objectCount }: ContentsEntry): string[] {
+/** Returns an entry with its released member names. */
+function entryDocument({ objectCount, ...entry }: ContentsEntry): object {
+  return { ...entry, things: objectCount };
+}
+
+function entryRow({ path, kind, size = 0, objectCount }: ContentsEntry): string[] {
   return [
     path,
     kind,

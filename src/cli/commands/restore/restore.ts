@@ -193,7 +193,7 @@ async function confirmAndRestore(
     ? await askPlanQuestions(cli, initialPlan, answers, planWith)
     : { plan: initialPlan };
   out.sheet(restoreSheet(plan), services.clock.now());
-  const baseDocument = { ...document, plan };
+  const baseDocument = { ...document, plan: planDocument(plan) };
   if (dryRun || !plan.possible) {
     out.document({ ...baseDocument, restored: false });
     if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
@@ -343,4 +343,11 @@ export function assertRestorePossible(plan: AnyPlan): void {
     message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,
     ...defined({ next }),
   });
+}
+
+/** Returns a plan with its released member names. */
+function planDocument(plan: AnyPlan): object {
+  if (!('cachedReads' in plan)) return plan;
+  const { cachedReads, ...rest } = plan;
+  return { ...rest, looks: cachedReads };
 }

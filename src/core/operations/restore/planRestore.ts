@@ -146,7 +146,11 @@ async function readAndCompare(
       conflictPolicies: systemPlan.conflictPolicies,
       choices: options.choices ?? (systemPlan.changes && {}),
     }),
-    ...defined({ safetyScope: systemPlan.safety, looks: systemPlan.looks, noSafetyBackup }),
+    ...defined({
+      safetyScope: systemPlan.safety,
+      cachedReads: systemPlan.cachedReads,
+      noSafetyBackup,
+    }),
     ...defined({ asksForSecret: systemPlan.asksForSecret }),
     fingerprint,
   };
@@ -241,7 +245,7 @@ async function planBySystem(
   // The contents of a damaged backup can't be trusted, so they are not read.
   if (damaged) return { items: [], changes: [] };
   const open = () => openHead(source, deps, context);
-  return adapter.planChanges({ ...request, open, looks: known?.looks }, context);
+  return adapter.planChanges({ ...request, open, cachedReads: known?.cachedReads }, context);
 }
 
 /** The error for a cluster type that restores only backups on its platform. */

@@ -213,7 +213,7 @@ describe('Browsing a backup', function () {
     const rows = [older, newer].map((backup) => ({ entry: entry(), backup }));
     await vscode.commands.executeCommand(commands.compareBackup, rows[0], rows);
     const texts = [older, newer].map(async ({ path: file }) => {
-      const uri = definitionUri(path, { of: 'thing', path, form: 'text', file });
+      const uri = definitionUri(path, { of: 'object', path, form: 'text', file });
       return (await vscode.workspace.openTextDocument(uri)).getText();
     });
     assert.deepEqual(await Promise.all(texts), [

@@ -121,7 +121,7 @@ describe('The backup editor', () => {
     assert.equal(shown(document).verification.result, 'ok');
     const { entries } = await document.loadRows(TOP);
     assert.deepEqual(
-      entries.map(({ path, things }) => [path, things]),
+      entries.map(({ path, objectCount }) => [path, objectCount]),
       [
         ['kv/app/feature/', 39],
         ['kv/app/config/', 1],

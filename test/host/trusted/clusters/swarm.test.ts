@@ -268,7 +268,10 @@ describe('A swarm in the editor', function () {
       const sort = { by: 'name', descending: false } as const;
       const top = await document.loadRows({ folder: volume, text: '', sort });
       assert.deepEqual(
-        top.entries.map(({ path, kind, things }) => [path.slice(volume.length), things ?? kind]),
+        top.entries.map(({ path, kind, objectCount }) => [
+          path.slice(volume.length),
+          objectCount ?? kind,
+        ]),
         [
           ['logs/', 450],
           ['orders/', 2],

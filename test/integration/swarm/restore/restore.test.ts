@@ -278,21 +278,24 @@ describe('Docker Swarm: a restore', function () {
       const choices = { only, conflict: 'replace' as const };
       const first = await site.plan(backup, target, { choices });
       assert.equal(changeOf(first, 'volume/alpha/lonely').action, 'leave');
-      assert.equal(Object.keys(first.looks ?? {}).length, 1);
+      assert.equal(Object.keys(first.cachedReads ?? {}).length, 1);
       await inVolume(target, 'lonely', 'echo other > file');
       const known = await site.plan(backup, target, { choices, known: first });
       assert.equal(changeOf(known, 'volume/alpha/lonely').action, 'leave');
       const anew = await site.plan(backup, target, { choices });
       assert.equal(changeOf(anew, 'volume/alpha/lonely').action, 'update');
-      const old = Object.entries(first.looks ?? {}).map(([key, look]) => [key, { ...look, at: 0 }]);
-      const late = { ...first, looks: Object.fromEntries(old) as CachedReads };
+      const old = Object.entries(first.cachedReads ?? {}).map(([key, look]) => [
+        key,
+        { ...look, at: 0 },
+      ]);
+      const late = { ...first, cachedReads: Object.fromEntries(old) as CachedReads };
       const again = await site.plan(backup, target, { choices, known: late });
       assert.equal(changeOf(again, 'volume/alpha/lonely').action, 'update');
       // When restoring under a new name, the volume with the old name is not inspected.
       const rename = { 'volume/alpha/lonely': 'elsewhere' };
       const beside = await site.plan(backup, target, { choices: { only, rename } });
       assert.deepEqual(
-        [changeOf(beside, 'volume/alpha/lonely').target, beside.looks],
+        [changeOf(beside, 'volume/alpha/lonely').target, beside.cachedReads],
         ['elsewhere', {}],
       );
     });

@@ -157,7 +157,7 @@ describe('the index of a cluster', () => {
     const session = await operations.contentsOpen(sideOf(backup), context);
     // The index adds each name of a hard-linked file to the size of its folder.
     const comparable = (entries: ContentsEntry[]) =>
-      entries.map((entry) => (entry.kind === 'folder' ? [entry.path, entry.things] : entry));
+      entries.map((entry) => (entry.kind === 'folder' ? [entry.path, entry.objectCount] : entry));
     for (const paths = ['']; paths.length > 0;) {
       const path = paths.pop() ?? '';
       const { entries } = await operations.contentsList({ session, path, limit: 99 }, context);

@@ -116,7 +116,7 @@ describe('the table of the index', () => {
       )
       .with(backupOn(2), listingOf([['a/f', '']]));
     assert.deepEqual(table.tree('day 1').list('a', { limit: 9 }).entries, [
-      { path: 'a/b/', kind: 'folder', things: 2, size: 0 },
+      { path: 'a/b/', kind: 'folder', objectCount: 2, size: 0 },
       { path: 'a/e', kind: 'key', size: 2 ** 33, secret: true },
     ]);
   });

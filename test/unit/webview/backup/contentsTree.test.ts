@@ -3,7 +3,7 @@ import { sortRows } from '../../../../src/core/sheet';
 import type { Cell } from '../../../../src/core/sheet';
 import { ContentsTree } from '../../../../src/webview/backup/contentsTree';
 
-const folder = (path: string) => ({ path, kind: 'folder', things: 2, size: 10 });
+const folder = (path: string) => ({ path, kind: 'folder', objectCount: 2, size: 10 });
 const thing = (path: string) => ({ path, kind: 'key', size: 5 });
 
 const sort = { by: 'size', descending: true } as const;

@@ -121,23 +121,23 @@ export async function planChanges(
   const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
   const records = new VolumeRecords(swarm.state);
   const planned = buildPlan(source, live, request, records, helpers, context);
-  const { changes, input, looks } = await planned.finally(() => helpers.close());
+  const { changes, input, cachedReads } = await planned.finally(() => helpers.close());
   const items = [
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...lostTimeNotices(changes, source.contents),
   ];
-  return { items, changes, safety: safetyBackupScope(changes, input), looks };
+  return { items, changes, safety: safetyBackupScope(changes, input), cachedReads };
 }
 
 /** Plans in two steps, so that only images and volumes that affect the plan are inspected. */
 async function buildPlan(
   source: RestoreSource,
   live: LiveTarget,
-  { choices, payloads, open, looks: previousLooks }: Request,
+  { choices, payloads, open, cachedReads: previousReads }: Request,
   records: VolumeRecords,
   helpers: RunHelpers,
   context: RunContext,
-): Promise<{ changes: PlannedChange[]; input: PlanInput; looks: CachedReads }> {
+): Promise<{ changes: PlannedChange[]; input: PlanInput; cachedReads: CachedReads }> {
   let input: PlanInput = {
     source,
     target: live.target,
@@ -146,8 +146,12 @@ async function buildPlan(
     payloads,
   };
   const first = withNamedVolumes(input, assumeUnnamedVolumesUnchanged(input));
-  const comparison = { source, open, live, choices, records, helpers, looks: previousLooks };
-  const { states: contents, looks } = await compareVolumes(planObjects(first), comparison, context);
+  const comparison = { source, open, live, choices, records, helpers, cachedReads: previousReads };
+  const { states: contents, cachedReads } = await compareVolumes(
+    planObjects(first),
+    comparison,
+    context,
+  );
   input = withNamedVolumes(input, contents);
   const second = planObjects({ ...input, facts: { ...input.facts, contents } });
   const definitions = new Map(source.definitions.map((one) => [one.id, one]));
@@ -167,7 +171,7 @@ async function buildPlan(
     files: await compareMountedFiles(input, live, helpers, context),
   };
   const finalInput = { ...input, facts };
-  return { changes: planObjects(finalInput), input: finalInput, looks };
+  return { changes: planObjects(finalInput), input: finalInput, cachedReads };
 }
 
 /** Returns the input with names for the unnamed volumes that need one, given these content states. */

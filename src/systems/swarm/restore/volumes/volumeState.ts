@@ -107,13 +107,13 @@ interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   open: () => Promise<Readable>;
   records: VolumeRecords;
   helpers: RunHelpers;
-  looks?: CachedReads | undefined;
+  cachedReads?: CachedReads | undefined;
 }
 
 /** The state of each volume by its ID on the target, and the comparisons that can be reused. */
 export interface VolumeComparison {
   states: Map<string, VolumeState>;
-  looks: CachedReads;
+  cachedReads: CachedReads;
 }
 
 /**
@@ -121,15 +121,15 @@ export interface VolumeComparison {
  * the limit: `all` reads every volume, and `none` reads none. A record only explains why a volume differs, because
  * restored content may have changed since.
  *
- * @param looks the comparisons of an earlier plan; recent ones are not repeated
+ * @param cachedReads the comparisons of an earlier plan; recent ones are not repeated
  */
 export async function compareVolumes(
   changes: readonly PlannedChange[],
-  { source, open, live, choices, records, helpers, looks: previous = {} }: Comparison,
+  { source, open, live, choices, records, helpers, cachedReads: previous = {} }: Comparison,
   context: RunContext,
 ): Promise<VolumeComparison> {
   const states = new Map<string, VolumeState>();
-  const looks: Record<string, CachedReads[string]> = {};
+  const cachedReads: Record<string, CachedReads[string]> = {};
   const answer = choices.answers?.['compareVolumes'];
   let budget = answer === 'all' ? Infinity : answer === 'none' ? 0 : DEFAULT_COMPARE_BYTES;
   for (const { id, name, chosen, target } of changes) {
@@ -160,10 +160,10 @@ export async function compareVolumes(
       const prefersRecord = found === 'differs' || found === 'unknown' || recorded === 'begun';
       states.set(targetId, found !== 'same' && prefersRecord ? (recorded ?? found) : found);
       // Keep the time of the original read, so that repeated plans do not keep the result fresh.
-      looks[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
+      cachedReads[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
     }
   }
-  return { states, looks };
+  return { states, cachedReads };
 }
 
 /**

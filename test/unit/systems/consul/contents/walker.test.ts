@@ -21,7 +21,9 @@ async function holding(...records: TestRecord[]): Promise<Contents> {
 }
 
 const listed = (contents: Contents, path: string, limit = 1000) =>
-  contents.list(path, { limit }).entries.map((entry) => [entry.path, entry.things ?? entry.size]);
+  contents
+    .list(path, { limit })
+    .entries.map((entry) => [entry.path, entry.objectCount ?? entry.size]);
 
 async function text(contents: Contents, path: string, secrets = false): Promise<string> {
   const content = await contents.find(path)?.content(secrets);
