@@ -240,6 +240,8 @@ export const tours: Readonly<Record<string, (shoot: TakeScreenshot) => Promise<v
 };
 
 async function main(names: readonly string[]): Promise<void> {
+  // Windows then have the editor's default appearance.
+  process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] = 'all';
   for (const name of names.length === 0 ? Object.keys(tours) : names) {
     await tours[name]?.(async (window, picture) => {
       const { page } = window;

@@ -36,6 +36,15 @@ const QUIET_SETTINGS = {
   'editor.cursorBlinking': 'solid',
 };
 
+/** Turns off rounded corners, shadows and transparency, which are slow to draw without a GPU. */
+const FLAT_SETTINGS = {
+  'workbench.experimental.modernUI': false,
+  'workbench.shadows': false,
+  'workbench.reduceTransparency': 'on',
+};
+
+const wantsScreenshots = () => process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] === 'all';
+
 /** The timeout for any action, long enough for a busy machine. */
 const TIMEOUT_MS = 90_000;
 
@@ -48,7 +57,7 @@ let shown: Workbench | undefined;
 // Takes a screenshot when a test fails.
 if ('afterEach' in globalThis) {
   afterEach(async function () {
-    const isWanted = process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] === 'all';
+    const isWanted = wantsScreenshots();
     const test = this.currentTest;
     if (test === undefined || shown === undefined || !(isWanted || test.state === 'failed')) return;
     const name = test.fullTitle().replace(/[^\p{L}\d]+/gu, '-');
@@ -65,7 +74,11 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     const workspace = join(folder.path, 'workspace');
     const dataDir = join(folder.path, 'server');
     const settingsFile = join(dataDir, 'data', 'Machine', 'settings.json');
-    const settings = { ...QUIET_SETTINGS, ...options.settings };
+    const settings = {
+      ...QUIET_SETTINGS,
+      ...(!wantsScreenshots() && FLAT_SETTINGS),
+      ...options.settings,
+    };
     const files = Object.entries(options.files ?? {}).map(
       ([name, content]) => [join(workspace, name), content] as const,
     );
@@ -248,7 +261,7 @@ export class Workbench extends Views {
 
   /** Saves screenshots in the light and the dark theme, if screenshots of all steps are wanted. */
   async screenshotsInThemes(name: string): Promise<void> {
-    if (process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] !== 'all') return;
+    if (!wantsScreenshots()) return;
     for (const theme of ['light', 'dark'] as const) {
       await this.setTheme(theme);
       if ((await this.page.locator('iframe.webview.ready:visible').count()) > 0) {

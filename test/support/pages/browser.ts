@@ -44,6 +44,10 @@ export async function pauseSpinners(page: Page): Promise<void> {
       }
     };
     addEventListener('animationstart', pause, true);
+    // That does not catch all progress bars of the editor.
+    const style = new CSSStyleSheet();
+    style.replaceSync('.progress-bit { animation: none !important }');
+    document.adoptedStyleSheets.push(style);
   });
 }
 
