@@ -53,7 +53,7 @@ const under = (folder: string): string[] => [...all].filter((f) => f.startsWith(
 
 describe('the layers', () => {
   it('all contain source files whose imports are found', () => {
-    for (const folder of ['core', 'systems', 'openpgp', 'vault', 'app', 'vscode', 'cli']) {
+    for (const folder of ['core', 'systems', 'openpgp', 'backupFolder', 'app', 'vscode', 'cli']) {
       assert.ok(under(folder).length > 0, folder);
     }
     assert.ok(
@@ -95,7 +95,7 @@ describe('the layers', () => {
       'systems/swarm/backup/raftState.ts',
       'systems/swarm/pause/ownContainer.ts',
       'systems/swarm/pause/pauseRules.ts',
-      'vault/locks/processOwner.ts',
+      'backupFolder/locks/processOwner.ts',
       'vscode/commands/backup/createBackup.ts',
     ]);
   });

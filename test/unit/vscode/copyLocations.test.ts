@@ -21,7 +21,7 @@ describe('the editor’s message about copies', () => {
       text('consul', 2),
       /backups of prod .*backup folder .*also stored at s3:\/\/box\.$/,
     );
-    assert.match(text('consul', 0), /^Nothing was copied.* no backups of prod .*vault\.$/);
+    assert.match(text('consul', 0), /^Nothing was copied.* no backups of prod .*backup folder\.$/);
     assert.match(text('dcos', 0), /^Nothing was copied.* no exports of prod .*backup folder/);
     assert.match(
       text('dcos', 0),

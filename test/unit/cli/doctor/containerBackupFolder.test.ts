@@ -6,7 +6,7 @@ describe('the default backup folder in a container', function () {
   const operations = { backup: () => Promise.resolve({ backup: backup() }) };
   const env = { REMOTE_CONTAINERS: 'true' };
   const deleted =
-    /backup folder \/backup folder .*in this container.* is deleted .* "vault" in \/home\/me/;
+    /backup folder \/vault .*in this container.* is deleted .* "backupFolder" in \/home\/me/;
 
   it('causes a warning that it is deleted with the container', async () => {
     const config = { clusters: [cluster({ isDefaultBackupFolder: true })] };
