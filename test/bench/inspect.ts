@@ -1,10 +1,13 @@
 import { CLI } from '../integration/cli/support/cliWorkspace';
 import { temporaryFolder } from '../programs/folders';
 import { benchSnapshot, BENCH_KEYS, LARGE_BENCH_KEYS } from '../support/snapshots/benchSnapshot';
-import { benchFolder, measureCommand, sideBySide, type BenchRow } from './measure';
-
-/** V8 lets its heap grow in a run that takes ten times as long, also if nothing is kept. */
-const MEMORY_TOLERANCE = 2;
+import {
+  benchFolder,
+  measureCommand,
+  MEMORY_TOLERANCE,
+  sideBySide,
+  type BenchRow,
+} from './measure';
 
 /** The fastest simple way to read a snapshot, with large reads and large chunks. */
 const GUNZIP_AND_HASH = `

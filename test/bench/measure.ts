@@ -30,6 +30,9 @@ export interface Measured {
   rss: number;
 }
 
+/** Memory must not grow with the size of a backup, but its peak varies this much between runs. */
+export const MEMORY_TOLERANCE = 1.25;
+
 const ARGUMENT = '--measure';
 
 /**

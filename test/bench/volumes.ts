@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startEngine } from '../programs/docker/engine';
 import type { RunningEngine } from '../programs/docker/engine';
 import { repositoryRoot } from '../programs/folders';
-import { measureCommand, sideBySide } from './measure';
+import { measureCommand, MEMORY_TOLERANCE, sideBySide } from './measure';
 import type { BenchRow, Measured } from './measure';
 
 const MEGABYTES = 1024;
@@ -13,8 +13,6 @@ const TURNS = 3;
 export const IMAGE = 'shell:1';
 /** A volume that is large enough for the garbage collector to reach its steady state. */
 const SMALLER_MEGABYTES = 256;
-/** Peak memory varies this much between runs. */
-const MEMORY_TOLERANCE = 1.25;
 
 /** Writes incompressible data. */
 const writeRandomFile = (megabytes: number) =>
