@@ -67,7 +67,7 @@ export async function* readAeadContent(
       yield Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     }
   } catch (cause) {
-    throw ourError ?? damagedError(cause);
+    throw ourError instanceof Error ? ourError : damagedError(cause);
   }
 }
 

@@ -92,10 +92,10 @@ describe('the layers', () => {
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
       'app/environment/container.ts',
+      'backupFolder/locks/processOwner.ts',
       'systems/swarm/backup/raftState.ts',
       'systems/swarm/pause/ownContainer.ts',
       'systems/swarm/pause/pauseRules.ts',
-      'backupFolder/locks/processOwner.ts',
       'vscode/commands/backup/createBackup.ts',
     ]);
   });

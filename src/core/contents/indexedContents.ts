@@ -104,8 +104,10 @@ export function indexedContents<T extends ListedObject>(
   };
 
   function* objectsFrom(path: string): Generator<T> {
-    for (const cursor = index.from(Buffer.from(path)); cursor.isValid; cursor.next()) {
+    const cursor = index.from(Buffer.from(path));
+    while (cursor.isValid) {
       yield loadObject(cursor.text(), cursor.location);
+      cursor.next();
     }
   }
 

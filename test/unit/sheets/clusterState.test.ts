@@ -64,7 +64,7 @@ describe('The state of a cluster', () => {
     assert.equal(severity, 'bad');
     const { message: text, next } = problem;
     assert.deepEqual(lines, [
-      { severity: 'bad', code: 'vault', label: 'backup folder not readable', text, next },
+      { severity: 'bad', code: 'backupFolder', label: 'backup folder not readable', text, next },
     ]);
   });
 
