@@ -144,7 +144,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       load: async () => (await import('./commands/backup/export')).exportCommand,
     },
     passphrase: {
-      summary: 're-encrypt backups with the current passphrase',
+      summary: 'turn encryption on, test passphrases, or re-encrypt',
       load: async () => (await import('./commands/backup/passphrase')).passphraseCommand,
     },
   },

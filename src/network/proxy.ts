@@ -51,18 +51,23 @@ export function proxyFor(
   badProxy: ErrorFactory,
 ): HttpProxy | undefined {
   const named = readVariable(env, address.protocol.replace(':', '_proxy'), rules);
-  const host = withoutBrackets(address.hostname);
-  if (named === undefined || isLoopback(host) || host.endsWith('.localhost')) return undefined;
+  const host = withoutFinalDot(withoutBrackets(address.hostname));
+  if (named === undefined || isThisMachine(host)) return undefined;
 
   const exceptions = readVariable(env, 'no_proxy', rules);
   const entries = exceptions?.value.toLowerCase().split(rules.separator) ?? [];
   if (entries.some((entry) => covers(entry.trim(), host, portOf(address), rules))) return undefined;
 
   const { variable, value } = named;
-  // Name the spelling that counts, if it is not the usual one.
-  const noProxy = exceptions?.variable === 'no_proxy' ? 'NO_PROXY (here: no_proxy)' : 'NO_PROXY';
-  const bypass = `add ${host} to ${noProxy} to connect directly`;
+  const bypass = `add ${host} to ${noProxyText(exceptions?.variable, env)} to connect directly`;
   const text = value.includes('://') ? value : `http://${value}`;
+  // These characters end the host, so a part of the login would be taken for it, and shown.
+  if (/[/?#\\]/.test(loginOf(value))) {
+    throw badProxy({
+      message: `The user or the password in ${variable} has a character that must be encoded.`,
+      next: `Write %23 for #, %2F for /, %3F for ? and %5C for \\, or ${bypass}.`,
+    });
+  }
   if (!/^https?:/i.test(text) || !URL.canParse(text)) {
     // The value is left out, because a password in it can't be told from the rest.
     throw badProxy({
@@ -80,6 +85,11 @@ export function proxyVariables(env: Environment): [name: string, value: string][
   );
 }
 
+/** Returns the passwords in the variables about proxies, as they are written. */
+export function proxyPasswords(env: Environment): string[] {
+  return proxyVariables(env).flatMap(([, value]) => /:(.+)/.exec(loginOf(value))?.[1] ?? []);
+}
+
 /** Returns the port of an http:// or https:// address, also if it is the default. */
 export function portOf(address: URL): string {
   return address.port || (address.protocol === 'https:' ? '443' : '80');
@@ -88,6 +98,26 @@ export function portOf(address: URL): string {
 /** Returns an IPv6 address of a URL as sockets take it. */
 export function withoutBrackets(host: string): string {
   return host.replace(/^\[(.*)\]$/, '$1');
+}
+
+/** Returns the `user:password` of a proxy's address as it is written, or an empty text. */
+function loginOf(proxy: string): string {
+  return /^(?:\w+:\/\/)?(.*)@/.exec(proxy)?.[1] ?? '';
+}
+
+function isThisMachine(host: string): boolean {
+  return isLoopback(host) || host.endsWith('.localhost') || ['0.0.0.0', '::'].includes(host);
+}
+
+function withoutFinalDot(name: string): string {
+  return name.replace(/\.$/, '');
+}
+
+/** @param used the spelling that counts, if either is set */
+function noProxyText(used: string | undefined, env: Environment): string {
+  if (used === 'no_proxy') return 'NO_PROXY (here: no_proxy)';
+  const isOtherIgnored = Boolean(env['no_proxy']) && env['no_proxy'] !== env['NO_PROXY'];
+  return isOtherIgnored ? 'NO_PROXY (no_proxy is ignored)' : 'NO_PROXY';
 }
 
 /** An empty variable counts as not set. */
@@ -107,7 +137,7 @@ function covers(entry: string, host: string, port: string, rules: ProxyRules): b
 
   const [, withoutPort = entry, onlyPort = port] = /^(\[.*\]|[^:]*):(\d+)$/.exec(entry) ?? [];
   if (onlyPort !== port) return false;
-  const name = withoutBrackets(withoutPort);
+  const name = withoutFinalDot(withoutBrackets(withoutPort));
   if (isIP(name) !== 0) return isInSubnet(host, name);
 
   const domain = name.replace(/^\*?\./, '');

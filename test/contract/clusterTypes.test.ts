@@ -11,7 +11,15 @@ const source = join(__dirname, '../../../src');
 /** The IDs of cluster types and their formats, and words that belong to one of them. */
 const TYPE_WORDS = new Set([
   ...systems.flatMap(({ id, format }) => [id, format?.id ?? id]),
-  ...['docker', 'compose', 'mke', 'raft', 'stack', 'stacks', 'datacenter', 'kvs', 'acl'],
+  'docker',
+  'compose',
+  'mke',
+  'raft',
+  'stack',
+  'stacks',
+  'datacenter',
+  'kvs',
+  'acl',
 ]);
 
 /** The words that a file or folder of shared code may contain. */
@@ -24,6 +32,7 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/setup/init.ts': ['consul', 'swarm'],
   'cli/commands/backup/create.ts': ['consul', 'swarm', 'raft', 'stack'],
   'cli/commands/contents/compare.ts': ['consul', 'swarm', 'dcos'],
+  'cli/commands/contents/contents.ts': ['consul'],
   'cli/commands/contents/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack'],
   // The title of the manifest's `index` and `term`, which any type that uses Raft can set.

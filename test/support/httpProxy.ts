@@ -30,7 +30,9 @@ export async function startProxy(): Promise<TestProxy> {
     record(request);
     if (proxy.refusal === 'silence') return;
     if (proxy.refusal !== undefined) {
-      response.writeHead(proxy.refusal).end('<html>Refused</html>');
+      response
+        .writeHead(proxy.refusal, { 'content-type': 'text/html' })
+        .end('<html>Refused</html>');
       return;
     }
     const { port, pathname, search } = new URL(request.url ?? '');

@@ -11,6 +11,7 @@ import type { Log } from '../../core/ports';
 import { addInterval, parseInterval } from '../../core/retention/interval';
 import { retry, type RetryPolicy } from '../../core/util/retry';
 import { messageText } from '../../text/escape';
+import { proxyPasswords } from '../../network/proxy';
 import type { AgentConfiguration } from './agentConfiguration';
 import { runHookCommand } from './hookCommand';
 import { NotificationQueues, callWebhook } from './webhook';
@@ -199,9 +200,10 @@ export function secretsInEnvironment(
   env: Environment,
   secretVariables: ReadonlySet<string>,
 ): string[] {
-  return Object.entries(env).flatMap(([name, value]) =>
+  const secrets = Object.entries(env).flatMap(([name, value]) =>
     value && isSecretVariable(name, secretVariables) ? [value] : [],
   );
+  return [...secrets, ...proxyPasswords(env)];
 }
 
 /** Returns the environment of a hook's command: that of this process without secrets, plus the event. */

@@ -213,6 +213,7 @@ describe('The service definition that "agent unit" prints', function () {
         HTTPS_PROXY: 'http://ann:hidden@proxy.test:3128',
         http_proxy: 'http://proxy.test:3128',
         NO_PROXY: 'a.test, b.test',
+        NODE_EXTRA_CA_CERTS: join(own.folder, 'ca.pem'),
       });
       assert.match(unit.out, /^Environment=http_proxy=http:\/\/proxy\.test:3128$/m);
       assert.match(unit.out, /^Environment="NO_PROXY=a\.test, b\.test"$/m);
@@ -221,6 +222,8 @@ describe('The service definition that "agent unit" prints', function () {
         /Set HTTPS_PROXY.*\nEnvironmentFile=\/etc\/cluster-backup\/proxy\.env/,
       );
       assert.doesNotMatch(unit.out, /hidden/);
+      assert.match(unit.out, /3\. Set the secrets/);
+      assert.match(unit.out, /^Environment=NODE_EXTRA_CA_CERTS=.*ca\.pem$/m);
     });
 
     it('notes that no cluster has a policy, and is not printed without a configuration', async () => {

@@ -100,12 +100,25 @@ describe('Consul behind a proxy', function () {
     assert.deepEqual(proxy.requests, []);
   });
 
-  it('names the proxy if that may have refused the request', async () => {
-    proxy.refusal = 403;
-    const adapter = behindProxy({ address: 'http://consul.example.test:8500' });
-    const error = await refused(adapter.backup({ mode: 'stale' }, context()), 'consul.denied');
-    assert.match(error.message, /proxy http:\/\/127\.0\.0\.1:\d+, see HTTP_PROXY and NO_PROXY/);
-  });
+  for (const [status, code] of [
+    [401, 'http.proxyRefused'],
+    [403, 'http.proxyRefused'],
+    [500, 'http.unreachable'],
+  ] as const) {
+    it(`does not take the proxy’s error page with status ${status} for a lost leader`, async () => {
+      proxy.refusal = status;
+      const adapter = behindProxy({ address: 'http://consul.example.test:8500' });
+      for (const attempt of [
+        () => adapter.status(context()),
+        () => adapter.backup({ mode: 'consistent' }, context()),
+        () => adapter.backup({ mode: 'stale' }, context()),
+      ]) {
+        const { message, next } = await refused(attempt(), code);
+        assert.match(message, /proxy http:\/\/127\.0\.0\.1:\d+/);
+        assert.match(next, /HTTP_PROXY.*NO_PROXY/);
+      }
+    });
+  }
 
   describe('with its own CA and client certificates', () => {
     let consul: RunningConsul;

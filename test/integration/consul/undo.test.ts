@@ -437,7 +437,7 @@ describe('Consul: undo', function () {
     for (const args of [find, history, ['diff', 'prod', ...early, ...late]]) {
       const { code, err } = await at.run(args);
       assert.notEqual(code, 0);
-      assert.match(err, /no notes without that key.*--private-key/s, err);
+      assert.match(err, /no index without that key.*--private-key/s, err);
     }
     assert.match((await at.run(undo)).err, /no private key was given.*--private-key/s);
     const found = await at.run([...find, ...key]);

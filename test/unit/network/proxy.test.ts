@@ -21,7 +21,14 @@ describe('the proxy of the environment', () => {
   });
 
   it('is not used for this machine', () => {
-    for (const host of ['localhost', 'a.localhost', '127.0.0.1:9000', '127.1.2.3', '[::1]'])
+    for (const host of [
+      'localhost',
+      'a.localhost',
+      '127.0.0.1:9000',
+      '127.1.2.3',
+      '[::1]',
+      '0.0.0.0',
+    ])
       assert.equal(used(`https://${host}`, {}), undefined, host);
     assert.equal(used('https://127.a.test', {}), PROXY);
   });
@@ -61,6 +68,37 @@ describe('the proxy of the environment', () => {
       assert.equal(used('https://a.test', env, GO_PROXY_RULES), go);
       assert.equal(used('https://a.test', env, CURL_PROXY_RULES), curl);
     }
+  });
+
+  it('is refused if a character of its login has to be encoded, without showing a part of it', () => {
+    for (const login of [
+      'ann:4711#x',
+      'ann:4711/x',
+      'ann:4711?x',
+      'CORP\\ann:4711',
+      'ann:x#4711',
+    ]) {
+      assert.throws(
+        () => used('https://a.test', { HTTPS_PROXY: `http://${login}@p.test:3128` }),
+        (error) => {
+          const info = toErrorInfo(error);
+          assert.match(info.next, /%23/);
+          assert.doesNotMatch(JSON.stringify(info), /4711/);
+          return true;
+        },
+      );
+    }
+    assert.equal(used('https://a.test', { HTTPS_PROXY: 'ann:a@b%23@p.test:3128/' }), PROXY);
+  });
+
+  it('is not used for a name with a final dot if NO_PROXY covers the name', () => {
+    assert.equal(used('https://a.b.test.', { NO_PROXY: 'b.test' }), undefined);
+    assert.equal(used('https://a.b.test.', { NO_PROXY: 'b.test.' }), undefined);
+  });
+
+  it('names the spelling of NO_PROXY that is ignored', () => {
+    const proxy = find('https://a.test', { NO_PROXY: 'x', no_proxy: 'a.test' });
+    assert.match(proxy?.advice ?? '', /no_proxy is ignored/);
   });
 
   it('is refused without showing its value if it is not an HTTP proxy, unless it is not needed', () => {

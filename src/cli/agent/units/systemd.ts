@@ -77,7 +77,7 @@ function headerComment(options: SystemdOptions, writableFolders: readonly string
     ...(isOtherUser
       ? [`#      ${runAs} must be able to read ${commentText([config, ...program].join(', '))}`]
       : []),
-    needs.secrets.length === 0
+    needs.secrets.length === 0 && !options.proxyVariables.some(hasLogin)
       ? '#   3. No secrets to set: the configuration refers to none.'
       : '#   3. Set the secrets that are named below.',
     `#   4. ${systemctl} daemon-reload && ${systemctl} enable --now ${NAME}`,
@@ -98,10 +98,14 @@ function secretsFolder(user: boolean): string {
   return user ? '%h/.config/cluster-backup' : '/etc/cluster-backup';
 }
 
+function hasLogin([, proxy]: readonly [string, string]): boolean {
+  return proxy.includes('@');
+}
+
 /** A service does not inherit the shell's proxy. Everybody can read a unit, so a proxy with a login goes into a file. */
 function proxyLines({ proxyVariables, user }: SystemdOptions): string[] {
-  const lines = proxyVariables.filter(([, value]) => !value.includes('@')).map(environmentLine);
-  const withLogin = proxyVariables.filter(([, value]) => value.includes('@')).map(([name]) => name);
+  const lines = proxyVariables.filter((variable) => !hasLogin(variable)).map(environmentLine);
+  const withLogin = proxyVariables.filter(hasLogin).map(([name]) => name);
   if (withLogin.length === 0) return lines;
   return [
     ...lines,

@@ -9,7 +9,7 @@ import { warningsOf } from '../../../sheets/row';
 export function contentsCommand(program: Command, withCli: WithCli): void {
   program
     .command('contents')
-    .description('list what runs in a cluster; for its data, use "ls" on a backup')
+    .description('list what runs in a cluster; for Consul, use "ls" on a backup')
     .argument('<cluster>', 'name of a cluster of the configuration')
     .action(
       withCli<object>(async (cli, [name = '']) => {

@@ -173,7 +173,7 @@ async function printSystemdUnit(
   const { runAs = username } = options;
   const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
   const home = cli.terminal.env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
-  const rcloneConfig = cli.terminal.env.RCLONE_CONFIG;
+  const { RCLONE_CONFIG: rcloneConfig, NODE_EXTRA_CA_CERTS: caFile } = cli.terminal.env;
   cli.out.raw(
     renderSystemdUnit({
       needs: agentRequirements(otherUser?.clusters ?? clusters, systems),
@@ -184,6 +184,7 @@ async function printSystemdUnit(
       environment: {
         ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
         ...(rcloneConfig && { RCLONE_CONFIG: resolve(rcloneConfig) }),
+        ...(caFile && { NODE_EXTRA_CA_CERTS: resolve(caFile) }),
       },
       proxyVariables: proxyVariables(cli.terminal.env),
       user: options.user === true,

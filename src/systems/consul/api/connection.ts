@@ -105,7 +105,7 @@ export async function loadHttpSettings(
   const tls = target.tls ? await readTls(target, where, consulErrors.badConnection) : undefined;
   const endpoint = endpointOf(target.address, target.tls);
   return httpSettings(
-    { ...endpoint, where, headers, tls, timeouts, proxyRules: GO_PROXY_RULES },
+    { ...endpoint, where, headers, tls, timeouts, proxyRules: GO_PROXY_RULES, sendsNoHtml: true },
     env,
   );
 }

@@ -190,6 +190,7 @@ export class HttpClient {
   async #getOnce(request: HttpRequest): Promise<HttpReply> {
     const reply = await this.#getInTurn(request);
     const { status } = reply;
+    this.#assertNotFromProxy(reply);
     if (status < 300 || request.accept?.includes(status)) return reply;
     this.#assertAcceptedStatus(
       request,
@@ -226,6 +227,15 @@ export class HttpClient {
     } catch (error) {
       throw connectionError(error, errorContext);
     }
+  }
+
+  /** Only for reads: after an upload, the proxy's error does not show that the server has received nothing. */
+  #assertNotFromProxy({ status, headers, body }: HttpReply): void {
+    const proxy = forwardingProxy(this.settings);
+    const isErrorPage = status >= 400 && /^text\/html/i.test(headers['content-type'] ?? '');
+    if (proxy === undefined || !isErrorPage || !this.settings.sendsNoHtml) return;
+    body.destroy();
+    throw proxyStatusError(status, this.settings.where, proxy);
   }
 
   #assertAcceptedStatus(request: HttpRequest, reply: Omit<HttpReply, 'body'>, text: string): void {

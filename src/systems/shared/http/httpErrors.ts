@@ -160,7 +160,9 @@ export function proxyStatusError(
     next: advice,
   });
   if (status >= 500) return httpErrors.unreachable(occurrence('could not connect to it'));
-  if (status !== 407) return httpErrors.proxyRefused(occurrence('refused the connection'));
+  // tinyproxy responds to a wrong password with 401.
+  if (status !== 407 && status !== 401)
+    return httpErrors.proxyRefused(occurrence('refused the connection'));
   return httpErrors.proxyRefused(
     occurrence(
       url.username === ''
@@ -177,9 +179,11 @@ export function proxyUnreachableError(
   { url, advice }: HttpProxy,
 ): ClusterBackupError {
   if (isClusterBackupError(cause)) return cause;
-  const reason = classifyError(cause, { where: `The proxy ${url.origin}`, timeouts }).message;
-  const message = `${where} could not be reached. ${reason}`;
-  return httpErrors.unreachable({ message, next: advice, cause });
+  const reason = classifyError(cause, { where: `The proxy ${url.origin}`, timeouts });
+  const message = `${where} could not be reached. ${reason.message}`;
+  const trust =
+    reason.code === 'http.tlsUntrusted' ? "Set NODE_EXTRA_CA_CERTS to the proxy's CA file. " : '';
+  return httpErrors.unreachable({ message, next: trust + advice, cause });
 }
 
 function classifyError(

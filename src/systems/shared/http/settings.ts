@@ -27,6 +27,8 @@ export interface HttpSettings {
   tls?: TlsSettings;
   /** Default: a direct connection. */
   proxy?: HttpProxy;
+  /** Set if the server has no error pages, so that such a page is known to come from the proxy. */
+  sendsNoHtml?: true;
   /** Milliseconds: to connect, until the response starts, and between two chunks of a body. */
   timeouts: { connect: number; headers: number; idle: number };
   /** The maximum number of parallel connections. Default: 6. */
@@ -48,6 +50,7 @@ interface HttpEndpoint {
   timeouts: HttpSettings['timeouts'];
   /** How the vendor's own tool reads the proxy variables. */
   proxyRules: ProxyRules;
+  sendsNoHtml?: true;
 }
 
 /**
@@ -56,7 +59,7 @@ interface HttpEndpoint {
  * @throws `http.badProxy`
  */
 export function httpSettings(endpoint: HttpEndpoint, env: Environment): HttpSettings {
-  const { socketPath, where, headers = {}, tls, proxyRules } = endpoint;
+  const { socketPath, where, headers = {}, tls, proxyRules, sendsNoHtml } = endpoint;
   const { connect, headers: response, idle } = endpoint.timeouts;
   const url = new URL(endpoint.address);
   const proxy =
@@ -67,6 +70,6 @@ export function httpSettings(endpoint: HttpEndpoint, env: Environment): HttpSett
     headers,
     timeouts: { connect: connect * 1000, headers: response * 1000, idle: idle * 1000 },
     where,
-    ...defined({ socketPath, tls, proxy }),
+    ...defined({ socketPath, tls, proxy, sendsNoHtml }),
   };
 }

@@ -53,6 +53,15 @@ describe('the environment of a hook', () => {
     ]);
   });
 
+  it('lists the password of a proxy to redact, but still gives the hook the proxy', () => {
+    const withProxy = { https_proxy: 'http://ann:p@ss%21@p.test:3128', HTTP_PROXY: 'p.test:3128' };
+    assert.deepEqual(secretsInEnvironment(withProxy, named), ['p@ss%21']);
+    assert.equal(
+      hookEnvironment(withProxy, named, event({}))['https_proxy'],
+      withProxy.https_proxy,
+    );
+  });
+
   it('finds every variable that the configuration refers to, at any depth', () => {
     const found = referencedVariables([
       { connection: { token: { env: 'A' }, managers: [{ password: { env: 'B' } }] } },
