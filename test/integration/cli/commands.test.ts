@@ -46,7 +46,7 @@ describe('The command line against a real Consul', function () {
   const create = async (...args: string[]) =>
     outputSchemas.create.parse(await at.json(['create', 'prod', ...args])).backup;
 
-  it('lists the backup folder at most once after a backup', async () => {
+  it('lists the backup folder once for the index of a new backup, and once for its copies', async () => {
     // Reports each listing of a folder that contains the new backup's manifest.
     const script = join(at.folder, 'count.js');
     await writeFile(
@@ -66,13 +66,13 @@ describe('The command line against a real Consul', function () {
       assert.equal(code, 0, err);
       return err.match(/LISTED/g)?.length ?? 0;
     };
-    assert.equal(await listings(1, 'create', 'prod'), 0);
+    assert.equal(await listings(1, 'create', 'prod'), 1);
     assert.equal(await listings(1, 'list', 'prod'), 1);
     const copies = ['./copies'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' }, copies },
     });
-    assert.equal(await listings(2, 'create', 'prod'), 1);
+    assert.equal(await listings(2, 'create', 'prod'), 2);
   });
 
   it('backs up, lists, shows, labels, exports and deletes, and writes the activity log', async () => {

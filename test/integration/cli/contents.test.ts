@@ -61,7 +61,7 @@ describe('Browsing a backup from the command line', function () {
 
   it('lists folders, and escapes terminal control characters in key names', async () => {
     const top = await at.run(['ls', id]);
-    assert.match(top.out, /^PATH +KIND +HOLDS\nacl\/ +folder +\d+ entries\n/);
+    assert.match(top.out, /^PATH +KIND +CONTAINS\nacl\/ +folder +\d+ entries\n/);
     const keys = await at.run(['ls', id, 'kv']);
     assert.match(keys.out, /^kv\/evil%1B\]0;title%07%0Akey +key +1 B$/m);
     const { entries } = z

@@ -276,7 +276,7 @@ describe('Backups on a platform, in the editor', function () {
       };
       const backup = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
       const row = item({ kind: 'backup', entry: entry('masters'), backup: backup as never });
-      assert.equal(row.contextValue, 'backup+inside+present+removable+backupFolder');
+      assert.equal(row.contextValue, 'backup+backupFolder+inside+present+removable');
       assert.match(row.accessibilityInformation?.label ?? '', /^Export weekly/);
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
     });
