@@ -410,7 +410,7 @@ describe('Clusters in the editor', function () {
     assert.deepEqual(node().entry.backups, []);
   });
 
-  it('list the backup folder only once after a backup', async () => {
+  it('list a new backup when its operation ends, not when the watcher reports it', async () => {
     const { store } = services;
     await writeSampleBackup(backupFolder(), 'prod', { created: new Date(0) });
     await configure(services, { clusters: { prod: entry() } });
@@ -432,10 +432,10 @@ describe('Clusters in the editor', function () {
       // A real backup can take more than two seconds, after which the store rightly lists the backup folder in between.
       // This one ends just after the watcher has reported the new manifest.
       const backup = writeSampleBackup(backupFolder(), 'prod', { created: new Date() });
-      await store.refreshAfter(backup.then(() => delay(400)));
-      // The watcher reports each change again after two seconds.
-      await delay(2_500);
-      assert.equal(listings, 1);
+      const listingsAtEnd = backup.then(() => delay(400)).then(() => listings);
+      assert.equal(await store.refreshAfter(listingsAtEnd), 0);
+      // A slow disk may cause another listing after this. The watcher's unit test covers that a fast one does not.
+      assert.equal(cluster.backups.length, 2);
     } finally {
       store.reload = reload;
     }
