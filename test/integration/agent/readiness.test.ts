@@ -56,7 +56,7 @@ describe('doctor, metrics and /healthz', function () {
       await assertReported(at, agent, { backups: 'ok', leftovers: 'ok', copies: 'ok' });
 
       await rm(at.backupFolder, { recursive: true });
-      await assertReported(at, agent, { backupFolder: 'bad', copies: 'ok', restore: 'ok' });
+      await assertReported(at, agent, { vault: 'bad', copies: 'ok', restore: 'ok' });
       assert.equal(await agent.end(), 0);
     } finally {
       await agent?.end('SIGKILL');

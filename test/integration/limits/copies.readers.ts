@@ -295,7 +295,7 @@ export const readers: Reader[] = [
     usual: '1,000 files',
     timeFactor: 600,
     expected: {
-      truncated: /^backup folder.\w+: Listing copies/,
+      truncated: /^vault.\w+: Listing copies/,
       endless: /^copies.incompleteList: .* more than 128 MiB of file names/,
       slow: SILENT,
       duplicated: /^read: 1000 files/,

@@ -143,6 +143,6 @@ describe('AWS settings', () => {
     assert.equal(await used('https://10.1.2.3', { NO_PROXY: '10.0.0.0/8' }), undefined);
     assert.equal(await used('https://11.1.2.3', { NO_PROXY: '10.0.0.0/8' }), 'p.test:3128');
     const socks = used('https://s3.test', { HTTPS_PROXY: 'socks5://p.test' });
-    assert.match((await expectError(socks, 'copies.badAddress')).message, /HTTPS_PROXY/);
+    assert.match((await expectError(socks, 'copies.badAddress')).message, /HTTPS_PROXY/i);
   });
 });

@@ -204,7 +204,7 @@ describe('mistakes in a configuration', () => {
         '{ "clusters": { "prod": { "system": "consul" },\n"Prod": { "system": "consul" } } }';
       const found = warnings(text);
       assert.equal(found.length, isCaseInsensitive ? 1 : 0);
-      if (isCaseInsensitive) assert.match(found[0] ?? '', /^2 "Prod" and "prod" .*same folder/);
+      if (isCaseInsensitive) assert.match(found[0] ?? '', /^2 "Prod" and "prod" .*same subfolder/);
     });
 
     it('do not include ordinary relative, home and Windows paths', () => {
