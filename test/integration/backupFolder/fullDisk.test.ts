@@ -73,8 +73,9 @@ describe('a backup folder on a disk that is full or read-only', function () {
   it('reports a full disk when only the last bytes do not fit', async () => {
     const manifest = someManifest();
     const writer = await backupFolder.create({ ...manifest, created: new Date(), ending: '.snap' });
+    await writer.write(Buffer.alloc(11 * 2 ** 18));
     // The last chunk is smaller than the writer's buffer, so the commit is what fails.
-    await writer.write(Buffer.alloc(11 * 2 ** 18 + 262_000));
+    await writer.write(Buffer.alloc(262_000));
     full = true;
     await assert.rejects(writer.commit({ ...manifest, sha256: {} }), withCode('vault.diskFull'));
     full = false;

@@ -172,7 +172,7 @@ describe('an operation on a real Consul', function () {
     assert.equal(plan.possible, true);
     assert.deepEqual(
       plan.comparison.find((c) => c.name === 'KVS'),
-      { name: 'KVS', now: 4, after: 3 },
+      { name: 'KVS', title: 'Keys', now: 4, after: 3 },
     );
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
     assert.equal((await list()).length, 1);
