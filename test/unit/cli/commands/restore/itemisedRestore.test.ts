@@ -58,6 +58,14 @@ function world(changes: CliScenario = {}, planned = itemised()): CliScenario {
 const to = ['restore', ID, '--to', 'prod'];
 
 describe('a restore of selected objects on the command line', () => {
+  it('prints the cached reads of a plan under their released name', async () => {
+    const cachedReads = { 'volume/node1/data': { found: 'same', at: 1 } };
+    const scenario = world({}, { ...itemised(), cachedReads });
+    const { out } = await run([...to, '--dry-run', '--json'], scenario);
+    const { plan } = JSON.parse(out) as { plan: Record<string, unknown> };
+    assert.deepEqual([plan['looks'], plan['cachedReads']], [cachedReads, undefined]);
+  });
+
   it('prints each object under its stack, readable at 80 columns', async () => {
     const { out, err, code } = await run([...to, '--dry-run'], world());
     // The restore would leave out a chosen object.
