@@ -8,6 +8,7 @@ import {
 import { SearchResults } from '../../../../src/vscode/commands/history/searchRows';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
+import { removeFolder } from '../../../programs/folders';
 import {
   activatedServices,
   configure,
@@ -23,6 +24,8 @@ const [OLD, NEW] = ['the old passphrase', 'the new passphrase'];
 describe('A search in all backups', function () {
   this.timeout(120_000);
   let services: Services;
+  // A folder of its own, because late work of earlier tests may still record the identity of the usual one.
+  let backupFolder: string;
   const search = (cluster: string) => {
     services.ui = scriptedUi({ picks: ['Paths and values'], inputs: ['db.internal'] });
     const entry = services.store.entries.find(({ config }) => config.name === cluster);
@@ -31,7 +34,7 @@ describe('A search in all backups', function () {
 
   before(async () => {
     services = await activatedServices();
-    const backupFolder = join(workspaceFolder(), 'vault');
+    backupFolder = join(workspaceFolder(), 'searched');
     for (const [at, passphrase] of [OLD, NEW].entries()) {
       const content = await keysContent({ url: `db.internal/${at}` });
       await writeBackupOfDay([backupFolder, 'locked'], at + 1, content, { passphrase });
@@ -49,6 +52,7 @@ describe('A search in all backups', function () {
     services.ui = editorUi;
     await closeSearch();
     await unconfigure(services);
+    await removeFolder(backupFolder);
   });
 
   it('asks again after a wrong passphrase, and keeps each passphrase that was right', async () => {

@@ -455,14 +455,19 @@ describe('Clusters in the editor', function () {
   });
 
   describe('whose backup folder responds slowly', () => {
-    /** A minimum: the watched configuration file may cause one more listing. */
+    /** A minimum: the watcher of the backup folder may cause more listings. */
     let listingCount: number;
     let releaseListings: () => void;
+    let reload: () => Promise<void>;
     let undo: () => void;
 
     /** Delays the results of the first listings of the backup folder. */
     async function delayListings(held: number): Promise<void> {
       await configure(services, { clusters: { prod: entry() } });
+      // The editor reports the written configuration at any later time, and that reload would take a delayed listing.
+      reload = services.store.reload.bind(services.store);
+      services.store.reload = () => Promise.resolve();
+      await reload();
       const [cluster] = services.store.entries;
       assert.ok(cluster);
       const open = await services.store.backupFolderOf(cluster);
@@ -475,7 +480,10 @@ describe('Clusters in the editor', function () {
         if (listingCount <= held) await late;
         return found;
       };
-      undo = () => (open.list = list);
+      undo = () => {
+        open.list = list;
+        services.store.reload = reload;
+      };
     }
     afterEach(() => {
       releaseListings();
@@ -498,14 +506,15 @@ describe('Clusters in the editor', function () {
     });
 
     it('are listed again if the configuration was reloaded meanwhile', async () => {
-      await delayListings(2);
+      await delayListings(Infinity);
+      const { entries } = services.store;
       let isListed = false;
       const asked = services.store.refreshBackups().then(() => (isListed = true));
       await until('it has looked', () => listingCount >= 1);
-      const reading = services.store.reload();
+      const reading = reload();
       await until(
         'the configuration is read, and the backup folder with it',
-        () => listingCount >= 2,
+        () => services.store.entries !== entries && listingCount >= 2,
       );
       const { id } = await lay();
       assert.equal(isListed, false);
