@@ -1,7 +1,7 @@
 import type { SourceRef } from './createClusterDependencies';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
-import type { Backup, ClusterStatus } from '../core/model';
+import type { BackupFile, ClusterStatus } from '../core/model';
 import type { SystemDefinition } from '../core/ports';
 
 /** The last known health of a cluster. */
@@ -18,7 +18,7 @@ export interface ClusterEntry {
   definition: SystemDefinition;
   health: Health;
   /** Newest first. */
-  backups: Backup[];
+  backups: BackupFile[];
   /** The location that `backups` were listed from, if the backup folder is unreadable or empty. */
   copiesAt?: string;
   /** The backup folder was read, so an empty list really means that there are no backups. */

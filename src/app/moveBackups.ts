@@ -1,6 +1,6 @@
 import { copyFile, link, lstat, mkdir, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Backup } from '../core/model';
+import type { BackupFile } from '../core/model';
 import type { Log } from '../core/ports';
 import { errnoOf } from '../backupFolder/errors';
 import { FOLDER_MODE } from '../backupFolder/fs/files';
@@ -50,7 +50,7 @@ export async function moveBackups(
  * folder.
  */
 async function addToBackupFolder(
-  { manifest, path }: Backup,
+  { manifest, path }: BackupFile,
   backupFolder: LocalBackupFolder,
 ): Promise<void> {
   const { file, ...rest } = manifest;

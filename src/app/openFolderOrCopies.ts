@@ -2,7 +2,7 @@ import type { Readable } from 'node:stream';
 import { copyFolders } from '../core/copies/copyNames';
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
-import type { Backup } from '../core/model';
+import type { BackupFile } from '../core/model';
 import { isRemote, joinAddress, locationText } from '../core/copies/copyAddress';
 import type { CopyStore, Log, BackupFolder } from '../core/ports';
 import { openCopiesAsBackupFolder, listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
@@ -25,7 +25,7 @@ export async function openFolderOrCopies(location: string, log: Log): Promise<Ba
 }
 
 /** Whether a backup's file in the backup folder is known to be missing or damaged. */
-export function isMissingOrDamaged({ state, manifest }: Backup): boolean {
+export function isMissingOrDamaged({ state, manifest }: BackupFile): boolean {
   return state === 'missing' || manifest.verification?.result === 'damaged';
 }
 
@@ -41,7 +41,7 @@ export interface FoundCopy {
  *
  * @returns undefined if no copy exists or can be reached; the reason is logged
  */
-export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | undefined> {
+export async function findCopy(backup: BackupFile, log: Log): Promise<FoundCopy | undefined> {
   const { signal } = new AbortController();
   const { id, cluster, file, bytes, sha256, copies = [] } = backup.manifest;
   const folders = copyFolders(cluster, [backup]);
@@ -83,7 +83,7 @@ export async function findCopy(backup: Backup, log: Log): Promise<FoundCopy | un
 export async function copyStatusAt(
   to: string,
   cluster: string,
-  backup: Backup | undefined,
+  backup: BackupFile | undefined,
   signal: AbortSignal,
 ): Promise<'present' | 'missing' | ErrorInfo> {
   const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));

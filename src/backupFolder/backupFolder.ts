@@ -2,7 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { coreErrors } from '../core/errors';
 import { manifestSchema } from '../core/manifest';
-import type { Backup, Manifest } from '../core/model';
+import type { BackupFile, Manifest } from '../core/model';
 import type { Clock, Log, BackupFolder } from '../core/ports';
 import { backupFolderError, backupFolderErrors } from './errors';
 import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
@@ -143,7 +143,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     throw coreErrors.unknownBackup({ message: `The backup ${backup.path} no longer exists.` });
   }
 
-  async function update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup> {
+  async function update(id: string, change: (manifest: Manifest) => Manifest): Promise<BackupFile> {
     const found = await findOrThrow(id);
     const { path, state } = found.backup;
     try {

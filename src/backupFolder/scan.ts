@@ -1,7 +1,7 @@
 import type { Dirent, Stats } from 'node:fs';
 import { lstat, opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { CLUSTER_NAME_PATTERN, type Backup, type Manifest } from '../core/model';
+import { CLUSTER_NAME_PATTERN, type BackupFile, type Manifest } from '../core/model';
 import { storedSizeError } from '../core/operations/verify/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, backupFolderError } from './errors';
@@ -21,7 +21,7 @@ const PARALLEL_READS = 32;
 const MAX_FILES_PER_CLUSTER = 2_000_000;
 
 export interface FoundBackup {
-  backup: Backup;
+  backup: BackupFile;
   /** `manifest.created` as a number. */
   time: number;
 }

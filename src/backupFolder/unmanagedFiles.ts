@@ -3,7 +3,7 @@ import { basename, dirname, join, relative, sep } from 'node:path';
 import { defined } from '../core/util/defined';
 import { succeeds } from '../core/util/catchErrors';
 import { manifestSchema } from '../core/manifest';
-import type { Backup, Manifest } from '../core/model';
+import type { BackupFile, Manifest } from '../core/model';
 import { backupFolderError, backupFolderErrors } from './errors';
 import { restrictPermissions, mapLimited, renameSynced, type StepHook } from './fs/files';
 import { lockedSince } from './locks/clusterLock';
@@ -130,7 +130,7 @@ export async function importUnmanagedFile(
   manifest: Omit<Manifest, 'file'>,
   step: StepHook,
   previousId?: string,
-): Promise<Backup> {
+): Promise<BackupFile> {
   assertValidClusterName(manifest.cluster);
   const file = basename(path);
   const target = backupPath(root, { cluster: manifest.cluster, file });

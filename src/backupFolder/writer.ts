@@ -7,7 +7,7 @@ import { finished } from 'node:stream/promises';
 import { succeeds } from '../core/util/catchErrors';
 import { rename, rm } from './fs/retryingFs';
 import { manifestSchema } from '../core/manifest';
-import type { Backup } from '../core/model';
+import type { BackupFile } from '../core/model';
 import { AS_STORED } from '../core/ports';
 import type { BackupFolderWriter } from '../core/ports';
 import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
@@ -91,7 +91,7 @@ export class FolderWriter implements BackupFolderWriter {
     }
   }
 
-  async commit(manifest: CommitManifest): Promise<Backup> {
+  async commit(manifest: CommitManifest): Promise<BackupFile> {
     this.assertOpen();
     try {
       await finished(this.stream.end());

@@ -1,5 +1,5 @@
 import type { Operations } from '../app/operations';
-import type { Backup, HostedBackup } from '../core/model';
+import type { BackupFile, HostedBackup } from '../core/model';
 import type { RunContext } from '../core/ports';
 import { untilCancelled } from '../core/util/untilCancelled';
 import { configurationFile, loadConfiguration } from './configuration';
@@ -18,7 +18,7 @@ export interface GlobalOptions {
 
 /** A backup in a backup folder, or on the platform of a cluster. */
 export type ChosenBackup =
-  { backupFolder: string; backup: Backup } | { cluster: string; hosted: HostedBackup };
+  { backupFolder: string; backup: BackupFile } | { cluster: string; hosted: HostedBackup };
 
 /** Everything that one invocation of the command line works with. */
 export interface Cli {

@@ -8,8 +8,8 @@ export const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
 
 export type { Manifest, Rehearsal, Verification } from './manifest';
 
-/** A backup in a backup folder. */
-export interface Backup {
+/** One file in which a backup is stored. */
+export interface BackupFile {
   manifest: Manifest;
   /** The absolute path of the backup's file. */
   path: string;
@@ -187,7 +187,7 @@ export interface HostedBackup {
 
 /** A backup that was just made: in the backup folder, or on the platform. */
 export type MadeBackup =
-  { backup: Backup; hosted?: undefined } | { hosted: HostedBackup; backup?: undefined };
+  { backup: BackupFile; hosted?: undefined } | { hosted: HostedBackup; backup?: undefined };
 
 /** The backups on a platform. */
 export interface HostedListing {

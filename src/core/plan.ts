@@ -1,6 +1,6 @@
 import type {
   DifferenceCounts,
-  Backup,
+  BackupFile,
   BackupScope,
   ConflictPolicy,
   Differences,
@@ -185,7 +185,7 @@ export interface HostedRestorePlan extends PlannedRestore {
 }
 
 /** The plan for deleting a backup in a backup folder or on the platform. */
-export interface RemovePlan<B extends Backup | HostedBackup = Backup | HostedBackup> {
+export interface RemovePlan<B extends BackupFile | HostedBackup = BackupFile | HostedBackup> {
   backup: B;
   items: PlanLine[];
 }

@@ -1,7 +1,7 @@
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
-import type { Backup, Differences, Manifest } from '../core/model';
+import type { BackupFile, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
 import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
@@ -41,7 +41,7 @@ const STATES = {
 } as const;
 
 /** Returns the worst state that applies. */
-export function backupState({ state, manifest }: Backup): keyof typeof STATES {
+export function backupState({ state, manifest }: BackupFile): keyof typeof STATES {
   const { verification, incomplete } = manifest;
   if (state === 'missing') return 'missing';
   if (verification?.result === 'damaged') return 'damaged';
@@ -61,7 +61,7 @@ export function backupDisplayName(
 
 /** Builds the sheet of a backup in a backup folder from its manifest. */
 export function backupSheet(
-  backup: Backup,
+  backup: BackupFile,
   context: BackupContext = {},
 ): Sheet & { verdict: Notice & { icon: string } } {
   const { verification, incomplete, readLive, notes = [], counts = {} } = backup.manifest;
@@ -84,7 +84,7 @@ export function backupSheet(
 }
 
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
-function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
+function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const { time = utcTimeText, policy = {}, changes } = context;
   const { manifest } = backup;
   const { origin, verification, snapshot = {} } = manifest;
@@ -133,7 +133,7 @@ function backupFacts(backup: Backup, context: BackupContext): List<Fact> {
 }
 
 /** The facts that are too long for a tooltip. */
-function storageSection({ manifest }: Backup, { backupFolder }: BackupContext): Section {
+function storageSection({ manifest }: BackupFile, { backupFolder }: BackupContext): Section {
   const { finished, sha256, incomplete = [], readLive = [] } = manifest;
   const facts: Fact[] = [
     ['Backup folder', backupFolder, { as: 'code' }],
@@ -172,7 +172,7 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
  * @param policies by backup ID
  */
 export function backupsTable(
-  backups: readonly Backup[],
+  backups: readonly BackupFile[],
   now: Date,
   policies: ReadonlyMap<string, PolicyFacts> = new Map(),
 ): Table {

@@ -1,6 +1,6 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
 import { missingObjectsText, readLiveText } from '../core/model';
-import type { Backup, HostedBackup, Verification } from '../core/model';
+import type { BackupFile, HostedBackup, Verification } from '../core/model';
 import type { VerifyResult } from '../core/operations/verify/verifySource';
 import type { Capabilities } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
@@ -27,7 +27,7 @@ export function backedUpTitle(subject: string, capabilities?: Capabilities): str
  */
 export function newBackupSheet(
   title: string,
-  { manifest, path }: Backup,
+  { manifest, path }: BackupFile,
   duration?: string,
 ): Sheet {
   const { cluster, incomplete, readLive, notes = [] } = manifest;

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { withClusterDependencies } from '../../src/app/createClusterDependencies';
-import type { Backup } from '../../src/core/model';
+import type { BackupFile } from '../../src/core/model';
 import { backUp } from '../../src/core/operations/backup/backup';
 import { INDEX_FILE } from '../../src/backupFolder/names';
 import { clusterAt, silentLog } from '../integration/operations/support';
@@ -27,7 +27,7 @@ const keyName = (i: number) =>
   `teams/${String(Math.floor(i / 1000)).padStart(5, '0')}/services/config-${i}`;
 
 /** Makes an encrypted backup. */
-async function makeBackup(address: string, folder: string): Promise<Backup> {
+async function makeBackup(address: string, folder: string): Promise<BackupFile> {
   const state = join(folder, 'state');
   const remove = () => Promise.resolve();
   const place = { folder, backupFolder: join(folder, 'vault'), activities: state, remove };
@@ -74,7 +74,7 @@ async function withConsul<T>(folder: string, work: (address: string) => Promise<
 }
 
 /** Asks the packaged command line, with the start of the process and the derivation of the key. */
-async function questions(folder: string, backups: readonly Backup[]): Promise<BenchRow[]> {
+async function questions(folder: string, backups: readonly BackupFile[]): Promise<BenchRow[]> {
   const encryption = { passphrase: { env: 'PASSPHRASE' } };
   const prod = { system: 'consul', address: `unix://${folder}/unused.sock`, encryption };
   await writeFile(join(folder, 'cluster-backup.jsonc'), JSON.stringify({ clusters: { prod } }));
@@ -112,7 +112,7 @@ export async function bench(): Promise<BenchRow[]> {
   const folder = await mkdtemp(join(tmpdir(), 'cluster-backup-bench-'));
   try {
     return await withConsul(folder, async (address) => {
-      const backups: Backup[] = [];
+      const backups: BackupFile[] = [];
       for (let round = 0; round < BACKUPS; round++) {
         await change(address);
         backups.push(await makeBackup(address, folder));

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
-import type { Backup, HostedBackup, MadeBackup } from '../../src/core/model';
+import type { BackupFile, HostedBackup, MadeBackup } from '../../src/core/model';
 import { isHostedPlan } from '../../src/core/plan';
 import type { AnyPlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
 
 /** Asserts that the backup is in the backup folder, and returns it. */
-export async function expectStored(made: Promise<MadeBackup>): Promise<Backup> {
+export async function expectStored(made: Promise<MadeBackup>): Promise<BackupFile> {
   const { backup } = await made;
   assert.ok(backup, 'it came into the backup folder');
   return backup;

@@ -1,6 +1,6 @@
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { listingOf } from '../../core/index/listing';
 import type { Listing } from '../../core/index/listing';
@@ -44,7 +44,7 @@ export async function openClusterIndex(
 /** The index of a cluster, and the means to add the backups that it lacks. */
 export class ClusterIndex {
   /** The backups that can't be kept in the index, since this was last reported. */
-  #notKept: Backup[] = [];
+  #notKept: BackupFile[] = [];
 
   constructor(
     private readonly index: StoredIndex,
@@ -53,7 +53,7 @@ export class ClusterIndex {
   ) {}
 
   /** The backups that have a file, oldest first. */
-  get backups(): readonly Backup[] {
+  get backups(): readonly BackupFile[] {
     return this.index.backups;
   }
 
@@ -62,7 +62,7 @@ export class ClusterIndex {
   }
 
   /** Adds a backup that the caller has read. */
-  async add(backup: Backup, read: Contents | Listing): Promise<void> {
+  async add(backup: BackupFile, read: Contents | Listing): Promise<void> {
     const listing = 'walk' in read ? await listingOf(read, this.context.signal) : read;
     if (!(await this.index.add(backup, listing))) this.#notKept.push(backup);
   }

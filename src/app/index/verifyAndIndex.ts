@@ -1,4 +1,4 @@
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { isIndexed, addToIndex } from '../../core/index/updateIndex';
@@ -13,7 +13,7 @@ type Dependencies = Pick<
 
 /** Runs a verification. If the backup is not in the index, it is added on the way. */
 export async function verifyAndIndex<T extends CheckResult>(
-  backup: Backup,
+  backup: BackupFile,
   deps: Dependencies,
   log: Log,
   verify: (deps: Dependencies) => Promise<T>,

@@ -22,7 +22,7 @@ import {
 import type { Runtime, ActivityParams } from './runtime';
 import { isBackupWithGenericEnding, backupFolderOptions } from '../backupFolderOptions';
 import { throwIfCancelled } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { verifyErrors } from '../../core/operations/verify/verifySource';
 
 type BackupFolderParams = ActivityParams & { backupFolder: string };
@@ -158,7 +158,7 @@ async function importOptionsOf(
  * @throws `verify.storedHash` if the bytes don't match; no file is left behind
  */
 async function exportVerified(
-  source: StoredSource & { backup: Backup },
+  source: StoredSource & { backup: BackupFile },
   to: string,
   context: RunContext,
 ): Promise<void> {

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import {
   assertPassphraseFollowsRule,
   assertPassphraseOpensNewest,
@@ -105,7 +105,7 @@ export function createPassphraseOperations() {
      */
     encryptAgain: ({ cluster }: { cluster: ResolvedCluster }, context: RunContext) =>
       replaceBackups(cluster, context, async (deps, backups) => {
-        const old: Backup[] = [];
+        const old: BackupFile[] = [];
         for (const backup of backups.filter(hasPassphrase)) {
           throwIfCancelled(context.signal);
           if (!(await hasCurrentEncryption(deps, backup))) old.push(backup);
@@ -137,7 +137,7 @@ type Dependencies = Omit<ReencryptDependencies, 'ending'> & { name: string };
 async function replaceBackups(
   { encryption, decryption, connected: { name }, backupFolder: folder }: ResolvedCluster,
   context: RunContext,
-  select: (deps: Dependencies, backups: Backup[]) => Promise<Backup[]>,
+  select: (deps: Dependencies, backups: BackupFile[]) => Promise<BackupFile[]>,
 ): Promise<ReencryptResult> {
   if (encryption.kind === 'none') {
     throw coreErrors.unsupported({
@@ -176,8 +176,8 @@ async function replaceBackups(
 
 async function replaceBackup(
   deps: Dependencies,
-  backup: Backup,
-  all: Backup[],
+  backup: BackupFile,
+  all: BackupFile[],
   context: RunContext,
 ) {
   const { id, system } = backup.manifest;
@@ -194,7 +194,7 @@ async function replaceBackup(
 
 async function hasCurrentEncryption(
   { backupFolder, encryptor, encryption, decryption }: Dependencies,
-  backup: Backup,
+  backup: BackupFile,
 ): Promise<boolean> {
   const { state, manifest } = backup;
   if (state !== 'present' || manifest.encryption.kind !== encryption.kind) return false;
@@ -203,7 +203,11 @@ async function hasCurrentEncryption(
 }
 
 /** Compares the stored file with its checksum, which needs no private key. */
-async function isIntact({ backupFolder }: Dependencies, backup: Backup, { signal }: RunContext) {
+async function isIntact(
+  { backupFolder }: Dependencies,
+  backup: BackupFile,
+  { signal }: RunContext,
+) {
   const hash = createHash('sha256');
   for await (const chunk of (await backupFolder.read(backup)) as AsyncIterable<Uint8Array>) {
     throwIfCancelled(signal);
@@ -212,12 +216,12 @@ async function isIntact({ backupFolder }: Dependencies, backup: Backup, { signal
   return hash.digest('hex') === backup.manifest.sha256.stored;
 }
 
-function hasPassphrase({ manifest, state }: Backup): boolean {
+function hasPassphrase({ manifest, state }: BackupFile): boolean {
   return manifest.encryption.kind === 'passphrase' && state === 'present';
 }
 
 /** Whether two backups have the same content and creation time. */
-function isDuplicate({ manifest: a }: Backup, { manifest: b }: Backup): boolean {
+function isDuplicate({ manifest: a }: BackupFile, { manifest: b }: BackupFile): boolean {
   const { content } = b.sha256;
   return (
     a.id !== b.id &&
@@ -229,7 +233,7 @@ function isDuplicate({ manifest: a }: Backup, { manifest: b }: Backup): boolean 
 
 async function whichPassphraseOpens(
   backupFolder: BackupFolder,
-  backup: Backup,
+  backup: BackupFile,
   decryptor: Encryptor,
   { previousPassphrases = [], ...present }: DecryptionSecrets,
 ): Promise<PassphraseTestResult['opens']> {
@@ -241,7 +245,7 @@ async function whichPassphraseOpens(
   return 'neither';
 }
 
-async function readBackupHead(backupFolder: BackupFolder, backup: Backup): Promise<Buffer> {
+async function readBackupHead(backupFolder: BackupFolder, backup: BackupFile): Promise<Buffer> {
   const stream = await backupFolder.read(backup);
   try {
     const chunks: Uint8Array[] = [];

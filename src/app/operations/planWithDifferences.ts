@@ -1,7 +1,7 @@
 import { countByKind } from '../../core/contents/compare';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
@@ -96,7 +96,7 @@ async function compareWithCluster(
 }
 
 /** Returns the backup that represents a cluster whose live contents can't be read. */
-function newestVerified({ backups, table }: ClusterIndex): Backup | undefined {
+function newestVerified({ backups, table }: ClusterIndex): BackupFile | undefined {
   const newest = backups.findLast(({ manifest }) => manifest.verification?.result === 'ok');
   if (newest === undefined) return undefined;
   const { id, bytes } = newest.manifest;

@@ -1,7 +1,7 @@
 import type { FolderRetention } from '../../core/config/policy';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { backupStorageOf } from '../../core/operations/clusterDependencies';
 import type { BackupStorage } from '../../core/operations/clusterDependencies';
 import {
@@ -153,7 +153,7 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * verifying.
      */
     async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
-      const check = async (backup: Backup, c: RunContext) => {
+      const check = async (backup: BackupFile, c: RunContext) => {
         const ref = { kind: 'backup', backupFolder: p.backupFolder, id: p.id } as const;
         const unthrottled = { ...(await openSource(ref, c.log)), backup };
         const activity = {

@@ -8,7 +8,7 @@ import {
   throwIfCancelled,
   toErrorInfo,
 } from '../../core/errors';
-import type { Backup, Manifest } from '../../core/model';
+import type { BackupFile, Manifest } from '../../core/model';
 import type {
   StoredCopy,
   CopyListing,
@@ -140,7 +140,7 @@ async function readCopyManifest(
     : { ...read.manifest, cluster };
 }
 
-function backupOf(manifest: Manifest, path: string, bytes: number | undefined): Backup {
+function backupOf(manifest: Manifest, path: string, bytes: number | undefined): BackupFile {
   if (bytes === undefined) return { manifest, path, state: 'missing' };
   return {
     manifest: bytes === manifest.bytes ? manifest : markWrongSize(manifest, bytes),
@@ -166,7 +166,7 @@ export function openCopiesAsBackupFolder(
   const files = new Map<string, CopiedFile>();
   const loggedWarnings = new Set<string>();
   let problems: BackupFolderProblem[] = [];
-  const list = async (cluster = ''): Promise<Backup[]> => {
+  const list = async (cluster = ''): Promise<BackupFile[]> => {
     const found = await listCopies(limited, { address, folders: [cluster], signal });
     for (const { backup, name } of found.copies)
       files.set(backup.manifest.id, { name, bytes: backup.manifest.bytes });

@@ -2,7 +2,7 @@ import { statfs } from 'node:fs/promises';
 import { defined } from '../../core/util/defined';
 import type { ClusterConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { bytesText, counted } from '../../text/figures';
 import type { Check } from './check';
 import type { Cli } from '../cli';
@@ -56,7 +56,7 @@ export async function checkBackupFolder(
 }
 
 /** Checks that the disk has room for one more backup of each cluster. */
-async function checkFreeSpace(folder: string, backups: readonly Backup[]): Promise<Check> {
+async function checkFreeSpace(folder: string, backups: readonly BackupFile[]): Promise<Check> {
   const newestSizes = new Map<string, number>();
   for (const { manifest } of backups) {
     if (!newestSizes.has(manifest.cluster)) newestSizes.set(manifest.cluster, manifest.bytes);

@@ -1,7 +1,7 @@
 import { basename, dirname } from 'node:path';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
-import { readLiveText, type Backup } from '../../core/model';
+import { readLiveText, type BackupFile } from '../../core/model';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
 import { toPolicyBackup, type PolicyBackup } from '../../core/policy/policyBackup';
@@ -195,7 +195,7 @@ async function checkFolderBackups(cli: Cli, cluster: ClusterConfig): Promise<Che
         next: `Run "cluster-backup create ${name}".`,
       };
     }
-    const isLater = ({ manifest }: Backup) => manifest.created > newest.created;
+    const isLater = ({ manifest }: BackupFile) => manifest.created > newest.created;
     const unusableCount = backups.filter((one) => isLater(one) && !isPresentAndIntact(one)).length;
     const unusable =
       unusableCount === 0
@@ -234,7 +234,7 @@ async function checkFolderBackups(cli: Cli, cluster: ClusterConfig): Promise<Che
   }
 }
 
-function newestManifest(backups: readonly Backup[]): Backup['manifest'] | undefined {
+function newestManifest(backups: readonly BackupFile[]): BackupFile['manifest'] | undefined {
   const manifests = backups.map(({ manifest }) => manifest);
   return manifests.sort((a, b) => (a.created < b.created ? 1 : -1))[0];
 }

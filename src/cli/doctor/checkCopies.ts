@@ -6,7 +6,7 @@ import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recov
 import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
 import type { Cli } from '../cli';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { BackupFolder } from '../../core/ports';
 
 /** Checks that each location has the newest backup, using the same access as for copying. */
@@ -22,7 +22,7 @@ export async function checkCopies(
     .openFolderOrCopies(backupFolder, context.log)
     .then((one) => one.list(name))
     // `checkBackupFolder` reports this error.
-    .catch((): Backup[] => []);
+    .catch((): BackupFile[] => []);
   const newest = backups.find(isPresentAndIntact);
   const definition = (await services.systems()).find(({ id }) => id === system);
   const notCopiedReason = definition && noCopiesReason(definition, policy?.mode);

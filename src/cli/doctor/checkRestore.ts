@@ -1,7 +1,7 @@
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { BackupFolder } from '../../core/ports';
 import { isFullyRestorable } from '../../core/recovery/recoverySheet';
 import { ageText, counted } from '../../text/figures';
@@ -129,7 +129,7 @@ async function assertDecryptable(
   cli: Cli,
   cluster: ClusterConfig,
   backupFolder: BackupFolder,
-  backup: Backup,
+  backup: BackupFile,
 ): Promise<void> {
   if (backup.manifest.encryption.kind === 'none') return;
   const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster);

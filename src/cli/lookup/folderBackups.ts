@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { coreErrors, fromErrorInfo, toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { BackupFolder, BackupFolderProblem } from '../../core/ports';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
 import { clusterOfFolder, samePath } from '../../core/util/paths';
@@ -16,7 +16,7 @@ import type { FoundHosted } from './hostedBackups';
 export interface FoundBackup {
   /** Absolute folder. */
   backupFolder: string;
-  backup: Backup;
+  backup: BackupFile;
 }
 
 export interface BackupList {
@@ -131,7 +131,7 @@ async function searchLocations(
   cli: Cli,
   cluster: string,
   locations: readonly string[],
-): Promise<{ at: string; backups: Backup[] } | 'none' | 'unknown'> {
+): Promise<{ at: string; backups: BackupFile[] } | 'none' | 'unknown'> {
   const skipped = failedLocations.get(cli) ?? new Set<string>();
   failedLocations.set(cli, skipped);
   let isKnown = true;
@@ -155,9 +155,9 @@ async function searchLocations(
 
 /** Returns the backups with the cluster names that the configuration uses. */
 function withConfiguredNames(
-  backups: readonly Backup[],
+  backups: readonly BackupFile[],
   { clusters }: ConfiguredBackupFolder,
-): Backup[] {
+): BackupFile[] {
   const names = new Map<string, string>();
   return backups.map((backup) => {
     const { cluster } = backup.manifest;
@@ -281,7 +281,7 @@ export function matchBackups(
   folder: string,
 ): FoundBackup[] {
   const id = text.toUpperCase();
-  const matchers: ((b: Backup) => boolean)[] = [
+  const matchers: ((b: BackupFile) => boolean)[] = [
     ({ manifest }) => manifest.id === id,
     ({ manifest }) => manifest.file === text,
     // The path, as `create` prints it.

@@ -1,5 +1,5 @@
 import { defined } from '../../core/util/defined';
-import type { Backup, Manifest } from '../../core/model';
+import type { BackupFile, Manifest } from '../../core/model';
 import type { BackupFolderProblem } from '../../core/ports';
 import type { PolicyFacts } from '../../sheets/backup';
 import { newBackupSheet } from '../../sheets/result';
@@ -13,7 +13,7 @@ export interface BackupDocument {
   manifest: Manifest;
   path: string;
   vault: string;
-  state: Backup['state'];
+  state: BackupFile['state'];
   /** The decision of the cluster's policy, if it has one. */
   policy?: PolicyFacts;
 }
@@ -42,7 +42,7 @@ export function unreadableDocument(problems: readonly BackupFolderProblem[]) {
 export function printNewBackup(
   cli: Cli,
   title: string,
-  backup: Backup,
+  backup: BackupFile,
   backupFolder: string,
 ): void {
   const { out } = cli;

@@ -1,4 +1,4 @@
-import type { Backup, Manifest } from '../model';
+import type { BackupFile, Manifest } from '../model';
 
 /**
  * Returns a unique file name for a copy. Imported files may share a name or be overwritten, so their copies get a part
@@ -13,7 +13,7 @@ export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
  * Returns the folders at a location that may have copies of these backups. Files in the backup folder keep their names
  * when a cluster is renamed, so they show its previous names.
  */
-export function copyFolders(cluster: string, backups: readonly Pick<Backup, 'manifest'>[]) {
+export function copyFolders(cluster: string, backups: readonly Pick<BackupFile, 'manifest'>[]) {
   const previousNames = backups.flatMap(
     ({ manifest }) => /^([A-Za-z0-9][\w-]*?)-\d{8}T\d{6}Z-/.exec(manifest.file)?.[1] ?? [],
   );

@@ -1,5 +1,5 @@
 import { counted, spanText, truncatedListText } from '../../text/figures';
-import type { Backup, HostedBackup } from '../model';
+import type { BackupFile, HostedBackup } from '../model';
 import { isPartialScope } from '../policy/policyBackup';
 import { wallTimeText, zonedTimeText } from './pastTime';
 import type { TimeProblem } from './pastTime';
@@ -33,14 +33,14 @@ export interface BackupAtTime<T> {
   warning: string | undefined;
 }
 
-export function backupFolderCandidate(backup: Backup): Candidate<Backup> {
+export function backupFolderCandidate(backup: BackupFile): Candidate<BackupFile> {
   const { id, created, origin, snapshot } = backup.manifest;
   // For an encrypted file, `created` is the time of its import. A verification adds the time of its content.
   const time = (origin.kind === 'adopted' ? snapshot?.time : undefined) ?? created;
   return { backup, id, created: Date.parse(time), skip: backupFolderSkipReason(backup) };
 }
 
-function backupFolderSkipReason({ manifest, state }: Backup): SkipReason | undefined {
+function backupFolderSkipReason({ manifest, state }: BackupFile): SkipReason | undefined {
   if (state === 'missing') return 'missing';
   if (manifest.verification?.result === 'damaged') return 'damaged';
   if (manifest.incomplete !== undefined) return 'incomplete';

@@ -1,6 +1,6 @@
 import { Readable } from 'node:stream';
 import { readSecret } from '../config/secrets';
-import type { Backup } from '../model';
+import type { BackupFile } from '../model';
 import type { DecryptionSecrets, Encryptor, BackupFolder } from '../ports';
 
 /** Enough for the packets before the encrypted data, with any number of recipients, and the start of the data. */
@@ -25,7 +25,7 @@ export interface BackupSecret {
  * @throws `core.needsPassphrase`, `core.needsKey`, `openpgp.*`, and file system errors
  */
 export async function readBackupSecret(
-  backup: Backup,
+  backup: BackupFile,
   { backupFolder, encryptor }: { backupFolder: BackupFolder; encryptor: Encryptor },
   { previousPassphrases = [], ...secrets }: DecryptionSecrets,
 ): Promise<BackupSecret> {

@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { toErrorInfo } from '../errors';
-import type { Backup } from '../model';
+import type { BackupFile } from '../model';
 import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { Log } from '../ports';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
@@ -36,7 +36,7 @@ export class StoredIndex {
   /** @param backups those that have a file, oldest first */
   private constructor(
     private readonly deps: IndexDependencies,
-    readonly backups: readonly Backup[],
+    readonly backups: readonly BackupFile[],
     private readonly log: Log,
   ) {}
 
@@ -64,7 +64,7 @@ export class StoredIndex {
    *
    * @returns whether `save` keeps it
    */
-  async add(backup: Backup, listing: Listing): Promise<boolean> {
+  async add(backup: BackupFile, listing: Listing): Promise<boolean> {
     const { id, created, sha256 } = backup.manifest;
     this.table = this.table.with({ id, created, sha256: sha256.stored }, listing);
     const secret = isIntact(backup) ? await this.#secretOf(backup) : undefined;
@@ -112,10 +112,14 @@ export class StoredIndex {
     }
   }
 
-  async #unseal(file: Buffer, intact: ReadonlyMap<string, Backup>, newest: Backup): Promise<void> {
+  async #unseal(
+    file: Buffer,
+    intact: ReadonlyMap<string, BackupFile>,
+    newest: BackupFile,
+  ): Promise<void> {
     const keys = readIndexHeader(file)?.keys.filter(({ id }) => intact.has(id)) ?? [];
     for (const { id, key } of keys.slice(0, MAX_ATTEMPTS)) {
-      const holder = intact.get(id) as Backup;
+      const holder = intact.get(id) as BackupFile;
       const secret = holder === newest ? this.#secret : await this.#secretOf(holder);
       const fileKey = secret && unwrapKey(key, secret.bytes);
       const table = fileKey && decryptIndex(file, fileKey);
@@ -138,13 +142,13 @@ export class StoredIndex {
   }
 
   /** Returns undefined unless the secrets of the newest backup open this one. */
-  async #secretOf(backup: Backup): Promise<BackupSecret | undefined> {
+  async #secretOf(backup: BackupFile): Promise<BackupSecret | undefined> {
     if (this.#secret === undefined) return undefined;
     return readBackupSecret(backup, this.deps, this.#secret.openedWith).catch(() => undefined);
   }
 }
 
-function isIntact({ manifest: { verification, origin, encryption } }: Backup): boolean {
+function isIntact({ manifest: { verification, origin, encryption } }: BackupFile): boolean {
   // A plain file is verified when it is imported, and loses that result when another program overwrites it.
   if (verification === undefined) return origin.kind !== 'adopted' || encryption.kind !== 'none';
   return verification.result !== 'damaged';

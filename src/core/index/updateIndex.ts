@@ -1,5 +1,5 @@
 import { toErrorInfo } from '../errors';
-import type { Backup } from '../model';
+import type { BackupFile } from '../model';
 import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { Log, SnapshotChecker } from '../ports';
 import { Lister } from './lister';
@@ -29,7 +29,7 @@ export interface IndexUpdate {
   /** Returns a checker that also lists the objects, if the index is updated. */
   listAlong(checker: SnapshotChecker): SnapshotChecker;
   /** Call this when the backup is committed. It does not fail. */
-  save(backup: Backup): Promise<void>;
+  save(backup: BackupFile): Promise<void>;
 }
 
 export function prepareIndexUpdate(cluster: ClusterDependencies, log: Log): IndexUpdate {
@@ -51,7 +51,7 @@ export function prepareIndexUpdate(cluster: ClusterDependencies, log: Log): Inde
 
 /** Saves what a lister has seen while it verified a backup. A failure is only logged. */
 export async function addToIndex(
-  backup: Backup,
+  backup: BackupFile,
   lister: Lister,
   deps: IndexDependencies,
   log: Log,
@@ -68,7 +68,7 @@ export async function addToIndex(
 
 /** Whether the index lists this backup. It needs no secret. */
 export async function isIndexed(
-  { manifest }: Backup,
+  { manifest }: BackupFile,
   backupFolder: IndexDependencies['backupFolder'],
 ): Promise<boolean> {
   const file = await backupFolder.index?.read(manifest.cluster).catch(() => undefined);

@@ -1,7 +1,7 @@
 import { needsBackupPlan } from '../backupQuestions';
 import { coreErrors, toErrorInfo, hasCode } from '../errors';
 import { missingObjectsText } from '../model';
-import type { Backup, BackupChoices } from '../model';
+import type { BackupFile, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hostedPolicy';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
@@ -194,7 +194,7 @@ export interface VerificationRun {
  */
 export async function scheduledVerification(
   { backupFolder, cluster, id, schedule }: VerificationRun,
-  check: (backup: Backup, context: RunContext) => Promise<CheckResult>,
+  check: (backup: BackupFile, context: RunContext) => Promise<CheckResult>,
   context: RunContext,
 ): Promise<CheckResult | undefined> {
   const lock = await backupFolder.lock(cluster, 'verify', 'check').catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isCancellation, throwIfCancelled } from '../errors';
-import type { Backup, Manifest } from '../model';
+import type { BackupFile, Manifest } from '../model';
 import type { DecryptionSecrets, Encryptor, RunContext } from '../ports';
 
 /** Stored bytes to be read: a backup of a backup folder, or any file. */
@@ -10,7 +10,7 @@ export interface StoredSource {
   name: string;
   /** Bytes as stored. */
   size: number;
-  backup?: Backup;
+  backup?: BackupFile;
   /** The manifest next to a file that is named by its path, e.g. a copy in a folder. */
   manifest?: Manifest | undefined;
   /** The address of the copy that is read, because the backup's own file is missing or damaged. */

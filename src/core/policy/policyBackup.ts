@@ -1,5 +1,5 @@
 import { defined } from '../util/defined';
-import type { Backup } from '../model';
+import type { BackupFile } from '../model';
 
 /** The facts about a backup that a policy needs. Plain data. */
 export interface PolicyBackup {
@@ -37,7 +37,7 @@ export interface PolicyBackup {
 }
 
 /** Converts a backup in a backup folder for policies. */
-export function toPolicyBackup({ manifest, state }: Backup): PolicyBackup {
+export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;
   return {
@@ -62,13 +62,16 @@ export function toPolicyBackup({ manifest, state }: Backup): PolicyBackup {
 }
 
 /** A matching checksum adds no knowledge about the contents: a file that was never decrypted stays unverified. */
-function verificationStateOf({ verification, sha256 }: Backup['manifest']): PolicyBackup['check'] {
+function verificationStateOf({
+  verification,
+  sha256,
+}: BackupFile['manifest']): PolicyBackup['check'] {
   if (verification === undefined) return 'none';
   const { result, of } = verification;
   return result === 'ok' && of === 'stored' && sha256.content === undefined ? 'none' : result;
 }
 
 /** Whether the scope deliberately leaves something out. */
-export function isPartialScope(scope: Backup['manifest']['scope']): boolean {
+export function isPartialScope(scope: BackupFile['manifest']['scope']): boolean {
   return (scope?.only ?? []).length > 0 || (scope?.parts !== undefined && scope.whole !== true);
 }

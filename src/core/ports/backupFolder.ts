@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { ErrorInfo } from '../errors';
-import type { Backup, Manifest } from '../model';
+import type { BackupFile, Manifest } from '../model';
 
 /** The manifest that a writer is given. The backup folder adds the file name, size and stored checksum. */
 export type NewManifest = Omit<Manifest, 'bytes' | 'file' | 'sha256'> & {
@@ -21,7 +21,7 @@ export interface BackupFolderWriter {
    * Syncs and renames the file, then writes the manifest: last, so that a crash leaves no half backup.
    * The backup folder fills in `bytes` and `sha256.stored`, which it counted itself.
    */
-  commit(manifest: NewManifest): Promise<Backup>;
+  commit(manifest: NewManifest): Promise<BackupFile>;
   /** Removes what was written. Safe after a failure at any point. */
   abort(): Promise<void>;
 }
@@ -51,10 +51,10 @@ export interface BackupFolder {
    * Lists backups, newest first. All callers share the returned objects, which can't be changed. A backup whose file
    * has the wrong size is damaged, whatever its last verification found.
    */
-  list(cluster?: string): Promise<Backup[]>;
+  list(cluster?: string): Promise<BackupFile[]>;
   /** Backups that the last `list()` found and could not read. */
   problems(): readonly BackupFolderProblem[];
-  get(id: string): Promise<Backup | undefined>;
+  get(id: string): Promise<BackupFile | undefined>;
   create(options: {
     id: string;
     cluster: string;
@@ -62,8 +62,8 @@ export interface BackupFolder {
     label?: string | undefined;
     ending: string;
   }): Promise<BackupFolderWriter>;
-  read(backup: Backup): Promise<Readable>;
-  update(id: string, change: (manifest: Manifest) => Manifest): Promise<Backup>;
+  read(backup: BackupFile): Promise<Readable>;
+  update(id: string, change: (manifest: Manifest) => Manifest): Promise<BackupFile>;
   /**
    * @param discard disposes of a file, e.g. into the system's trash. Default: delete
    * @param shouldRemove called with the current manifest while no other process can change it; false keeps the backup
@@ -111,7 +111,11 @@ export interface BackupFolder {
    * Writes a manifest next to an unmanaged file.
    * @param previousId the backup whose manifest is replaced
    */
-  importFile(path: string, manifest: Omit<Manifest, 'file'>, previousId?: string): Promise<Backup>;
+  importFile(
+    path: string,
+    manifest: Omit<Manifest, 'file'>,
+    previousId?: string,
+  ): Promise<BackupFile>;
   /** Removes the leftovers of crashed writers, for one cluster or all, and returns what it removed. */
   cleanUp(cluster?: string): Promise<string[]>;
   /** Calls the listener (debounced) when any process changes the folder. */

@@ -1,5 +1,5 @@
 import type { ErrorInfo } from '../errors';
-import type { Backup, Manifest, Verification } from '../model';
+import type { BackupFile, Manifest, Verification } from '../model';
 import type { Sheet } from '../sheet';
 import type { FileKind, SnapshotReport } from './snapshot';
 
@@ -53,7 +53,7 @@ export interface InspectedFile extends Description {
   path: string;
   /** Bytes as stored. */
   size: number;
-  backup?: Backup | undefined;
+  backup?: BackupFile | undefined;
   encryption: Manifest['encryption'];
   verification: Verification;
   error?: ErrorInfo | undefined;

@@ -2,7 +2,7 @@ import { defined } from '../util/defined';
 import { markdownCode, shellWord } from '../../text/escape';
 import type { EncryptionConfig } from '../config/schema';
 import { locationText, parseCopyAddress } from '../copies/copyAddress';
-import type { Backup } from '../model';
+import type { BackupFile } from '../model';
 import { copyName } from '../copies/copyNames';
 import type { ManualStep } from '../ports';
 
@@ -21,8 +21,8 @@ interface ClusterLocations {
 
 interface KnownBackups {
   /** The newest complete and intact backup. */
-  newest: Backup | undefined;
-  backups: readonly Backup[];
+  newest: BackupFile | undefined;
+  backups: readonly BackupFile[];
   remotes: Remotes;
   /** The file ending of the backups: `.snap`. */
   ending: string;

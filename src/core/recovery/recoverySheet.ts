@@ -1,7 +1,7 @@
 import { markdownBlock, markdownCode } from '../../text/escape';
 import type { ClusterConfig } from '../config/parse';
 import type { EncryptionConfig } from '../config/schema';
-import { readLiveText, type Backup } from '../model';
+import { readLiveText, type BackupFile } from '../model';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { ManualRestore, ManualStep, SystemDefinition } from '../ports';
 import { downloadSteps, PLAIN_FILE_NAME, type Remotes } from './downloadSteps';
@@ -19,7 +19,7 @@ export interface RecoverySheetCluster {
   /** Addresses of the locations that have copies. */
   copies: readonly string[];
   /** The newest complete and intact backup. */
-  newest?: Backup | undefined;
+  newest?: BackupFile | undefined;
   /** A sentence that says why the backups could not be listed. */
   unread?: string | undefined;
   /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
@@ -40,19 +40,19 @@ export interface RecoverySheetCluster {
 /** The input for a cluster's part of the sheet. */
 export interface RecoverySheetFacts extends Pick<ManualRestore, 'env'> {
   /** The backups, newest first, or a sentence that says why they can't be listed. */
-  backups: readonly Backup[] | string;
+  backups: readonly BackupFile[] | string;
   /** From the user's rclone configuration. */
   remotes: Remotes;
   passphrase?: string | undefined;
 }
 
 /** Whether a backup's file exists and is not known to be damaged. */
-export function isPresentAndIntact({ state, manifest }: Backup): boolean {
+export function isPresentAndIntact({ state, manifest }: BackupFile): boolean {
   return state === 'present' && manifest.verification?.result !== 'damaged';
 }
 
 /** Whether a backup, as far as is known, can restore the whole cluster as it ran. */
-export function isFullyRestorable(backup: Backup): boolean {
+export function isFullyRestorable(backup: BackupFile): boolean {
   return (
     isPresentAndIntact(backup) &&
     backup.manifest.origin.kind !== 'safety' &&

@@ -8,7 +8,7 @@ import type { Difference } from '../../core/contents/compare';
 import type { ObjectVersion } from '../../core/contents/history';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import { parseSelector } from '../../core/model';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { changesText } from '../../sheets/backup';
 import { counted } from '../../text/figures';
@@ -248,7 +248,7 @@ export async function openObject(
 /** Compares an object in a backup with the object in the cluster. Either may be missing. */
 export async function compareBackupObjectWithLive(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: Backup },
+  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
   decryption: DecryptionSecrets,
   path: string,
 ): Promise<void> {
@@ -265,7 +265,7 @@ export async function compareBackupObjectWithLive(
 /** Opens an object of a backup that is not open. The backup is read again if the user asks for its secrets. */
 export async function openObjectOfBackup(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: Backup },
+  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
   path: string,
   decryption: DecryptionSecrets,
 ): Promise<void> {
@@ -431,7 +431,7 @@ async function readObject(
 async function openBackupContents(
   services: Services,
   entry: ClusterEntry,
-  backup: Backup,
+  backup: BackupFile,
 ): Promise<OpenContents | undefined> {
   const { path, manifest } = backup;
   const source = backupSourceOf(entry, manifest.id);
@@ -477,6 +477,6 @@ function toOpenContents(
   };
 }
 
-function isPresent({ state }: Backup): boolean {
+function isPresent({ state }: BackupFile): boolean {
   return state === 'present';
 }

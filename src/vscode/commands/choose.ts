@@ -1,4 +1,4 @@
-import type { Backup, ContentsItem, HostedBackup } from '../../core/model';
+import type { BackupFile, ContentsItem, HostedBackup } from '../../core/model';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
 import { commands } from '../../ids';
@@ -22,7 +22,7 @@ function assertNotEmpty(items: readonly unknown[], message: string): void {
 /** The argument that a tree passes to a command. The palette passes none. */
 export interface ClusterArgument {
   entry?: ClusterEntry;
-  backup?: Backup;
+  backup?: BackupFile;
 }
 
 /**
@@ -68,9 +68,9 @@ export async function chooseBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  backupFilter: (backup: Backup) => boolean = () => true,
+  backupFilter: (backup: BackupFile) => boolean = () => true,
   clusterFilter?: (entry: ClusterEntry) => boolean,
-): Promise<{ entry: ClusterEntry; backup: Backup } | undefined> {
+): Promise<{ entry: ClusterEntry; backup: BackupFile } | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
     return services.store.entryOfBackup(argument.backup.manifest.id);
@@ -129,7 +129,7 @@ export type BackupArgument = ClusterArgument & { hosted?: HostedBackup | undefin
 
 /** A backup in the backup folder or on the platform. */
 export type ChosenBackup =
-  | { entry: ClusterEntry; backup: Backup; hosted?: undefined }
+  | { entry: ClusterEntry; backup: BackupFile; hosted?: undefined }
   | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
 
 /** Selects the backups on a platform to offer; all by default. */
@@ -220,7 +220,7 @@ async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: 
 }
 
 /** Returns the quick pick item for a backup. */
-export function backupPick(backup: Backup): PickItem {
+export function backupPick(backup: BackupFile): PickItem {
   const { sheet, label, facts, time } = backupRow(backup, new Date());
   const { icon, title } = sheet.verdict;
   const detail = title === 'Verified' ? [...facts, 'verified'] : facts;

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
-import type { Backup, HostedBackup } from '../../core/model';
+import type { BackupFile, HostedBackup } from '../../core/model';
 import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
@@ -108,7 +108,7 @@ async function planDeletion(
   return { entry, plans, cluster };
 }
 
-function backupLabel(entry: ClusterEntry, backup: Backup | HostedBackup): string {
+function backupLabel(entry: ClusterEntry, backup: BackupFile | HostedBackup): string {
   return isInBackupFolder(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
 }
 

@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { labelProblem } from '../../core/model';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { commands } from '../../ids';
 import { editorOf, isTextFormat, defaultFormatId } from '../../systems/formats';
 import { newBackupSheet } from '../../sheets/result';
@@ -42,7 +42,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
 async function openExport(
   services: Services,
   { config, definition }: ClusterEntry,
-  { path, manifest }: Backup,
+  { path, manifest }: BackupFile,
 ): Promise<void> {
   const { text = '' } = await readBackupText(services, { path });
   const noun = definition.capabilities.exports?.title ?? 'Export';

@@ -1,4 +1,4 @@
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verify/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
@@ -50,7 +50,7 @@ export async function verifyBackups(
 
 async function verifyStored(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: Backup },
+  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
   knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
   const { manifest } = backup;

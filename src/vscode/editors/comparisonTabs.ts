@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { parseSelector } from '../../core/model';
-import type { Backup, ItemSelector } from '../../core/model';
+import type { BackupFile, ItemSelector } from '../../core/model';
 import type { UndoChoices } from '../../core/operations/undo/undoPlan';
 import { contextKeys } from '../../ids';
 import type { Services } from '../services';
@@ -19,7 +19,7 @@ export interface ComparedDocument {
 /** An object in a tab that can be restored from a backup in a backup folder. */
 export interface RestorableObject extends ComparedDocument {
   entry: ClusterEntry;
-  backup: Backup;
+  backup: BackupFile;
   path: string;
   selector: ItemSelector;
 }

@@ -1,6 +1,6 @@
 import type * as vscode from 'vscode';
 import type { OperationsClient } from '../../app/workers/operationsClient';
-import type { Differences, Backup } from '../../core/model';
+import type { Differences, BackupFile } from '../../core/model';
 import { toErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
@@ -12,7 +12,7 @@ const MAX_BACKUP_BYTES = 32_000_000;
 const MAX_CACHED = 1_000;
 const STORAGE_KEY = 'changes';
 
-type Pair = readonly [after: Backup, before: Backup];
+type Pair = readonly [after: BackupFile, before: BackupFile];
 
 /**
  * The differences between each backup and the one before it, for the tree. They are computed in a separate process when
@@ -35,7 +35,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 
   /** Returns undefined if the backup has not been compared. */
-  of(entry: ClusterEntry, { manifest: { id } }: Backup): Differences | undefined {
+  of(entry: ClusterEntry, { manifest: { id } }: BackupFile): Differences | undefined {
     const pair = comparablePairs(entry).find(([after]) => after.manifest.id === id);
     return pair && this.#cache[pairKey(pair)];
   }
@@ -104,7 +104,7 @@ function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
       ({ state, manifest }) =>
         state === 'present' && manifest.scope === undefined && manifest.incomplete === undefined,
     );
-  return comparable.slice(1).map((before, at) => [comparable[at] as Backup, before]);
+  return comparable.slice(1).map((before, at) => [comparable[at] as BackupFile, before]);
 }
 
 function pairKey([after, before]: Pair): string {

@@ -6,7 +6,7 @@ import type { UserFolders } from '../../app/environment/userFolders';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
@@ -279,7 +279,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   }
 
   /** Returns a backup and its cluster by the backup's ID. */
-  entryOfBackup(id: string): { entry: ClusterEntry; backup: Backup } {
+  entryOfBackup(id: string): { entry: ClusterEntry; backup: BackupFile } {
     for (const entry of this.#entries) {
       const backup = entry.backups.find((b) => b.manifest.id === id);
       if (backup !== undefined) return { entry, backup };

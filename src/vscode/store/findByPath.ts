@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { isInside, samePath } from '../../core/util/paths';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 
@@ -11,7 +11,7 @@ type Entries = Pick<ClusterStore, 'entries'>;
 export function findBackupByPath(
   { entries }: Entries,
   path: string,
-): { entry: ClusterEntry; backup: Backup } | undefined {
+): { entry: ClusterEntry; backup: BackupFile } | undefined {
   // Compare names first: comparing paths is slower.
   const name = normalizeName(basename(path));
   for (const entry of entries) {

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { Backup, Differences } from '../../core/model';
+import type { BackupFile, Differences } from '../../core/model';
 import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
@@ -20,13 +20,14 @@ import { timeText } from '../ui/text';
 import { contextValue } from './nodes';
 import type { BackupNode } from './nodes';
 
-export const backupName = ({ manifest }: Backup): string => backupDisplayName(manifest, timeText);
+export const backupName = ({ manifest }: BackupFile): string =>
+  backupDisplayName(manifest, timeText);
 
 /**
  * Returns the texts that the tree and quick picks share. A problem comes before the name, because a narrow view cuts
  * off the end.
  */
-export function backupRow(backup: Backup, now: Date, context?: BackupContext) {
+export function backupRow(backup: BackupFile, now: Date, context?: BackupContext) {
   const sheet = backupSheet(backup, { ...context, time: timeText });
   const { title, verdict } = sheet;
   const problem = ['bad', 'warning'].includes(verdict.tone) && verdict.title.toLowerCase();

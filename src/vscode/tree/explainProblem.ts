@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { ErrorInfo } from '../../core/errors';
-import type { Backup } from '../../core/model';
+import type { BackupFile } from '../../core/model';
 import { applicableEntries, noticeText } from '../../core/sheet';
 import { commands } from '../../ids';
 import { backupSheet } from '../../sheets/backup';
@@ -90,7 +90,7 @@ async function recheck({ store, contents, hosted }: Services, entry: ClusterEntr
   ]);
 }
 
-async function showMissingBackup({ ui }: Services, entry: ClusterEntry, backup: Backup) {
+async function showMissingBackup({ ui }: Services, entry: ClusterEntry, backup: BackupFile) {
   const text = noticeText(backupSheet(backup).verdict);
   await runButton(await ui.warn(text, BACK_UP, DELETE), { entry, backup });
 }

@@ -1,7 +1,7 @@
 import type { ConfigProblem } from '../../core/config/parse';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
-import type { Backup, ContentsItem, HostedBackup } from '../../core/model';
+import type { BackupFile, ContentsItem, HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { RowSheet } from '../../sheets/row';
@@ -19,7 +19,7 @@ export interface ClusterNode {
 export interface BackupNode {
   kind: 'backup';
   entry: ClusterEntry;
-  backup: Backup;
+  backup: BackupFile;
 }
 
 /** A part of a configuration file that can't be used. */
@@ -39,7 +39,7 @@ export interface SheetNode extends Partial<ProblemNode> {
   item?: ContentsItem;
   hosted?: HostedBackup;
   /** The backup that the row's command applies to. */
-  backup?: Backup;
+  backup?: BackupFile;
   error?: ErrorInfo;
   sheet: (now: Date) => RowSheet;
   /** The context value that menus match. Defaults to the kind. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, rename, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import type { Backup } from '../../../src/core/model';
+import type { BackupFile } from '../../../src/core/model';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { runChild } from '../../support/crash/child';
 import { isWindows } from '../../support/platform';
@@ -33,7 +33,7 @@ async function restart(folder: string) {
   return backupFolder;
 }
 
-function backupAt(path: string): Backup {
+function backupAt(path: string): BackupFile {
   const manifest = {
     ...manifestFor(Buffer.alloc(0), basename(dirname(path))),
     file: basename(path),
@@ -42,7 +42,7 @@ function backupAt(path: string): Backup {
 }
 
 /** Asserts that the backup folder contains only intact backups: each file has a manifest and matches its checksum. */
-async function assertIntact(folder: string): Promise<Backup[]> {
+async function assertIntact(folder: string): Promise<BackupFile[]> {
   const backupFolder = await restart(folder);
   const backups = await backupFolder.list();
   assert.deepEqual(backupFolder.problems(), []);
@@ -69,7 +69,7 @@ describe('a process killed in the middle of a change to the backup folder', func
     action: string;
     prepare: (folder: string) => Promise<string>;
     /** The old state or the new one; true for the new. */
-    check: (backups: Backup[], argument: string) => boolean;
+    check: (backups: BackupFile[], argument: string) => boolean;
   }
 
   const existing = async (folder: string) =>
@@ -102,7 +102,7 @@ describe('a process killed in the middle of a change to the backup folder', func
     ...['delete', 'trash'].map((action) => ({
       action,
       prepare: existing,
-      check: ([backup]: Backup[], id: string) => {
+      check: ([backup]: BackupFile[], id: string) => {
         if (backup !== undefined) assert.equal(backup.manifest.id, id);
         return backup === undefined;
       },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
-import type { Backup, RestoreChoices } from '../../../src/core/model';
+import type { BackupFile, RestoreChoices } from '../../../src/core/model';
 import { toErrorInfo } from '../../../src/core/errors';
 import { isItemised } from '../../../src/core/ports';
 import type { SnapshotReport } from '../../../src/core/ports';
@@ -21,7 +21,7 @@ describe('Single objects of a Consul backup', function () {
   let consul: RunningConsul;
   let place: TestFolders;
   let client: OperationsClient;
-  let backup: Backup;
+  let backup: BackupFile;
   const put = (path: string, body: string) => consul.request('PUT', path, { body });
   const value = async (key: string): Promise<string | undefined> => {
     const reply = await fetch(`${consul.address}/v1/kv/${key}?raw`, {

@@ -12,7 +12,7 @@ import { generateKey } from 'openpgp';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { createOperations } from '../../../src/app/operations';
 import type { Operations } from '../../../src/app/operations';
-import type { Backup } from '../../../src/core/model';
+import type { BackupFile } from '../../../src/core/model';
 import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -465,7 +465,7 @@ describe('Consul: undo', function () {
       [revert.from, 'before-undo'],
       [revert.to, 'after-undo'],
     ] as const) {
-      const { manifest } = ((await at.json(['show', id])) as { backup: Backup }).backup;
+      const { manifest } = ((await at.json(['show', id])) as { backup: BackupFile }).backup;
       assert.equal(manifest.label, label);
       assert.ok(copied.includes(manifest.file), label);
     }

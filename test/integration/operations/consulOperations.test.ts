@@ -4,7 +4,7 @@ import { copyFile, mkdir, readdir, readFile, stat, utimes, writeFile } from 'nod
 import { basename, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toErrorInfo } from '../../../src/core/errors';
-import type { Backup, Verification } from '../../../src/core/model';
+import type { BackupFile, Verification } from '../../../src/core/model';
 import type { ProgressUpdate, SnapshotReport } from '../../../src/core/ports';
 import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { ensureGpg } from '../../programs/tools/gpg';
@@ -51,7 +51,7 @@ describe('an operation on a real Consul', function () {
       () => 'no error',
       (error: unknown) => toErrorInfo(error).code,
     );
-  const source = (backup: Backup) =>
+  const source = (backup: BackupFile) =>
     ({ kind: 'backup', backupFolder: place.backupFolder, id: backup.manifest.id }) as const;
 
   it('backs up, verifies while writing, and makes the file readable only by its owner', async () => {

@@ -11,7 +11,7 @@ import { createPassphraseOperations } from '../../../src/app/operations/passphra
 import { loadEncryptor } from '../../../src/app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
 import { toErrorInfo } from '../../../src/core/errors';
-import type { Backup } from '../../../src/core/model';
+import type { BackupFile } from '../../../src/core/model';
 import type { RunContext } from '../../../src/core/ports';
 import { createEncryptor } from '../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
@@ -36,7 +36,7 @@ describe('the passphrases of a cluster', function () {
   });
   afterEach(() => rm(folder, { recursive: true }));
 
-  async function store(passphrase: string | undefined, created: string): Promise<Backup> {
+  async function store(passphrase: string | undefined, created: string): Promise<BackupFile> {
     const time = new Date(created);
     const id = ulid(time.getTime());
     const ending = passphrase === undefined ? '.snap' : '.snap.gpg';

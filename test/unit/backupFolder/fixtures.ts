@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
-import type { Backup, Manifest } from '../../../src/core/model';
+import type { BackupFile, Manifest } from '../../../src/core/model';
 import type { BackupFolder } from '../../../src/core/ports';
 import {
   openBackupFolder,
@@ -54,7 +54,7 @@ export async function writeBackup(
   backupFolder: BackupFolder,
   content: Uint8Array = Buffer.from('content'),
   options: { cluster?: string; created?: Date; label?: string } = {},
-): Promise<Backup> {
+): Promise<BackupFile> {
   const { cluster = 'prod', created = new Date(), label } = options;
   const manifest = someManifest(cluster, created);
   const writer = await backupFolder.create({

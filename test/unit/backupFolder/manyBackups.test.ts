@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, rename, symlink, truncate, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Backup } from '../../../src/core/model';
+import type { BackupFile } from '../../../src/core/model';
 import { manifestFor, temporaryBackupFolder, writeBackup } from './fixtures';
 import { requireUnixFeature } from '../../support/platform';
 
@@ -56,7 +56,7 @@ describe('a backup folder: hundreds of backups', () => {
     await mkdir(manifestOf(join(at.folder, cluster, 'folder.snap')));
   }
 
-  const tellOf = ({ manifest, state }: Backup) =>
+  const tellOf = ({ manifest, state }: BackupFile) =>
     `${manifest.label ?? ''}: ${state}, ${manifest.verification?.code ?? 'sound'}`;
 
   /** Returns what the listing reports about the faulty backups. */

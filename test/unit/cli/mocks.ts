@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import type { UserFolders } from '../../../src/app/environment/userFolders';
 import type { Operations } from '../../../src/app/operations';
 import type { ClusterConfig, ParsedConfig } from '../../../src/core/config/parse';
-import type { Backup, Manifest } from '../../../src/core/model';
+import type { BackupFile, Manifest } from '../../../src/core/model';
 import type { Activity } from '../../../src/core/operations/activity';
 import type {
   SnapshotReport,
@@ -49,7 +49,7 @@ export function manifest(changes: Partial<Manifest> = {}): Manifest {
   };
 }
 
-export function backup(changes: Partial<Manifest> = {}): Backup {
+export function backup(changes: Partial<Manifest> = {}): BackupFile {
   const m = manifest(changes);
   return { manifest: m, path: `/vault/${m.cluster}/${m.file}`, state: 'present' };
 }
@@ -216,7 +216,7 @@ export interface CliScenario {
   noConfig?: boolean;
   /** Replaces the usual cluster types. */
   systems?: SystemDefinition[];
-  backups?: Backup[];
+  backups?: BackupFile[];
   /** Unreadable entries of the backup folder. */
   problems?: BackupFolderProblem[];
   operations?: Partial<Operations>;
@@ -309,7 +309,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
       return Promise.resolve();
     },
     update: (id: string, change: (m: Manifest) => Manifest) => {
-      const found = backups.find((b) => b.manifest.id === id) as Backup;
+      const found = backups.find((b) => b.manifest.id === id) as BackupFile;
       const changed = change(found.manifest);
       calls.push({ name: 'update', p: changed });
       return Promise.resolve({ ...found, manifest: changed });

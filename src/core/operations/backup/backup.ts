@@ -3,7 +3,7 @@ import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
 import { labelProblem } from '../../model';
-import type { Backup, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
+import type { BackupFile, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
 import { prepareIndexUpdate } from '../../index/updateIndex';
 import { isHostedMode } from '../../policy/hostedPolicy';
 import type {
@@ -79,7 +79,7 @@ async function streamToBackupFolder(
   options: BackupOptions,
   openSource: () => Promise<BackupSource> | undefined,
   context: RunContext,
-): Promise<Backup> {
+): Promise<BackupFile> {
   throwIfCancelled(context.signal);
   const id = ulid(context.clock.now().getTime());
   const created = context.clock.now();
@@ -110,7 +110,7 @@ async function writeAndCommit(
   options: BackupOptions & { id: string; created: Date },
   pendingSource: Promise<BackupSource>,
   context: RunContext,
-): Promise<Backup> {
+): Promise<BackupFile> {
   const { backupFolder, encryption, definition } = deps;
   const { capabilities, format } = definition;
   // Wait for the source only if the system may encrypt the backup itself.
@@ -276,7 +276,7 @@ export async function downloadHosted(
   deps: ClusterDependencies,
   { id, ...options }: Pick<BackupOptions, 'label' | 'origin'> & { id: string },
   context: RunContext,
-): Promise<Backup> {
+): Promise<BackupFile> {
   const download = hostedAction(deps, 'download');
   return withClusterLock(deps, 'backup', context, (c) =>
     streamToBackupFolder(

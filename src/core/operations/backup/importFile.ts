@@ -1,6 +1,6 @@
 import { ulid } from 'ulid';
 import { isClusterBackupError, throwIfCancelled, toErrorInfo } from '../../errors';
-import type { Backup, Manifest } from '../../model';
+import type { BackupFile, Manifest } from '../../model';
 import type { Encryptor, RunContext, SnapshotFormat, BackupFolder } from '../../ports';
 import { createHash } from 'node:crypto';
 import type { StoredSource } from '../storedSource';
@@ -29,7 +29,7 @@ export async function importFile(
   backupFolder: BackupFolder,
   options: ImportOptions,
   context: RunContext,
-): Promise<Backup> {
+): Promise<BackupFile> {
   const now = context.clock.now();
   const { previous } = options;
   const base = {

@@ -1,7 +1,7 @@
 import { configErrors } from '../../config/configErrors';
 import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
-import type { Backup } from '../../model';
+import type { BackupFile } from '../../model';
 import type { DecryptionSecrets } from '../../ports';
 import type { ClusterDependencies } from '../clusterDependencies';
 
@@ -50,7 +50,7 @@ export async function assertPassphraseFollowsRule(deps: Dependencies): Promise<v
 async function newestWithPassphrase({
   backupFolder,
   name,
-}: Dependencies): Promise<Backup | undefined> {
+}: Dependencies): Promise<BackupFile | undefined> {
   return (await backupFolder.list(name)).find(
     ({ manifest, state }) => state === 'present' && manifest.encryption.kind === 'passphrase',
   );
@@ -58,7 +58,7 @@ async function newestWithPassphrase({
 
 async function isWrongPassphrase(
   { backupFolder, encryptor }: Dependencies,
-  backup: Backup,
+  backup: BackupFile,
   secrets: DecryptionSecrets,
 ): Promise<boolean> {
   const stored = await backupFolder.read(backup);

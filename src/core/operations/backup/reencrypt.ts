@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { ulid } from 'ulid';
 import { throwIfCancelled } from '../../errors';
-import type { Backup } from '../../model';
+import type { BackupFile } from '../../model';
 import type {
   DecryptionSecrets,
   EncryptionRequest,
@@ -32,10 +32,10 @@ export interface ReencryptDependencies {
  * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; it is then left unchanged
  */
 export async function reencryptBackup(
-  backup: Backup,
+  backup: BackupFile,
   { backupFolder, encryptor, decryption, encryption, ending }: ReencryptDependencies,
   context: RunContext,
-): Promise<Backup> {
+): Promise<BackupFile> {
   // Existing copies belong to the old backup.
   const { id: oldId, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
   const source = { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
@@ -60,7 +60,7 @@ export async function reencryptBackup(
     });
   }
   const writer = await backupFolder.create({ id, cluster, created, label, ending });
-  let reencrypted: Backup;
+  let reencrypted: BackupFile;
   try {
     const { stream, keyIds } = await encryptor.encrypt(Readable.from(verifiedChunks()), encryption);
     await pipeToWriter(stream, writer, context.signal);

@@ -1,5 +1,5 @@
 import { toErrorInfo } from '../../errors';
-import type { Backup, Manifest } from '../../model';
+import type { BackupFile, Manifest } from '../../model';
 import type { RunContext, BackupFolder } from '../../ports';
 import { writeIfPossible } from '../optionalWrite';
 
@@ -59,7 +59,7 @@ export async function forgetCopy(
 }
 
 async function saveIfPossible(
-  change: Promise<Backup>,
+  change: Promise<BackupFile>,
   consequence: string,
   { log }: RecordContext,
 ) {

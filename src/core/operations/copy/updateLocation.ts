@@ -3,7 +3,7 @@ import { copyFolders, copyName } from '../../copies/copyNames';
 import { defined } from '../../util/defined';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
-import type { Backup, Manifest } from '../../model';
+import type { BackupFile, Manifest } from '../../model';
 import { toPolicyBackup } from '../../policy/policyBackup';
 import type { CopyStore, RunContext, BackupFolder } from '../../ports';
 import { decideRetention } from '../../retention/decide';
@@ -93,7 +93,7 @@ class LocationUpdate {
   /** Returns this cluster's copies, without those of other backup folders or other clusters. */
   private async ownCopies(
     copies: readonly StoredCopy[],
-    all: readonly Backup[],
+    all: readonly BackupFile[],
   ): Promise<StoredCopy[]> {
     const { cluster } = this.deps;
     const ids = new Set(all.map(({ manifest }) => manifest.id));
@@ -115,7 +115,7 @@ class LocationUpdate {
   /** Matches unreadable copies to their backups by name and size. */
   private matchToBackups(
     found: readonly UnreadableCopy[],
-    all: readonly Backup[],
+    all: readonly BackupFile[],
   ): UnreadableCopy[] {
     const backups = new Map(all.map(({ manifest }) => [copyName(manifest), manifest]));
     return found.flatMap((one) => {
@@ -127,7 +127,10 @@ class LocationUpdate {
   }
 
   /** Returns the IDs of the backups whose copies the policy keeps. */
-  private keptByPolicy(backups: readonly Backup[], local: readonly Backup[]): ReadonlySet<string> {
+  private keptByPolicy(
+    backups: readonly BackupFile[],
+    local: readonly BackupFile[],
+  ): ReadonlySet<string> {
     const { target, deps, context } = this;
     const pins = new Set(local.flatMap(({ manifest: { id, pin } }) => (pin === true ? id : [])));
     const judged = backups
@@ -139,7 +142,7 @@ class LocationUpdate {
 
   /** Records in the backup folder whether the copy can be read, if that has changed. */
   private async recordReadability(
-    { id, copies }: Backup['manifest'],
+    { id, copies }: BackupFile['manifest'],
     unreadable: UnreadableCopy | undefined,
   ): Promise<void> {
     const { to } = this.target;
@@ -199,7 +202,7 @@ class LocationUpdate {
   private async removeExpired(
     copiesById: ReadonlyMap<string, readonly StoredCopy[]>,
     kept: ReadonlySet<string>,
-    local: readonly Backup[],
+    local: readonly BackupFile[],
   ): Promise<void> {
     const { context, report, target, deps, backupFolder } = this;
     const expired = [...copiesById].filter(([id, copies]) =>
@@ -341,7 +344,7 @@ function groupById(copies: readonly StoredCopy[]): Map<string, StoredCopy[]> {
   return groups;
 }
 
-const isUsableBackup = ({ state, manifest }: Backup): boolean =>
+const isUsableBackup = ({ state, manifest }: BackupFile): boolean =>
   state === 'present' && manifest.verification?.result !== 'damaged';
 const isIntactCopy = ({ backup }: StoredCopy): boolean => isUsableBackup(backup);
 /** A manifest without its file is left over from an interrupted deletion. */
@@ -379,7 +382,7 @@ export interface CopyReport {
 
 /** A copy at a location. */
 export interface StoredCopy {
-  backup: Backup;
+  backup: BackupFile;
   /** The name of the file at the location. */
   name: string;
 }

@@ -1,6 +1,6 @@
 import { defined } from '../../util/defined';
 import { coreErrors } from '../../errors';
-import type { Backup, HostedBackup, HostedRef } from '../../model';
+import type { BackupFile, HostedBackup, HostedRef } from '../../model';
 import type { PlanLine, RemovePlan } from '../../plan';
 import { warning } from '../../planLines';
 import { toPolicyBackup } from '../../policy/policyBackup';
@@ -12,7 +12,7 @@ import { assertPlanUnchanged } from '../planGuards';
 import { withClusterLock } from '../interruptedRuns';
 
 /** Whether a backup is in a backup folder, and not on the platform. */
-export function isInBackupFolder(backup: Backup | HostedBackup): backup is Backup {
+export function isInBackupFolder(backup: BackupFile | HostedBackup): backup is BackupFile {
   return 'manifest' in backup;
 }
 
@@ -22,10 +22,10 @@ export function isInBackupFolder(backup: Backup | HostedBackup): backup is Backu
  * @param all all backups of their cluster
  */
 export function planRemoval(
-  toDelete: readonly Backup[],
-  all: readonly Backup[],
+  toDelete: readonly BackupFile[],
+  all: readonly BackupFile[],
   now: Date,
-): RemovePlan<Backup>[] {
+): RemovePlan<BackupFile>[] {
   const ids = new Set(toDelete.map(({ manifest }) => manifest.id));
   const remaining = all.filter(({ manifest }) => !ids.has(manifest.id)).map(toPolicyBackup);
   return toDelete.map((backup) => {

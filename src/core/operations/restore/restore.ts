@@ -3,7 +3,7 @@ import { defined } from '../../util/defined';
 import type { ClusterBackupError } from '../../errors';
 import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../../errors';
 import { missingObjectsText } from '../../model';
-import type { Backup, BackupChoices, HostedRef, MadeBackup } from '../../model';
+import type { BackupFile, BackupChoices, HostedRef, MadeBackup } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { RestorePlan } from '../../plan';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
@@ -162,7 +162,7 @@ const PARTIAL_RESTORE_CODES = ['core.restoreIncomplete', 'core.checkAfterRestore
  * @param backupFolder the backup folder that contains the backup
  */
 export async function withRestoreRecorded<T>(
-  backup: Backup | undefined,
+  backup: BackupFile | undefined,
   backupFolder: Pick<BackupFolder, 'update'>,
   context: RunContext,
   restoring: () => Promise<T>,

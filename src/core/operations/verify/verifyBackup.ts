@@ -1,6 +1,6 @@
 import { fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
-import type { Backup, Verification } from '../../model';
+import type { BackupFile, Verification } from '../../model';
 import type {
   DecryptionSecrets,
   Encryptor,
@@ -22,7 +22,7 @@ export interface CheckResult {
 }
 
 /** Stored bytes of a backup in a backup folder. */
-type BackupSource = StoredSource & { backup: Backup };
+type BackupSource = StoredSource & { backup: BackupFile };
 
 interface VerifyDependencies {
   backupFolder: BackupFolder;

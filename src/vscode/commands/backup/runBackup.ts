@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { Backup, HostedBackup, MadeBackup } from '../../../core/model';
+import type { BackupFile, HostedBackup, MadeBackup } from '../../../core/model';
 import { isHostedMode } from '../../../core/policy/hostedPolicy';
 import { commands } from '../../../ids';
 import { applicableEntries } from '../../../core/sheet';
@@ -72,7 +72,12 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   );
 }
 
-function notifyBackupDone(services: Services, run: BackupRun, backup: Backup, took: string): void {
+function notifyBackupDone(
+  services: Services,
+  run: BackupRun,
+  backup: BackupFile,
+  took: string,
+): void {
   const { entry, subject, companion, items } = run;
   // If there was a warning, its dialog already offered the companion.
   const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];

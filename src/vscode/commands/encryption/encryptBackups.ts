@@ -9,7 +9,7 @@ import {
   secretVariable,
 } from '../../../core/config/secrets';
 import { isCancellation } from '../../../core/errors';
-import type { Backup } from '../../../core/model';
+import type { BackupFile } from '../../../core/model';
 import { commands } from '../../../ids';
 import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
 import { backupFolderLabels } from '../../../sheets/backupFolder';
@@ -148,7 +148,7 @@ async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig
 async function encryptExisting(
   services: Services,
   { config, definition }: ClusterEntry,
-  backups: Backup[],
+  backups: BackupFile[],
   knownPassphrase: boolean,
   warnings: readonly string[],
 ): Promise<void> {

@@ -4,7 +4,7 @@ import { chooseBackupAtTime, backupFolderCandidate } from '../../../core/history
 import type { BackupAtTime } from '../../../core/history/backupAtTime';
 import { parsePastTime, wallTimeText, zonedTimeText } from '../../../core/history/pastTime';
 import type { TimeProblem } from '../../../core/history/pastTime';
-import type { Backup } from '../../../core/model';
+import type { BackupFile } from '../../../core/model';
 import { editorErrors } from '../../editorErrors';
 import {
   clusterFolderUri,
@@ -73,9 +73,9 @@ async function askForTime(
   { ui }: Services,
   { config, backups, backupFolderProblems }: ClusterEntry,
   zone: string,
-): Promise<BackupAtTime<Backup> | undefined> {
+): Promise<BackupAtTime<BackupFile> | undefined> {
   const candidates = backups.map(backupFolderCandidate);
-  const choose = (text: string): BackupAtTime<Backup> | TimeProblem => {
+  const choose = (text: string): BackupAtTime<BackupFile> | TimeProblem => {
     const parsed = parsePastTime(text, zone, new Date());
     if ('problem' in parsed) return parsed;
     const at = { cluster: config.name, time: parsed.time, zone };

@@ -1,7 +1,7 @@
 import type { HistoryQuery } from '../../../core/contents/historySearch';
 import { unreadPart } from '../../../core/contents/searchResults';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
-import type { Backup } from '../../../core/model';
+import type { BackupFile } from '../../../core/model';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { shortTimeText } from '../../../text/localTime';
 import { editorErrors } from '../../editorErrors';
@@ -149,7 +149,7 @@ export async function openSearchResult(
 async function askUntilOpened(
   services: Services,
   { entry: { config } }: SearchedEntry,
-  { manifest: { id, created, encryption } }: Backup,
+  { manifest: { id, created, encryption } }: BackupFile,
 ): Promise<DecryptionSecrets | undefined> {
   const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
   const name = `the backup from ${shortTimeText(created, new Date())}`;

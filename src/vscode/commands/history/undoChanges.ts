@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { backupSourceOf } from '../../../app/clusterEntry';
-import type { Backup } from '../../../core/model';
+import type { BackupFile } from '../../../core/model';
 import { selectExactly } from '../../../core/operations/undo/selection';
 import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets } from '../../../core/ports';
@@ -45,7 +45,7 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
       next: 'If the changes were made after the last backup, back up the cluster now. Then run this command again.',
     });
   }
-  const pick = async (when: string, offered: Backup[]) => {
+  const pick = async (when: string, offered: BackupFile[]) => {
     const among = { entry: { ...entry, backups: offered } };
     return (await chooseBackup(services, among, `Select a backup from ${when} the changes`))
       ?.backup;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { Operations } from '../../../../src/app/operations';
 import { coreErrors } from '../../../../src/core/errors';
-import type { Backup, ContentsItem, HostedBackup } from '../../../../src/core/model';
+import type { BackupFile, ContentsItem, HostedBackup } from '../../../../src/core/model';
 import type { BackupPlan } from '../../../../src/core/ports';
 import { commands } from '../../../../src/ids';
 import type { Services } from '../../../../src/vscode/services';
@@ -52,7 +52,7 @@ const stops: BackupPlan = {
   ...calm,
   items: [{ severity: 'warning', code: 'ucp.stops', title: 'UCP stops on manager1' }],
 };
-const backup = (cluster: string): Backup =>
+const backup = (cluster: string): BackupFile =>
   ({
     manifest: { id: '1', cluster, bytes: 2048, notes: [], encryption: { kind: 'none' } },
     path: '/x',

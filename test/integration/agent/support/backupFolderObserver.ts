@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import type { BackupFolder } from '../../../../src/core/ports';
 import { keptByReference } from './referenceRetention';
 import type { ScheduledBackup } from './referenceRetention';
 
 /** Records every backup that appears in a backup folder, and detects deletions that the reference model forbids. */
 export class BackupFolderObserver {
-  readonly seen = new Map<string, Backup>();
+  readonly seen = new Map<string, BackupFile>();
   readonly violations: string[] = [];
   private readonly ended = new AbortController();
   private watching: Promise<void> = Promise.resolve();
@@ -40,7 +40,7 @@ export class BackupFolderObserver {
   }
 
   /** Lists the backup folder's current backups. */
-  async poll(): Promise<Backup[]> {
+  async poll(): Promise<BackupFile[]> {
     for (let attempt = 1; ; attempt++) {
       const there = await this.backupFolder.list(this.cluster);
       for (const backup of there) this.seen.set(backup.manifest.id, backup);

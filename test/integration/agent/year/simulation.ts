@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { createAgent } from '../../../../src/core/agent/agent';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import { Accidents, ACCIDENT_KINDS, type AccidentKind } from './accidents';
 import { CLUSTER } from './cluster';
 import { seededRandom } from './seededRandom';
@@ -190,7 +190,7 @@ class Simulation {
   }
 
   /** Checks that crashes left no files behind. */
-  private async compareFiles(backups: readonly Backup[]): Promise<void> {
+  private async compareFiles(backups: readonly BackupFile[]): Promise<void> {
     const { world } = this;
     const found = await readdir(join(world.folder, CLUSTER));
     const expected = backups.flatMap(({ path, state }) => {
@@ -205,7 +205,7 @@ class Simulation {
   }
 
   /** Checks each file against its manifest's checksum, except files that were corrupted on purpose. */
-  private async read(backups: readonly Backup[]): Promise<void> {
+  private async read(backups: readonly BackupFile[]): Promise<void> {
     for (const { manifest, path, state } of backups) {
       if (state === 'missing') continue;
       const { corrupted } = this.world.model.find(Date.parse(manifest.created));
@@ -227,7 +227,7 @@ class Simulation {
   }
 }
 
-function rowOf({ manifest, state }: Backup): string {
+function rowOf({ manifest, state }: BackupFile): string {
   const { created, origin, pin = false, verification } = manifest;
   const byHand = origin.kind !== 'schedule';
   return row(Date.parse(created), byHand, pin, verification?.result ?? 'none', state === 'missing');

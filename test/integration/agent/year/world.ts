@@ -10,7 +10,7 @@ import {
 } from '../../../../src/core/operations/scheduledRuns';
 import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
 import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import {
@@ -265,7 +265,7 @@ export class World {
   }
 
   verify(
-    backup: Backup,
+    backup: BackupFile,
     backupFolder: LocalBackupFolder,
     context = this.context(new AbortController().signal),
   ) {
@@ -318,7 +318,7 @@ export class World {
     throw new Error(`A jitter of ${part} ms after ${iso(moment)}, with at most ${jitter}.`);
   }
 
-  async onDisk(backup: ModelBackup): Promise<Backup> {
+  async onDisk(backup: ModelBackup): Promise<BackupFile> {
     const found = (await this.observer().list(CLUSTER)).find(
       ({ manifest }) => Date.parse(manifest.created) === backup.created,
     );

@@ -9,7 +9,7 @@ import { openClusterIndex } from '../../../../src/app/index/clusterIndex';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
 import { backupFolderOptions } from '../../../../src/app/backupFolderOptions';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import { readBackupSecret } from '../../../../src/core/index/backupSecret';
 import { StoredIndex } from '../../../../src/core/index/storedIndex';
 import {
@@ -69,7 +69,7 @@ describe('the index of a cluster', () => {
     bytes: Buffer,
     encryption: EncryptionRequest = PLAIN,
     decryption: DecryptionSecrets = {},
-  ): Promise<Backup> {
+  ): Promise<BackupFile> {
     minutes++;
     const definition = systemById(system);
     assert.ok(definition?.format);
@@ -112,12 +112,12 @@ describe('the index of a cluster', () => {
     (await StoredIndex.open({ ...folderDeps(), name: 'prod', decryption }, log)).table.backups.map(
       ({ id }) => id,
     );
-  const idsOf = (...backups: Backup[]) => backups.map(({ manifest }) => manifest.id);
-  const sideOf = ({ manifest: { id } }: Backup) =>
+  const idsOf = (...backups: BackupFile[]) => backups.map(({ manifest }) => manifest.id);
+  const sideOf = ({ manifest: { id } }: BackupFile) =>
     ({ source: { kind: 'backup', backupFolder, id }, decryption: {} }) as const;
 
   /** Changes the end of a backup's file, so that reading it fails. */
-  async function spoil({ path, manifest }: Backup): Promise<void> {
+  async function spoil({ path, manifest }: BackupFile): Promise<void> {
     const file = await open(path, 'r+');
     await file.write(Buffer.alloc(600, 1), 0, 600, manifest.bytes - 2000);
     await file.close();
@@ -125,7 +125,7 @@ describe('the index of a cluster', () => {
 
   it('is written during the backup, and answers without reading it again', async () => {
     const backups = [await backUpValue('a'), await backUpValue('a'), await backUpValue('bb')];
-    const [first, , last] = backups as [Backup, Backup, Backup];
+    const [first, , last] = backups as [BackupFile, BackupFile, BackupFile];
     for (const backup of backups) await spoil(backup);
 
     assert.deepEqual(await history(), [1, 2]);
@@ -213,7 +213,7 @@ describe('the index of a cluster', () => {
 
   it('forgets a deleted backup, outlasts the newest, and is deleted with the last', async () => {
     const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
-    const remove = (backup: Backup) =>
+    const remove = (backup: BackupFile) =>
       operations.remove({ backupFolder, plans: [{ backup, items: [] }] }, context);
     await remove(second);
     assert.deepEqual(readIndexHeader(await readFile(indexFile))?.noted, idsOf(first));

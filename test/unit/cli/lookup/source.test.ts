@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promis
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { matchBackups } from '../../../../src/cli/lookup/folderBackups';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import { paramsOfCall, backup, cluster, ID, manifest, OTHER_ID, report, run } from '../mocks';
 import type { CliScenario } from '../mocks';
 import { requireUnixFeature } from '../../../support/platform';
@@ -57,7 +57,7 @@ describe('BACKUP on the command line', () => {
 
 describe('FILE|BACKUP on the command line', () => {
   let folder: string;
-  let kept: Backup;
+  let kept: BackupFile;
   beforeEach(async () => {
     folder = await realpath(await mkdtemp(join(tmpdir(), 'cluster-backup-cli-')));
     const m = manifest();

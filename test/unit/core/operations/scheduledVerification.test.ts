@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { rm, writeFile } from 'node:fs/promises';
 import { coreErrors } from '../../../../src/core/errors';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import { scheduledVerification } from '../../../../src/core/operations/scheduledRuns';
 import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
 import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
@@ -14,7 +14,7 @@ import { coreContext, assertFails, lettersFormat } from '../mocks';
 describe('a scheduled verification', () => {
   let backupFolder: LocalBackupFolder;
   let remove: () => Promise<void>;
-  let backup: Backup;
+  let backup: BackupFile;
 
   beforeEach(async () => {
     ({ backupFolder, remove } = await temporaryBackupFolder());
@@ -24,7 +24,7 @@ describe('a scheduled verification', () => {
 
   const context = coreContext();
   const run = () => ({ backupFolder, cluster: 'prod', id: backup.manifest.id });
-  const check = async (found: Backup, encryptor: Encryptor = createEncryptor()) =>
+  const check = async (found: BackupFile, encryptor: Encryptor = createEncryptor()) =>
     verifyUnattended(
       {
         name: found.manifest.file,

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import markdownIt from 'markdown-it';
-import type { Backup } from '../../../../src/core/model';
+import type { BackupFile } from '../../../../src/core/model';
 import { downloadSteps } from '../../../../src/core/recovery/downloadSteps';
 import { recoverySheet, recoverySheetCluster } from '../../../../src/core/recovery/recoverySheet';
 import { parseConfig } from '../../../../src/core/config/parse';
 import { systemById, systems } from '../../../../src/systems/registry';
 
 describe('The recovery sheet', () => {
-  const backup = (file: string, more: Partial<Backup['manifest']> = {}) =>
+  const backup = (file: string, more: Partial<BackupFile['manifest']> = {}) =>
     ({
       state: 'present',
       manifest: {
@@ -18,12 +18,12 @@ describe('The recovery sheet', () => {
         encryption: { kind: 'none' },
         ...more,
       },
-    }) as Backup;
+    }) as BackupFile;
 
   it('has commands that find the newest backup, or name the file if names do not sort by time', () => {
     const place = { name: 'prod', backupFolder: "/it's", encryption: 'none' as const };
     const copies = ['rclone:box:theirs', '/mnt/usb'];
-    const commands = (newest: Backup, ...others: Backup[]) => {
+    const commands = (newest: BackupFile, ...others: BackupFile[]) => {
       const backups = [...others, newest];
       const known = { newest, backups, remotes: new Map(), ending: '.snap' };
       return downloadSteps({ ...place, copies }, known).map((step) => step.commands);
@@ -94,7 +94,7 @@ cp "$from/$name" backup.plain`,
     const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none' } } });
     const [config] = parseConfig(text, '/c.jsonc', { systems, defaultBackupFolder: '/v' }).clusters;
     assert.ok(config);
-    const sheet = (backups: Backup[] | string) => {
+    const sheet = (backups: BackupFile[] | string) => {
       const facts = { backups, remotes: new Map(), env: {} };
       return recoverySheet([recoverySheetCluster(config, systemById('consul'), facts)], new Date());
     };
