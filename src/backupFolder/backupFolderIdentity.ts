@@ -1,7 +1,7 @@
 import { lstat, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
-import { ulid } from 'ulid';
+import { encodeTime, ulid } from 'ulid';
 import * as z from 'zod';
 import { FileLimitError, readSmallText, withFileTimeout } from './fs/smallFile';
 import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
@@ -106,23 +106,28 @@ export class BackupFolderIdentity {
   }
 
   /** Creates the identity file. If several processes do so at once, all get the ID of the first. */
-  private async write(id = ulid()): Promise<string> {
+  private async write(knownId?: string): Promise<string> {
     const path = join(this.root, IDENTITY_FILE);
-    const text = `${JSON.stringify({ version: 1, vault: id })}\n`;
+    const textOf = (id: string) => `${JSON.stringify({ version: 1, vault: id })}\n`;
     try {
-      await writeNewFile(path, text);
+      const id = knownId ?? ulid();
+      await writeNewFile(path, textOf(id));
       return id;
     } catch (error) {
       if (errnoOf(error) !== 'EEXIST') throw error;
     }
+    const { mtimeMs, ino } = await lstat(path);
     for (let attempts = 0; attempts < MAX_READ_ATTEMPTS; attempts++) {
       const first = await this.read();
       if (first !== undefined) return first;
       await delay(50);
     }
-    // The process that created the file was interrupted before it wrote the ID.
+    // The process that created the file was interrupted before it wrote the ID. Several may repair it at once,
+    // so the ID comes from the damaged file.
+    const id =
+      knownId ?? encodeTime(Math.floor(mtimeMs)) + String(ino).padStart(16, '0').slice(-16);
     const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
-    await writeNewFile(temp, text);
+    await writeNewFile(temp, textOf(id));
     await renameSynced(temp, path);
     return id;
   }

@@ -50,7 +50,7 @@ export async function writeSampleBackup(
   // All tests use the same backup folder identity. Otherwise a late listing from the previous test would remember the
   // wrong one.
   const mark = join(backupFolder, IDENTITY_FILE);
-  await writeFile(`${mark}.new`, JSON.stringify({ version: 1, backupFolder: 'laid-down' }));
+  await writeFile(`${mark}.new`, JSON.stringify({ version: 1, vault: 'laid-down' }));
   await rename(`${mark}.new`, mark);
   await writeFile(join(folder, manifest.file), bytes);
   await writeFile(join(folder, `${manifest.file}.manifest.json`), JSON.stringify(manifest));

@@ -28,6 +28,13 @@ describe('the identity marker of a backup folder', () => {
     assert.match(await mark(), /^\{"version":1,"vault":"\w{26}"\}\n$/);
   });
 
+  it('gets one ID if several processes repair it at the same time', async () => {
+    await writeBackup(openBackupFolder({ folder, clock }));
+    await writeFile(join(folder, '.vault.json'), '');
+    await Promise.all(['a', 'b', 'c'].map((user) => as(user).list()));
+    for (const user of ['a', 'b', 'c']) assert.equal((await as(user).list()).length, 1);
+  });
+
   it('is repaired with the same ID if it is damaged', async () => {
     await writeBackup(as('a'));
     const before = await mark();

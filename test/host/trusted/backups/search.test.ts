@@ -24,7 +24,6 @@ const [OLD, NEW] = ['the old passphrase', 'the new passphrase'];
 describe('A search in all backups', function () {
   this.timeout(120_000);
   let services: Services;
-  // A folder of its own, because late work of earlier tests may still record the identity of the usual one.
   let backupFolder: string;
   const search = (cluster: string) => {
     services.ui = scriptedUi({ picks: ['Paths and values'], inputs: ['db.internal'] });
