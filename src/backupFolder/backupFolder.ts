@@ -20,6 +20,7 @@ import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
 import { readIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
+import { KnownIds } from './knownIds';
 import { readBackupFile } from './reader';
 import { cleanUpBackupFolder } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
@@ -59,8 +60,6 @@ export interface BackupFolderOptions {
 }
 
 export interface LocalBackupFolder extends BackupFolder {
-  /** Manifests that the last `list()` found and could not use: damaged, or of a newer version. */
-  problems(): readonly BackupFolderProblem[];
   /**
    * Starts a backup folder in this folder, or accepts the one that is there. This is the answer to `vault.notMounted`.
    */
@@ -116,6 +115,10 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     return scanned.found;
   }
 
+  const list = async (cluster?: string) =>
+    (await listFound(cluster, cluster !== undefined)).map(({ backup }) => backup);
+  const knownIds = new KnownIds(root, list);
+
   function clusterFolder(cluster: string): string {
     assertValidClusterName(cluster);
     return join(root, cluster);
@@ -167,14 +170,19 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
   return {
     location: root,
     id: () => identity.read(),
-    problems: () => problems,
-    list: async (cluster) =>
-      (await listFound(cluster, cluster !== undefined)).map(({ backup }) => backup),
+    problems: (cluster) =>
+      problems.filter(({ path }) => cluster === undefined || dirname(path) === join(root, cluster)),
+    list,
+    vanished: (cluster, listed) => knownIds.vanished(cluster, listed),
+    forgetVanished: (cluster, ids) => knownIds.forget(cluster, ids),
     get: async (id) => (await find(id))?.backup,
     begin: () => identity.begin(),
     create: async (name) => {
       await identity.assertMounted();
-      return FolderWriter.open(root, name, step, () => identity.remember());
+      return FolderWriter.open(root, name, step, async (file) => {
+        await identity.remember();
+        await knownIds.add(file);
+      });
     },
     read: async (backup) => readBackupFile(backupPath(root, backup.manifest)),
     update,
@@ -185,7 +193,9 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       const isStillDeletable = async () => {
         const { manifest } = await readCurrentManifest(found);
         const now = await findAtLastLocation(root, id, reader);
-        return shouldDelete?.(now?.backup.manifest ?? manifest) !== false;
+        if (shouldDelete?.(now?.backup.manifest ?? manifest) === false) return false;
+        await knownIds.forget(manifest.cluster, [id]);
+        return true;
       };
       try {
         await removeBackup(path, discard, step, isStillDeletable);
@@ -212,8 +222,12 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
-    importFile: (path, manifest, former) =>
-      importUnmanagedFile(root, resolve(path), manifest, step, former),
+    importFile: async (path, manifest, previousId) => {
+      if (previousId !== undefined) await knownIds.forget(manifest.cluster, [previousId]);
+      const file = await importUnmanagedFile(root, resolve(path), manifest, step, previousId);
+      await knownIds.add(file);
+      return file;
+    },
     cleanUp: async (only) => {
       try {
         await identity.assertMounted();

@@ -28,12 +28,14 @@ export const COPY_LOCK = '.copy.lock';
 
 /** The file in a backup folder's root that contains its ID. */
 export const IDENTITY_FILE = '.vault.json';
+/** The folder in a backup folder's root that has the IDs of its backups. */
+export const KNOWN_IDS_FOLDER = '.ids';
 /** Records the last scheduled time that got its backup. */
 export const LAST_SCHEDULED_FILE = '.schedule.json';
 /** The index of a cluster's backups. */
 export const INDEX_FILE = '.notes';
 
-const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
+export const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
 
 export type BackupName = Parameters<BackupFolder['create']>[0];

@@ -45,7 +45,7 @@ export class FolderWriter implements BackupFolderWriter {
     private readonly partial: string,
     private readonly handle: FileHandle,
     private readonly step: StepHook,
-    private readonly onCommitted: () => Promise<void>,
+    private readonly onCommitted: (file: BackupFile) => Promise<void>,
   ) {
     // The file stays open after the last write, for the sync.
     this.stream = handle.createWriteStream({ highWaterMark: MAX_QUEUED_BYTES, autoClose: false });
@@ -58,7 +58,7 @@ export class FolderWriter implements BackupFolderWriter {
     root: string,
     name: BackupName,
     step: StepHook,
-    onCommitted: () => Promise<void>,
+    onCommitted: (file: BackupFile) => Promise<void>,
   ): Promise<FolderWriter> {
     const file = backupFileName(name);
     const folder = join(root, name.cluster);
@@ -107,8 +107,9 @@ export class FolderWriter implements BackupFolderWriter {
       });
       this.state = 'committed';
       activePartials.delete(this.partial);
-      await this.onCommitted();
-      return { manifest: data, path: this.path, state: 'present' };
+      const file = { manifest: data, path: this.path, state: 'present' } as const;
+      await this.onCommitted(file);
+      return file;
     } catch (error) {
       await this.abort();
       throw backupFolderError(error, 'Completing the backup', this.path, 'write');

@@ -26,10 +26,14 @@ export const rehearsalSchema = verificationSchema.omit({ of: true }).extend({
   restored: z.record(z.string(), z.number()).optional(),
 });
 
+const backupId = z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/);
+
 export const manifestSchema = z.object({
   version: z.literal(1),
   /** ULID. */
-  id: z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/),
+  id: backupId,
+  /** The IDs of the files that this one replaced when the backup was re-encrypted. */
+  previousIds: z.array(backupId).optional(),
   cluster: z.string(),
   system: z.object({ kind: z.string(), version: z.string().optional() }),
   /** Id of the snapshot format, e.g. `consul`. */

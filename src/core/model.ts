@@ -15,6 +15,8 @@ export interface BackupFile {
   path: string;
   /** `missing` if the manifest exists without its file. */
   state: 'present' | 'missing';
+  /** The address of the location, if the file was listed as a copy. */
+  location?: string;
 }
 
 /** Returns a sentence that lists what an incomplete backup lacks. Long lists are shortened. */

@@ -189,7 +189,12 @@ export function openCopiesAsBackupFolder(
   return {
     location: address,
     list,
-    problems: () => problems,
+    problems: (cluster) =>
+      problems.filter(
+        ({ path }) => cluster === undefined || basename(dirname(locationText(path))) === cluster,
+      ),
+    vanished: () => Promise.resolve([]),
+    forgetVanished: rejectReadOnly,
     get: async (id) => (await list()).find(({ manifest }) => manifest.id === id),
     async read({ manifest }) {
       if (!files.has(manifest.id)) await list(manifest.cluster);

@@ -3,6 +3,7 @@ import { coreErrors, toErrorInfo, hasCode } from '../errors';
 import { missingObjectsText } from '../model';
 import type { BackupFile, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hostedPolicy';
+import { backupsOf, factsOfBackup } from '../backups/backup';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RunContext, BackupFolder } from '../ports';
@@ -95,9 +96,9 @@ export async function listPolicyBackups(
   { backupFolder, cluster, platform }: BackupStorage,
   context: RunContext,
 ): Promise<PolicyBackup[]> {
-  if (platform === undefined) return (await backupFolder.list(cluster)).map(toPolicyBackup);
+  if (platform === undefined) return backupsOf(await backupFolder.list(cluster)).map(factsOfBackup);
   const { backups } = await listHosted(platform, context);
-  return backups.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
+  return backups.map(hostedPolicyBackup).filter(({ undated }) => !undated);
 }
 
 /** @throws `core.unsupported` if the platform makes backups on its own schedule */

@@ -1,9 +1,10 @@
 import { defined } from '../util/defined';
 import type { CopyTarget } from '../config/policy';
+import { locationText } from '../copies/copyAddress';
 import type { PolicyBackup } from './policyBackup';
 
 /** How long a copy may take before it is overdue. A large backup takes hours on a slow connection. */
-export const COPY_GRACE_MS = 6 * 3_600_000;
+const COPY_GRACE_MS = 6 * 3_600_000;
 
 /**
  * Returns the locations that lack the newest usable backup, which every policy keeps. Backups on a platform are
@@ -18,8 +19,8 @@ export function locationsWithoutNewest(
   const time = now.getTime();
   const good = backups
     .filter(
-      ({ created, missing, check, failed, hosted }) =>
-        created <= time && !missing && check !== 'damaged' && !failed && !hosted,
+      ({ created, undated, missing, check, failed, hosted }) =>
+        created <= time && !undated && !missing && check !== 'damaged' && !failed && !hosted,
     )
     .sort((a, b) => b.created - a.created);
   const [newest] = good;
@@ -28,5 +29,27 @@ export function locationsWithoutNewest(
     if (newest.copies?.includes(to) === true) return [];
     const last = good.find((backup) => backup.copies?.includes(to));
     return { to, newest, ...defined({ last }) };
+  });
+}
+
+/**
+ * Returns a sentence for each location that has waited too long for a copy, with the ID of the newest backup.
+ *
+ * @param backups newest first
+ */
+export function overdueCopies(
+  copies: readonly CopyTarget[] | undefined,
+  backups: readonly PolicyBackup[],
+  now: Date,
+): { id: string; text: string }[] {
+  return locationsWithoutNewest(copies, backups, now).flatMap(({ to, newest, last }) => {
+    const since =
+      backups.findLast(
+        ({ created, undated }) => !undated && created > (last?.created ?? -Infinity),
+      ) ?? newest;
+    if (now.getTime() - since.created < COPY_GRACE_MS) return [];
+    const newerThan =
+      last === undefined ? '' : ` newer than ${new Date(last.created).toISOString()}`;
+    return { id: newest.id, text: `${locationText(to)} has no copy of a backup${newerThan}.` };
   });
 }

@@ -62,17 +62,16 @@ export function parseScheduledLabel({
 }
 
 /**
- * Converts a backup on a platform for policies. Returns undefined if its creation time is unknown. The end of the
- * label's second is used, so that no backup looks older than its scheduled time.
+ * Converts a backup on a platform for policies. The end of the label's second is used, so that no backup looks older
+ * than its scheduled time.
  */
-export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup | undefined {
+export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
   const { id, automated, state, bytes = 0, group, mode } = backup;
   const ours = parseScheduledLabel(backup);
   const created = ours?.at ?? Date.parse(backup.created ?? backup.finished ?? '');
-  if (Number.isNaN(created)) return undefined;
   return {
     id,
-    created,
+    ...(Number.isNaN(created) ? { created: 0, undated: true } : { created }),
     scheduled: ours !== undefined || automated === true,
     pinned: false,
     // The platform's state is the only information available.
@@ -103,7 +102,7 @@ export function decideHosted(
     notPrunableReason === undefined
       ? backups.filter((one) => parseScheduledLabel(one) !== undefined)
       : [];
-  const candidates = ours.flatMap((backup) => hostedPolicyBackup(backup) ?? []);
+  const candidates = ours.map(hostedPolicyBackup);
   const { decisions, stopped } = decideRetention(
     { ...policy, manualCount: undefined },
     candidates,
@@ -124,15 +123,15 @@ export function decideHosted(
         why: notPrunableReason ?? 'not made by a schedule of Cluster Backup',
       };
     }
-    if (state === 'failed' && stopped === undefined && timeOf(backup) < newestReady) {
+    if (
+      state === 'failed' &&
+      stopped === undefined &&
+      hostedPolicyBackup(backup).created < newestReady
+    ) {
       return { id, keep: false, keptBy: [], why: 'it failed, and a newer backup is ready' };
     }
     if (decision.keep || state === 'ready') return decision;
     return { id, keep: true, keptBy: ['unready'], why: 'the platform is working on it' };
   });
   return stopped === undefined ? { decisions: allDecisions } : { decisions: allDecisions, stopped };
-}
-
-function timeOf(backup: HostedBackup): number {
-  return hostedPolicyBackup(backup)?.created ?? NaN;
 }

@@ -4,14 +4,22 @@ import type { BackupFile } from '../model';
 /** The facts about a backup that a policy needs. Plain data. */
 export interface PolicyBackup {
   id: string;
-  /** When the backup started, in milliseconds since 1970. */
+  /** When the cluster was in this state, in milliseconds since 1970. If `undated`, when the backup was imported. */
   created: number;
+  /** The time of the state is not known, so the backup never displaces another one. */
+  undated?: true;
   /** False for manual, imported and safety backups. */
   scheduled: boolean;
   /** Made before a restore. */
   safety?: true;
   /** Part of the cluster was deliberately left out. */
   part?: true;
+  /** With `part`: only chosen objects were backed up. */
+  singleObjects?: true;
+  /** With `part`: the chosen parts, if they lack a default one. */
+  parts?: readonly string[];
+  /** The file is an export, which can't be restored. */
+  isExport?: true;
   pinned: boolean;
   /** When the backup was last restored, in milliseconds since 1970. */
   restored?: number;
@@ -30,22 +38,30 @@ export interface PolicyBackup {
   rehearsed?: { at: number; isGood: boolean };
   /** The addresses of the locations that have a copy. */
   copies?: readonly string[];
+  /** The address of the first listed location that has an intact copy. */
+  intactCopy?: string;
+  /** The backup has no file in the backup folder, because that was deleted by a user or a policy, or has vanished. */
+  copyOnly?: 'deleted' | 'vanished';
   /** Stored on the platform, so it can't be copied. */
   hosted?: true;
   /** Sizes are compared only between backups with the same key: format, mode, scope, encryption and missing objects. */
   alike: string;
 }
 
-/** Converts a backup in a backup folder for policies. */
+/** Returns the facts of one file. For a cluster's backups, use `backupsOf`, which recognizes twins. */
 export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;
+  const takenAt = takenAtOf(manifest);
   return {
     id,
-    created: Date.parse(created),
+    created: Date.parse(takenAt ?? created),
+    ...(takenAt === undefined && { undated: true }),
     scheduled: origin.kind === 'schedule',
     ...(origin.kind === 'safety' && { safety: true }),
     ...(isPartialScope(scope) && { part: true }),
+    ...((scope?.only ?? []).length > 0 && { singleObjects: true }),
+    ...(scope?.parts !== undefined && scope.whole !== true && { parts: scope.parts }),
     pinned: pin === true,
     ...(restored !== undefined && { restored: Date.parse(restored) }),
     check: verificationStateOf(manifest),
@@ -59,6 +75,18 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...defined({ copies: manifest.copies?.map(({ at }) => at) }),
     alike: JSON.stringify([format, mode, scope, encryption.kind, incomplete]),
   };
+}
+
+/**
+ * Returns when the cluster was in the state that a file contains, in ISO 8601. For an imported file, only its content
+ * tells, and that of an encrypted file is not known until it is verified.
+ */
+export function takenAtOf({
+  origin,
+  created,
+  snapshot,
+}: BackupFile['manifest']): string | undefined {
+  return origin.kind === 'adopted' ? snapshot?.time : created;
 }
 
 /** A matching checksum adds no knowledge about the contents: a file that was never decrypted stays unverified. */

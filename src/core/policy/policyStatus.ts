@@ -7,8 +7,7 @@ import { formatIntervalText } from '../retention/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
 import { backupDueOf } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
-import { locationText } from '../copies/copyAddress';
-import { COPY_GRACE_MS, locationsWithoutNewest } from './copyDue';
+import { overdueCopies } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
 import type { PolicyBackup } from './policyBackup';
 
@@ -195,17 +194,13 @@ function copyLines(
   past: readonly PolicyBackup[],
   now: Date,
 ): PolicyStatusLine[] {
-  return locationsWithoutNewest(copies, past, now).flatMap(
-    ({ to, newest, last }): PolicyStatusLine[] => {
-      const since =
-        past.findLast(({ created }) => created > (last?.created ?? -Infinity)) ?? newest;
-      if (now.getTime() - since.created < COPY_GRACE_MS) return [];
-      const made = last && new Date(last.created).toISOString();
-      const text = `${locationText(to)} has ${made === undefined ? 'no copy of a backup' : `no copy of a backup newer than ${made}`}.`;
-      const next = 'Run "cluster-backup copy", and fix the problem it reports.';
-      return [{ severity: 'warning', code: 'notCopied', text, next, id: newest.id }];
-    },
-  );
+  const next = 'Run "cluster-backup copy", and fix the problem it reports.';
+  return overdueCopies(copies, past, now).map((one) => ({
+    severity: 'warning',
+    code: 'notCopied',
+    next,
+    ...one,
+  }));
 }
 
 function rehearsalLines(

@@ -39,6 +39,13 @@ export interface BackupFolderProblem {
   error: ErrorInfo;
 }
 
+/** A backup that was in the backup folder, and that Cluster Backup did not delete. */
+export interface VanishedBackup {
+  id: string;
+  /** When it was made or imported, in milliseconds since 1970. */
+  created: number;
+}
+
 export interface BackupFolder {
   /** Absolute folder, for people. */
   readonly location: string;
@@ -52,8 +59,16 @@ export interface BackupFolder {
    * has the wrong size is damaged, whatever its last verification found.
    */
   list(cluster?: string): Promise<BackupFile[]>;
-  /** Backups that the last `list()` found and could not read. */
-  problems(): readonly BackupFolderProblem[];
+  /** Backups that the last `list()` found and could not read, of one cluster or of all. */
+  problems(cluster?: string): readonly BackupFolderProblem[];
+  /**
+   * Returns a cluster's vanished backups, newest first, until they are back or forgotten.
+   *
+   * @param listed the result of `list(cluster)`
+   */
+  vanished(cluster: string, listed: readonly BackupFile[]): Promise<VanishedBackup[]>;
+  /** Stops reporting vanished backups. */
+  forgetVanished(cluster: string, ids: readonly string[]): Promise<void>;
   get(id: string): Promise<BackupFile | undefined>;
   create(options: {
     id: string;

@@ -1,7 +1,7 @@
 import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { DateFormatter } from './dateText';
-import { alwaysKeptBackups, isUsable } from './guards';
+import { alwaysKeptBackups, isDatedBy, isUsable } from './guards';
 import { byKind } from './kinds';
 import type { BackupKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
@@ -26,7 +26,7 @@ export function applyPolicy(
   now: number,
   dates: DateFormatter,
 ): void {
-  const counted = backups.filter((backup) => isUsable(backup) && backup.created <= now);
+  const counted = backups.filter((backup) => isUsable(backup) && isDatedBy(backup, now));
   for (const kind of byKind(counted)) {
     if (kind.scheduled) applySchedules(policy, kind.backups, dates);
     else applyManualCount(policy, kind);
@@ -37,6 +37,8 @@ export function applyPolicy(
     if (backup.check === 'damaged') keep(backup, 'damaged', 'damaged: kept until you delete it');
     if (backup.missing) keep(backup, 'missing', 'its file is missing: kept until you delete it');
     if (backup.created > now) keep(backup, 'future', 'its date is in the future: kept until then');
+    if (backup.undated)
+      keep(backup, 'undated', 'its time is not known: kept until a verification finds it');
   }
 
   const alwaysKept = alwaysKeptBackups(backups, now);

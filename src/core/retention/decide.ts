@@ -1,7 +1,7 @@
 import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { createDateFormatter } from './dateText';
-import { pruneStopOf } from './guards';
+import { isDatedBy, pruneStopOf } from './guards';
 import { applyPolicy, isKept } from './applyPolicy';
 import type { Candidate } from './applyPolicy';
 import { olderFirst } from './order';
@@ -14,8 +14,8 @@ export interface RetentionDecision {
   /**
    * The reasons to keep the backup: the intervals of schedules, in the policy's order; `scheduled` if the policy has
    * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup) and
-   * `restored` (the last restored one) if there is no other reason; `damaged`, `missing` or `future` if it is set
-   * aside; `guard` if a guard stops its deletion.
+   * `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
+   * if it is set aside; `guard` if a guard stops its deletion.
    */
   keptBy: readonly string[];
   /** The reason as text, for a row: "newest of its day (1d, 3rd of 7), …" or "6 newer of 1h". */
@@ -31,9 +31,9 @@ export interface RetentionDecisions {
 /**
  * Decides which backups a policy keeps, and why: a pure function of the backups, the policy and the clock.
  *
- * Some backups are set aside, which means kept and not counted: damaged and missing ones until a user deletes them, and
- * those dated after `now` (after a clock change) until that date. The others compete only within their kind
- * (`byKind`):
+ * Some backups are set aside, which means kept and not counted: damaged and missing ones until a user deletes them,
+ * those dated after `now` (after a clock change) until that date, and those without a known time. The others compete
+ * only within their kind (`byKind`):
  *
  * - A schedule keeps the newest scheduled backup in each of its newest `count` intervals that have a backup, preferring
  * complete ones. Without a schedule, all scheduled backups are kept.
@@ -65,7 +65,7 @@ export function decideRetention(
   let stopped: RetentionStop | undefined;
   if (hasNoLimits(policy)) stopped = NO_POLICY;
   else if (!byAge.every(isKept)) {
-    const untilNow = byAge.filter(({ created }) => created <= time);
+    const untilNow = byAge.filter((backup) => isDatedBy(backup, time));
     stopped = pruneStopOf(policy, untilNow, dates);
   }
   const decisions = candidates.map((backup) => toDecision(backup, stopped));

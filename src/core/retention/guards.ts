@@ -16,6 +16,11 @@ export function isVerified({ missing, check }: PolicyBackup): boolean {
   return !missing && check === 'ok';
 }
 
+/** Whether a backup is known to be from this time or earlier. */
+export function isDatedBy({ created, undated }: PolicyBackup, time: number): boolean {
+  return !undated && created <= time;
+}
+
 /** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing. */
 export function isCompleteBackup({
   part,
@@ -32,7 +37,7 @@ export function isCompleteBackup({
  * @param time the current time; later backups are ignored
  */
 export function lastGoodBackups<T extends PolicyBackup>(byAge: readonly T[], time: number): T[] {
-  const usable = byAge.filter((backup) => backup.created <= time && isUsable(backup));
+  const usable = byAge.filter((backup) => isDatedBy(backup, time) && isUsable(backup));
   const good = usable.findLast((backup) => isVerified(backup) && isCompleteBackup(backup));
   if (good !== undefined) return [good];
   return [usable.findLast(isVerified), usable.findLast(isCompleteBackup)].filter(

@@ -85,7 +85,7 @@ describe('the import of files that were copied into a backup folder', () => {
     );
     assert.equal(backup.path, join(folder, 'new', 'root.snap'));
     assert.deepEqual(await readFile(backup.path), content);
-    assert.deepEqual((await readdir(folder)).sort(), ['new', 'prod']);
+    assert.deepEqual((await readdir(folder)).sort(), ['.ids', '.vault.json', 'new', 'prod']);
     assert.deepEqual(await backupFolder.list('new'), [backup]);
   });
 

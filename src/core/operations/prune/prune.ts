@@ -8,14 +8,16 @@ import {
   toErrorInfo,
   rewordError,
 } from '../../errors';
-import type { HostedRef, Manifest } from '../../model';
+import type { BackupFile, HostedRef } from '../../model';
 import { decideHosted } from '../../policy/hostedPolicy';
-import { toPolicyBackup } from '../../policy/policyBackup';
+import { backupsOf } from '../../backups/backup';
+import type { StoredBackup } from '../../backups/backup';
+import { takenAtOf, toPolicyBackup } from '../../policy/policyBackup';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolder, BackupFolderLock } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import type { RetentionStop } from '../../retention/guards';
-import { isVerified, isCompleteBackup } from '../../retention/guards';
+import { isDatedBy, isVerified, isCompleteBackup } from '../../retention/guards';
 import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
 import { listHosted } from '../clusterDependencies';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
@@ -87,10 +89,12 @@ interface PolicyDecisions extends Pick<PrunePlan, 'items'> {
   required: PolicyBackup[];
   /** How the platform addresses its backups. */
   refs?: readonly HostedRef[];
+  /** The backups in a backup folder, by ID. */
+  stored?: ReadonlyMap<string, StoredBackup>;
 }
 
 /** A plan, with the backups that must be intact for it. */
-interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs'> {
+interface Evaluation extends Pick<PolicyDecisions, 'required' | 'refs' | 'stored'> {
   plan: PrunePlan;
   /** The IDs of the backups to be deleted. */
   toDelete: Set<string>;
@@ -142,23 +146,33 @@ async function decideInBackupFolder(
   context: RunContext,
   verified: VerifiedById,
 ): Promise<PolicyDecisions> {
-  const backups = await backupFolder.list(cluster);
+  const backups = backupsOf(await backupFolder.list(cluster));
   throwIfCancelled(context.signal);
   const now = context.clock.now();
-  const candidates = backups.map(toPolicyBackup).map((one) => {
+  const candidates = backups.map((one) => {
     return verified.get(one.id) === false ? { ...one, check: 'damaged' as const } : one;
   });
   const { decisions, stopped } = decideRetention(policy, candidates, now);
   const byId = new Map(decisions.map((decision) => [decision.id, decision]));
-  const items = backups.map(({ manifest: { id, file, created, bytes, label } }): PruneItem => {
+  const items = backups.map(({ id, files: [{ manifest }] }): PruneItem => {
+    const { file, bytes, label } = manifest;
+    const created = takenAtOf(manifest) ?? manifest.created;
     const { keep = true, keptBy = [], why = '' } = byId.get(id) ?? {};
     return { id, file, created, bytes, ...(label && { label }), keep, holds: keptBy, why };
   });
   const good = candidates.find(
-    (one) => one.created <= now.getTime() && isVerified(one) && isCompleteBackup(one),
+    (one) => isDatedBy(one, now.getTime()) && isVerified(one) && isCompleteBackup(one),
   );
   const lastGood = good && new Date(good.created).toISOString();
-  return { now, items, lastGood, stopped, required: requiredBackups(candidates, now.getTime()) };
+  const required = requiredBackups(candidates, now.getTime());
+  return {
+    now,
+    items,
+    lastGood,
+    stopped,
+    required,
+    stored: new Map(backups.map((one) => [one.id, one])),
+  };
 }
 
 async function decideOnPlatform(
@@ -220,12 +234,9 @@ export async function prune(
         now = await evaluatePruneAndVerify(deps, c, verified);
       if (!now.toDelete.has(id)) return false;
       if (lock.signal.aborted) throw lock.signal.reason;
-      let isDeleted = true;
-      if (platform)
-        await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
-      else
-        await backupFolder.remove(id, undefined, (manifest) => (isDeleted = mayDelete(manifest)));
-      return isDeleted;
+      if (!platform) return removeFiles(backupFolder, now.stored?.get(id)?.files ?? []);
+      await removeOnPlatform(platform, now.refs?.find((ref) => ref.id === id) ?? { id }, c);
+      return true;
     });
     const { stopped } = now.plan;
     return { removed, frees: totalBytes(removed), ...defined({ stopped }) };
@@ -235,9 +246,25 @@ export async function prune(
   );
 }
 
-/** The backup may have been pinned or found damaged since the plan was made. */
-function mayDelete({ pin, verification }: Manifest): boolean {
-  return pin !== true && verification?.result !== 'damaged';
+/**
+ * Deletes the files of one backup, the best one last.
+ *
+ * @returns false if the backup is kept, because it was pinned or found damaged since the plan was made
+ */
+async function removeFiles(
+  backupFolder: BackupFolder,
+  files: readonly BackupFile[],
+): Promise<boolean> {
+  const outcome = { isDeleted: files.length > 0 };
+  for (const { manifest: planned } of files.toReversed()) {
+    await backupFolder.remove(planned.id, undefined, ({ pin, verification }) => {
+      const isNewlyDamaged =
+        verification?.result === 'damaged' && planned.verification?.result !== 'damaged';
+      return (outcome.isDeleted = pin !== true && !isNewlyDamaged);
+    });
+    if (!outcome.isDeleted) break;
+  }
+  return outcome.isDeleted;
 }
 
 /** Returns the backups to delete, oldest first. If the user saw a plan, they must be in that plan too. */

@@ -3,7 +3,7 @@ import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolder } from '../../ports';
-import { lastGoodBackups } from '../../retention/guards';
+import { isDatedBy, lastGoodBackups } from '../../retention/guards';
 import { VERSION } from '../../version';
 import { damagedVerification, findStoredDamage } from './verifySource';
 
@@ -16,7 +16,7 @@ const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;
  * @param backups newest first
  */
 export function requiredBackups(backups: readonly PolicyBackup[], now: number): PolicyBackup[] {
-  const byAge = backups.filter(({ created }) => created <= now).reverse();
+  const byAge = backups.filter((backup) => isDatedBy(backup, now)).reverse();
   return [...new Set([...byAge.slice(-1), ...lastGoodBackups(byAge, now)])];
 }
 

@@ -1,0 +1,37 @@
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import { listClusterBackups } from '../core/backups/backupList';
+import type { BackupList, BackupSources, LocationsToList } from '../core/backups/backupList';
+import type { ClusterConfig } from '../core/config/parse';
+import type { RunContext } from '../core/ports';
+import { systemById } from '../systems/registry';
+import { backupFolderOptions } from './backupFolderOptions';
+
+/** What is needed of a cluster to list its backups. It contains no secret. */
+export type ListedCluster = Pick<ClusterConfig, 'name' | 'system' | 'backupFolder' | 'policy'>;
+
+/**
+ * Lists the backups of a configured cluster.
+ *
+ * @param more.listPlatform without it, backups on the platform are left out
+ */
+export function backupsOfCluster(
+  { name, system, backupFolder, policy }: ListedCluster,
+  locations: LocationsToList,
+  context: Pick<RunContext, 'signal' | 'clock' | 'log'>,
+  more: Partial<Pick<BackupSources, 'listPlatform' | 'backupFolder'>> = {},
+): Promise<BackupList> {
+  const sources: BackupSources = {
+    cluster: name,
+    policy,
+    backupFolder: openBackupFolder(backupFolderOptions(backupFolder, context.log)),
+    hasExports: systemById(system)?.capabilities.exports !== undefined,
+    locations: policy?.copies?.map(({ to }) => to) ?? [],
+    async listLocation(at, request) {
+      // Most listings need no location, and its code takes long to load.
+      const { listLocation } = await import('./listLocation');
+      return listLocation(at, { cluster: name, ...request }, context.signal);
+    },
+    ...more,
+  };
+  return listClusterBackups(sources, locations, context);
+}

@@ -1,0 +1,102 @@
+import { join } from 'node:path';
+import { decodeTime } from 'ulid';
+import { idsOf } from '../core/backups/backup';
+import type { BackupFile } from '../core/model';
+import type { VanishedBackup } from '../core/ports';
+import { backupFolderError } from './errors';
+import { makeFolder, mapLimited, openNewFile } from './fs/files';
+import { rm } from './fs/retryingFs';
+import { KNOWN_IDS_FOLDER, ULID } from './names';
+import { listClusterFolders, readFolder } from './scan';
+import { exists, makeClusterFolder } from './writer';
+
+const PARALLEL_CHANGES = 16;
+
+/**
+ * The IDs of the backups that a backup folder should have, as empty files `.ids/<cluster>/<ID>`. They are outside the
+ * clusters' folders, so that they outlast them. An ID is added after its backup, and removed before it, so that a crash
+ * never makes a backup look vanished.
+ */
+export class KnownIds {
+  private readonly folder: string;
+
+  /** @param list lists the files of one cluster, or of all */
+  constructor(
+    private readonly root: string,
+    private readonly list: (cluster?: string) => Promise<BackupFile[]>,
+  ) {
+    this.folder = join(root, KNOWN_IDS_FOLDER);
+  }
+
+  /**
+   * Adds a new backup. With a cluster's first ID, it also adds the backups of an earlier version or of a previous name.
+   * Never fails, because the backup exists either way.
+   */
+  async add({ manifest: { cluster, id } }: BackupFile): Promise<void> {
+    try {
+      const isFirst = !(await exists(join(this.folder, cluster)));
+      await this.write(cluster, isFirst ? await this.takeOver(cluster) : [id]);
+    } catch {
+      // The disk is full, or the folder belongs to another user.
+    }
+  }
+
+  /** @throws `vault.…` like other changes of the backup folder */
+  async forget(cluster: string, ids: readonly string[]): Promise<void> {
+    const folder = join(this.folder, cluster);
+    await mapLimited(ids, PARALLEL_CHANGES, (id) => rm(join(folder, id), { force: true })).catch(
+      (error: unknown) => {
+        throw backupFolderError(error, 'Recording the deletion', folder, 'write');
+      },
+    );
+  }
+
+  /** See `BackupFolder.vanished`. */
+  async vanished(cluster: string, listed: readonly BackupFile[]): Promise<VanishedBackup[]> {
+    const absent = withoutIdsOf(listed, await this.read(cluster));
+    if (absent.length === 0) return [];
+    // A backup may have been made or deleted since the listing, or be in the folder of a renamed cluster.
+    const stillAbsent = withoutIdsOf(await this.list(), absent);
+    const stillKnown = new Set(await this.read(cluster));
+    // A file whose manifest is lost or unreadable has the end of its ID in its name.
+    const names = await readFolder(join(this.root, cluster));
+    const idEnds = new Set(
+      names.flatMap(({ name }) => name.match(/(?<=-)[0-9a-z]{6}(?=\.)/g) ?? []),
+    );
+    return stillAbsent
+      .filter((id) => stillKnown.has(id) && !idEnds.has(id.slice(-6).toLowerCase()))
+      .map((id) => ({ id, created: decodeTime(id) }))
+      .sort((a, b) => b.created - a.created);
+  }
+
+  /** Returns the IDs of all backups of a cluster, and removes them from its previous names. */
+  private async takeOver(cluster: string): Promise<string[]> {
+    const ids = new Set((await this.list(cluster)).map(({ manifest }) => manifest.id));
+    for (const previous of await listClusterFolders(this.folder)) {
+      await this.forget(
+        previous,
+        (await this.read(previous)).filter((id) => ids.has(id)),
+      );
+    }
+    return [...ids];
+  }
+
+  private async read(cluster: string): Promise<string[]> {
+    const entries = await readFolder(join(this.folder, cluster));
+    return entries.map(({ name }) => name).filter((name) => ULID.test(name));
+  }
+
+  private async write(cluster: string, ids: readonly string[]): Promise<void> {
+    const folder = join(this.folder, cluster);
+    await makeFolder(this.folder);
+    await makeClusterFolder(folder);
+    await mapLimited(ids, PARALLEL_CHANGES, async (id) =>
+      (await openNewFile(join(folder, id))).close(),
+    );
+  }
+}
+
+function withoutIdsOf(files: readonly BackupFile[], ids: readonly string[]): string[] {
+  const present = new Set(files.flatMap(idsOf));
+  return ids.filter((id) => !present.has(id));
+}

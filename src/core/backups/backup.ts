@@ -1,0 +1,158 @@
+import type { BackupFile, HostedBackup, Manifest } from '../model';
+import { toPolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { isUsable, isVerified } from '../retention/guards';
+import { olderFirst } from '../retention/order';
+import { applicableEntries } from '../sheet';
+import { defined } from '../util/defined';
+
+/** One state of a cluster. */
+export type Backup = StoredBackup | PlatformBackup;
+
+/**
+ * A state that is stored in files. Its facts are those of its files in the backup folder, or of its copies if it has no
+ * file there.
+ */
+export interface StoredBackup extends PolicyBackup {
+  /** All IDs that the backup has had. `id` is that of its first file. */
+  ids: string[];
+  /** Those in the backup folder first, then the copies. Within each, intact files come first. */
+  files: [BackupFile, ...BackupFile[]];
+}
+
+/** A state that the cluster's platform stores. */
+export interface PlatformBackup extends PolicyBackup {
+  onPlatform: HostedBackup;
+}
+
+export function isStored(backup: Backup): backup is StoredBackup {
+  return 'files' in backup;
+}
+
+/** Returns a backup without its manifests, which is cheap to send to another process. */
+export function factsOfBackup(backup: Backup): PolicyBackup {
+  if (isStored(backup)) {
+    const { files: _, ids: __, ...facts } = backup;
+    return facts;
+  }
+  const { onPlatform: _, ...facts } = backup;
+  return facts;
+}
+
+/** Whether a file exists and was not found damaged. */
+export function isUsableFile({ state, manifest }: BackupFile): boolean {
+  return state === 'present' && manifest.verification?.result !== 'damaged';
+}
+
+/** Returns a backup's files in the backup folder. */
+export function filesInFolder({ files }: StoredBackup): BackupFile[] {
+  return files.filter(({ location }) => location === undefined);
+}
+
+/**
+ * Returns the backups that are stored in these files of one cluster. Re-encrypted, copied and renamed files belong to
+ * the backup that they were made from.
+ *
+ * @returns newest first; those without a known time last
+ */
+export function backupsOf(files: readonly BackupFile[]): StoredBackup[] {
+  const positions = new Map(files.map((file, at) => [file, at]));
+  const asGiven = (a: BackupFile, b: BackupFile) =>
+    (positions.get(a) ?? 0) - (positions.get(b) ?? 0);
+  return groupByState(files)
+    .map((group) => toBackup(group.sort((a, b) => readingOrder(a, b) || asGiven(a, b))))
+    .sort(newerFirst);
+}
+
+/** Compares backups by age. One without a known time never comes before another one. */
+export function newerFirst(a: PolicyBackup, b: PolicyBackup): number {
+  return Number(a.undated ?? false) - Number(b.undated ?? false) || olderFirst(b, a);
+}
+
+type Files = StoredBackup['files'];
+
+function groupByState(files: readonly BackupFile[]): Files[] {
+  const groups = new Set<Files>();
+  const byKey = new Map<string, Files>();
+  const groupsOf = (keys: string[]) =>
+    keys.map((key) => byKey.get(key)).filter((one) => one !== undefined);
+  // Imported files come last, so that they join the backup that they were exported or renamed from.
+  for (const file of [...files.filter((one) => !isImported(one)), ...files.filter(isImported)]) {
+    const original = isImported(file) ? groupsOf(byteKeys(file.manifest)).slice(0, 1) : [];
+    const twins = new Set([...groupsOf(stateKeys(file)), ...original]);
+    for (const twin of twins) groups.delete(twin);
+    const group: Files = [file, ...[...twins].flat()];
+    groups.add(group);
+    for (const one of group) {
+      for (const key of [...stateKeys(one), ...byteKeys(one.manifest)]) byKey.set(key, group);
+    }
+  }
+  return [...groups];
+}
+
+/** Files that share one of these keys contain the same state. */
+function stateKeys(file: BackupFile): string[] {
+  const { created, sha256, snapshot } = file.manifest;
+  // Earlier versions recorded no previous ID when they re-encrypted, but kept `created`. The content of an encrypted
+  // import has no checksum, and its `created` is the time of the import.
+  const wasImportedEncrypted = isImported(file) && (snapshot?.time ?? created) !== created;
+  return applicableEntries([
+    ...idsOf(file),
+    sha256.content !== undefined && `${created} ${sha256.content}`,
+    wasImportedEncrypted && `${created} ${snapshot?.time}`,
+  ]);
+}
+
+/** Equal bytes alone prove the same state only for an import: two backups of an unchanged cluster can be equal. */
+function byteKeys({ sha256 }: Manifest): string[] {
+  return sha256.content === undefined ? [sha256.stored] : [sha256.stored, sha256.content];
+}
+
+/** Returns a file's ID, and the IDs that it had before it was re-encrypted. */
+export function idsOf({ manifest }: BackupFile): string[] {
+  return [manifest.id, ...(manifest.previousIds ?? [])];
+}
+
+function isImported({ manifest }: BackupFile): boolean {
+  return manifest.origin.kind === 'adopted';
+}
+
+function toBackup(files: Files): StoredBackup {
+  const [first] = files;
+  const isCopyOnly = first.location !== undefined;
+  const own = files.filter(({ location }) => (location !== undefined) === isCopyOnly);
+  const facts = own.map(toPolicyBackup);
+  const { id, check, checked, missing, bytes } = toPolicyBackup(first);
+  // The manifest of an import lacks the purpose, the scope and perhaps the time.
+  const described = own.find((file) => !isImported(file));
+  const description = described ? toPolicyBackup(described) : facts.find(({ undated }) => !undated);
+  const { checked: _, ...rest } = description ?? toPolicyBackup(first);
+  const copies = [...new Set(facts.flatMap((one) => one.copies ?? []))];
+  const intactCopy = files.find(
+    (file) => file.location !== undefined && isVerified(toPolicyBackup(file)),
+  );
+  return {
+    ...rest,
+    id,
+    check,
+    missing,
+    bytes,
+    pinned: facts.some(({ pinned }) => pinned),
+    ...defined({ checked, intactCopy: intactCopy?.location }),
+    ...(copies.length > 0 && { copies }),
+    ...(isCopyOnly && { copyOnly: 'deleted' }),
+    ids: [...new Set(files.flatMap(idsOf))],
+    files,
+  };
+}
+
+/** Of equally good files, the result of a re-encryption comes first, because the other is about to be deleted. */
+function readingOrder(a: BackupFile, b: BackupFile): number {
+  const rank = (file: BackupFile) => {
+    const facts = toPolicyBackup(file);
+    return (
+      (file.location === undefined ? 0 : 3) + (isVerified(facts) ? 0 : isUsable(facts) ? 1 : 2)
+    );
+  };
+  return rank(a) - rank(b) || idsOf(b).length - idsOf(a).length;
+}

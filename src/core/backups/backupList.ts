@@ -1,0 +1,137 @@
+import { throwIfCancelled, toErrorInfo } from '../errors';
+import type { ErrorInfo } from '../errors';
+import type { BackupFile, HostedBackup, HostedListing } from '../model';
+import { hostedPolicyBackup } from '../policy/hostedPolicy';
+import type { PolicyBackup } from '../policy/policyBackup';
+import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
+import { backupsOf, factsOfBackup, newerFirst } from './backup';
+import type { Backup, PlatformBackup } from './backup';
+import { newestRestorable } from './restorable';
+import type { Requirement } from './restorable';
+
+/** All backups of one cluster, computed from what is stored. */
+export interface BackupList<B extends PolicyBackup = Backup> {
+  /** Newest first; those without a known time last. */
+  backups: B[];
+  /** Backups that were in the backup folder, and that Cluster Backup did not delete. Newest first. */
+  vanished: VanishedBackup[];
+  /** Where there may be more backups. */
+  unknown: UnknownPart[];
+}
+
+/** Something that could not be read. */
+export interface UnknownPart {
+  /** `manifest`: of one file in the backup folder. `copy`: the manifest of one file at a location. */
+  what: 'backupFolder' | 'manifest' | 'location' | 'copy' | 'platform';
+  /** A path or an address. For a platform, the cluster's name. */
+  where: string;
+  error: ErrorInfo;
+}
+
+/** Where the backups of a cluster can be. */
+export interface BackupSources extends Requirement {
+  cluster: string;
+  backupFolder: BackupFolder;
+  /** The files in the backup folder are exports, which can't be restored. */
+  hasExports?: boolean;
+  /** The addresses of the locations for copies. */
+  locations: readonly string[];
+  /**
+   * @param request.inFolder the cluster's files in the backup folder
+   * @param request.isNeeded the answer depends on the location, so it is worth waiting for
+   * @throws if the location can't be listed, or does not respond in time
+   */
+  listLocation(
+    at: string,
+    request: { inFolder: readonly BackupFile[]; isNeeded: boolean },
+  ): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[] }>;
+  /** Set if the backups on the platform are wanted. */
+  listPlatform?: (() => Promise<HostedListing>) | undefined;
+}
+
+/**
+ * When locations are listed. `ifNeeded`: only if a copy could be the newest restorable backup, so the verdict is the
+ * same as with `always`.
+ */
+export type LocationsToList = 'never' | 'ifNeeded' | 'always';
+
+/**
+ * Lists a cluster's backups. What can't be read is named in the result.
+ *
+ * @throws `core.cancelled`
+ */
+export async function listClusterBackups(
+  sources: BackupSources,
+  locations: LocationsToList,
+  { signal, clock }: Pick<RunContext, 'signal' | 'clock'>,
+): Promise<BackupList> {
+  const { cluster, backupFolder } = sources;
+  const unknown: UnknownPart[] = [];
+  const attempt = <T>(what: UnknownPart['what'], where: string, work: Promise<T>) =>
+    work.catch((error: unknown) => {
+      throwIfCancelled(signal);
+      unknown.push({ what, where, error: toErrorInfo(error) });
+      return undefined;
+    });
+  const addProblems = (what: UnknownPart['what'], problems: readonly BackupFolderProblem[]) => {
+    for (const { path, error } of problems) unknown.push({ what, where: path, error });
+  };
+
+  const [folder, platform] = await Promise.all([
+    attempt('backupFolder', backupFolder.location, readFolder(backupFolder, cluster)),
+    sources.listPlatform && attempt('platform', cluster, sources.listPlatform()),
+  ]);
+  const { files: inFolder = [], vanished = [], problems = [] } = folder ?? {};
+  addProblems('manifest', problems);
+  const listWith = (copies: readonly BackupFile[]): BackupList => {
+    const vanishedIds = new Set(vanished.map(({ id }) => id));
+    const stored = backupsOf([...inFolder, ...copies]).map((backup): Backup => ({
+      ...backup,
+      ...(sources.hasExports === true && { isExport: true }),
+      ...(backup.copyOnly &&
+        backup.ids.some((id) => vanishedIds.has(id)) && { copyOnly: 'vanished' }),
+    }));
+    const backups = [...stored, ...(platform?.backups ?? []).map(toPlatformBackup)];
+    return { backups: backups.sort(newerFirst), vanished, unknown };
+  };
+
+  const withoutCopies = listWith([]);
+  if (locations === 'never' || sources.locations.length === 0) return withoutCopies;
+  const isNeeded = dependsOnCopies(withoutCopies, sources, clock.now());
+  if (locations === 'ifNeeded' && !isNeeded) return withoutCopies;
+  const copies = await Promise.all(
+    sources.locations.map(async (location) => {
+      const listed = await attempt(
+        'location',
+        location,
+        sources.listLocation(location, { inFolder, isNeeded }),
+      );
+      addProblems('copy', listed?.problems ?? []);
+      return (listed?.files ?? []).map((file) => ({ ...file, location }));
+    }),
+  );
+  return listWith(copies.flat());
+}
+
+/** See `factsOfBackup`. */
+export function factsOf({ backups, ...rest }: BackupList): BackupList<PolicyBackup> {
+  return { ...rest, backups: backups.map(factsOfBackup) };
+}
+
+async function readFolder(backupFolder: BackupFolder, cluster: string) {
+  const files = await backupFolder.list(cluster);
+  const problems = [...backupFolder.problems(cluster)];
+  return { files, problems, vanished: await backupFolder.vanished(cluster, files) };
+}
+
+function toPlatformBackup(onPlatform: HostedBackup): PlatformBackup {
+  return { ...hostedPolicyBackup(onPlatform), onPlatform };
+}
+
+/** Whether a copy could change which backup is the newest restorable one. */
+function dependsOnCopies(list: BackupList, requirement: Requirement, now: Date): boolean {
+  const newest = newestRestorable(list.backups, requirement, now);
+  if (newest === undefined || list.vanished.length > 0) return true;
+  const allCopied = list.backups.map((backup) => ({ ...backup, intactCopy: 'anywhere' }));
+  return newestRestorable(allCopied, requirement, now)?.id !== newest.id;
+}

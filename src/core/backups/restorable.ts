@@ -1,0 +1,48 @@
+import type { PolicyConfig } from '../config/policy';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { isDatedBy, isVerified } from '../retention/guards';
+import { newerFirst } from './backup';
+
+/** What the user wants a cluster's backups to contain. */
+export interface Requirement {
+  policy?: Pick<PolicyConfig, 'parts'> | undefined;
+}
+
+/**
+ * Whether a backup was made to restore the cluster from. One of single objects was not, nor the state from before a
+ * restore or an undo, which the user chose to leave.
+ */
+export function isProtection({ safety, singleObjects, isExport, failed }: PolicyBackup): boolean {
+  return !safety && !singleObjects && !isExport && !failed;
+}
+
+/** Whether any file of a backup was verified as intact, and still exists. */
+export function hasIntactFile(backup: PolicyBackup): boolean {
+  return isVerified(backup) || backup.intactCopy !== undefined;
+}
+
+/** Whether a backup leaves out parts that the policy does not leave out. */
+export function lacksParts({ parts }: PolicyBackup, { policy }: Requirement): boolean {
+  return parts !== undefined && policy?.parts?.every((part) => parts.includes(part)) !== true;
+}
+
+/**
+ * Returns the backup to restore a cluster from: the newest that is intact and has all data. One that lacks data or a
+ * known time, or the copy of a deleted backup, is only returned if there is no other.
+ */
+export function newestRestorable<B extends PolicyBackup>(
+  backups: readonly B[],
+  requirement: Requirement,
+  now: Date,
+): B | undefined {
+  let candidates = backups.filter((backup) => isProtection(backup) && hasIntactFile(backup));
+  const preferences: ((backup: B) => boolean)[] = [
+    ({ copyOnly }) => copyOnly !== 'deleted',
+    (backup) => isDatedBy(backup, now.getTime()),
+    (backup) => backup.incomplete === undefined && !lacksParts(backup, requirement),
+  ];
+  for (const isPreferred of preferences) {
+    if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);
+  }
+  return candidates.sort(newerFirst)[0];
+}

@@ -1,0 +1,238 @@
+import { counted } from '../../text/figures';
+import type { PolicyConfig } from '../config/policy';
+import { locationText } from '../copies/copyAddress';
+import { missingObjectsText } from '../model';
+import { overdueCopies } from '../policy/copyDue';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { isDatedBy, isUsable, isVerified } from '../retention/guards';
+import { backupDueOf } from '../schedule/backupDue';
+import { applicableEntries } from '../sheet';
+import type { BackupList, UnknownPart } from './backupList';
+import { hasIntactFile, isProtection, lacksParts, newestRestorable } from './restorable';
+
+/** Whether a cluster could be restored today. */
+export interface Verdict<B extends PolicyBackup = PolicyBackup> {
+  state: 'restorable' | 'atRisk' | 'notRestorable' | 'unknown';
+  /** The backup that the verdict rests on. Set if the state is `restorable` or `atRisk`. */
+  backup?: B;
+  /** The most important first. Empty if the state is `restorable`. */
+  reasons: VerdictReason[];
+}
+
+export interface VerdictReason {
+  /** Stable. */
+  code:
+    | 'noBackup'
+    | 'unreadable'
+    | 'vanished'
+    | 'damaged'
+    | 'missing'
+    | 'unverified'
+    | 'onlyCopy'
+    | 'rehearsalFailed'
+    | 'incomplete'
+    | 'partial'
+    | 'undated'
+    | 'overdue'
+    | 'notCopied';
+  /** A few words for a row. */
+  label: string;
+  /** Times are in ISO 8601. */
+  text: string;
+  /** The step that fixes it. */
+  next: string;
+}
+
+export interface JudgedCluster {
+  name: string;
+  /** See `policyKey`. */
+  key: string;
+  policy?: PolicyConfig | undefined;
+}
+
+/** Returns a cluster's verdict: a pure function of its backups, its policy and the time. */
+export function verdictOf<B extends PolicyBackup>(
+  list: BackupList<B>,
+  cluster: JudgedCluster,
+  now: Date,
+): Verdict<B> {
+  const backup = newestRestorable(list.backups, cluster, now);
+  const backUp = `Make a backup: run "cluster-backup create ${cluster.name}".`;
+  const newest = list.backups.find(
+    (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
+  );
+  const vanished = vanishedReason(list, cluster);
+  if (backup === undefined) {
+    const unverified = list.backups.find((one) => isProtection(one) && isUsable(one));
+    const doubts = [
+      ...list.unknown.map(unreadableReason),
+      unverified && unverifiedReason(unverified),
+    ];
+    const losses = [vanished, newest && lostFileReason(newest, backUp)];
+    const reasons = applicableEntries([...doubts, ...losses]);
+    if (doubts.some(Boolean)) return { state: 'unknown', reasons };
+    if (reasons.length === 0) reasons.push(noBackupReason(list, backUp));
+    return { state: 'notRestorable', reasons };
+  }
+  const newer = newest === backup || newest?.undated ? undefined : newest;
+  const reasons = applicableEntries([
+    ...list.unknown.filter(isOwnStorage).map(unreadableReason),
+    vanished,
+    newer && !hasIntactFile(newer) && lostFileReason(newer, backUp),
+    onlyCopyReason(backup, backUp),
+    rehearsalReason(backup),
+    incompleteReason(backup) ?? (newer && incompleteReason(newer)),
+    lacksParts(backup, cluster) && partialReason(backup, backUp),
+    ageReason(backup, cluster, now, backUp),
+    ...copyReasons(list, cluster, now),
+  ]);
+  return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
+}
+
+/** An unreadable location does not count while there is a backup, because locations are not always listed. */
+function isOwnStorage({ what }: UnknownPart): boolean {
+  return what !== 'location' && what !== 'copy';
+}
+
+const UNREADABLE_LABELS = {
+  backupFolder: 'backup folder not readable',
+  manifest: 'manifest not readable',
+  location: 'copies not readable',
+  copy: 'copy not readable',
+  platform: 'platform not reachable',
+};
+
+function unreadableReason({ what, error }: UnknownPart): VerdictReason {
+  const label = error.code === 'vault.notMounted' ? 'folder not mounted' : UNREADABLE_LABELS[what];
+  return { code: 'unreadable', label, text: error.message, next: error.next };
+}
+
+function noBackupReason({ backups }: BackupList<PolicyBackup>, next: string): VerdictReason {
+  const text =
+    backups.length === 0
+      ? 'There is no backup.'
+      : 'There is no backup of the cluster. Safety backups, backups of single objects, exports and failed backups do not count.';
+  return { code: 'noBackup', label: 'no backup', text, next };
+}
+
+function vanishedReason(
+  { vanished }: BackupList<PolicyBackup>,
+  { name }: JudgedCluster,
+): VerdictReason | undefined {
+  const [newest] = vanished;
+  if (newest === undefined) return undefined;
+  const count = counted(vanished.length, 'backup');
+  return {
+    code: 'vanished',
+    label: `${count} vanished`,
+    text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${iso(newest.created)}.`,
+    next: `Find out who deleted the files, and put them back. To accept the loss, run "cluster-backup acknowledge ${name}".`,
+  };
+}
+
+function lostFileReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+  if (isUsable(backup)) return undefined;
+  return backup.missing
+    ? {
+        code: 'missing',
+        label: 'backup file missing',
+        text: `The file of ${nameOf(backup)} is missing.`,
+        next,
+      }
+    : {
+        code: 'damaged',
+        label: 'backup damaged',
+        text: `The file of ${nameOf(backup)} is damaged.`,
+        next,
+      };
+}
+
+function unverifiedReason(backup: PolicyBackup): VerdictReason {
+  return {
+    code: 'unverified',
+    label: 'backup not verified',
+    text: `It is not known whether ${nameOf(backup)} is intact.`,
+    next: backup.hosted
+      ? 'Wait until the platform has finished.'
+      : `Run "cluster-backup verify ${backup.id}".`,
+  };
+}
+
+function onlyCopyReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+  const { intactCopy, copyOnly } = backup;
+  if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
+  const text = `The backup folder has no intact file of ${nameOf(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
+  return { code: 'onlyCopy', label: 'only a copy', text, next };
+}
+
+function rehearsalReason(backup: PolicyBackup): VerdictReason | undefined {
+  if (backup.rehearsed?.isGood !== false) return undefined;
+  return {
+    code: 'rehearsalFailed',
+    label: 'rehearsal failed',
+    text: `The restore rehearsal of ${nameOf(backup)} failed.`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Then make a new backup and rehearse again.`,
+  };
+}
+
+function incompleteReason(backup: PolicyBackup): VerdictReason | undefined {
+  if (backup.incomplete === undefined) return undefined;
+  return {
+    code: 'incomplete',
+    label: 'backup incomplete',
+    text: `Objects are missing from ${nameOf(backup)}. ${missingObjectsText(backup.incomplete)}`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
+  };
+}
+
+function partialReason(backup: PolicyBackup, backUp: string): VerdictReason {
+  return {
+    code: 'partial',
+    label: 'parts left out',
+    text: `There is no backup with all parts: ${nameOf(backup)} contains only ${(backup.parts ?? []).join(', ')}.`,
+    next: `${backUp} If these parts are enough, set "parts" in the policy.`,
+  };
+}
+
+/** Any backup that is recent enough satisfies a schedule here, also a manual one. */
+function ageReason(
+  backup: PolicyBackup,
+  { policy = {}, key }: JudgedCluster,
+  now: Date,
+  next: string,
+): VerdictReason | undefined {
+  if (!isDatedBy(backup, now.getTime())) {
+    const text = `The age of backup ${backup.id} is not known${backup.undated ? '' : ', because its date is in the future'}.`;
+    return { code: 'undated', label: 'age not known', text, next };
+  }
+  const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], now);
+  if (due?.missedSince === undefined) return undefined;
+  return {
+    code: 'overdue',
+    label: 'backup overdue',
+    text: `A backup was due at ${iso(due.missedSince.getTime())} (${due.schedule}).`,
+    next: `${next} Then make sure that an agent is running, and check its log.`,
+  };
+}
+
+function copyReasons(
+  { backups }: BackupList<PolicyBackup>,
+  { name, policy }: JudgedCluster,
+  now: Date,
+): VerdictReason[] {
+  const inFolder = backups.filter(({ copyOnly }) => copyOnly === undefined);
+  return overdueCopies(policy?.copies, inFolder, now).map(({ text }) => ({
+    code: 'notCopied',
+    label: 'copy missing',
+    text,
+    next: `Run "cluster-backup copy ${name}", and fix the problem it reports.`,
+  }));
+}
+
+function nameOf({ id, created, undated }: PolicyBackup): string {
+  return `backup ${id}${undated ? '' : ` from ${iso(created)}`}`;
+}
+
+function iso(time: number): string {
+  return new Date(time).toISOString();
+}
