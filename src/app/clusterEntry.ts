@@ -1,4 +1,4 @@
-import type { SourceRef } from './createClusterDependencies';
+import type { BackupRef } from './createClusterDependencies';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile, ClusterStatus } from '../core/model';
@@ -58,12 +58,14 @@ export function createClusterEntry(
   };
 }
 
-/** Returns a reference to a backup in the cluster's backup folder, or to the copy that is used instead. */
+/** Returns a reference to a backup of a cluster, wherever its files are. */
 export function backupSourceOf(
   { config, copiesAt }: Pick<ClusterEntry, 'config' | 'copiesAt'>,
   id: string,
-): SourceRef {
-  return { kind: 'backup', backupFolder: copiesAt ?? config.backupFolder, id };
+): BackupRef {
+  const backupFolder = copiesAt ?? config.backupFolder;
+  const locations = config.policy?.copies?.map(({ to }) => to) ?? [];
+  return { kind: 'backup', backupFolder, id, cluster: config.name, locations };
 }
 
 /** Whether both entries are the same cluster with the same configuration. */

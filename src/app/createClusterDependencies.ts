@@ -32,11 +32,22 @@ import { withFileTimeout } from '../backupFolder/fs/smallFile';
 /** Large reads need fewer turns of the event loop. */
 const READ_CHUNK_BYTES = 1 << 20;
 
-/** A reference to a backup: in a backup folder by ID, a file, or a backup on the platform. */
+/** A reference to a stored backup, a file, or a backup on the platform. */
 export type SourceRef =
-  | { kind: 'backup'; backupFolder: string; id: string }
-  | { kind: 'file'; path: string }
-  | ({ kind: 'hosted' } & HostedRef);
+  BackupRef | { kind: 'file'; path: string } | ({ kind: 'hosted' } & HostedRef);
+
+/** Leads to all files of one state: those in the backup folder, then the copies. */
+export interface BackupRef {
+  kind: 'backup';
+  /** A backup folder, or the address of a location. */
+  backupFolder: string;
+  /** Any ID that the backup has had. */
+  id: string;
+  /** The cluster's name, which is needed to find a backup that exists only as a copy. */
+  cluster?: string;
+  /** The addresses of the configured locations. Those that the manifests record are tried too. */
+  locations?: readonly string[];
+}
 
 /** Loads the encryptor on first use. It also decrypts with previous passphrases. */
 export async function loadEncryptor(): Promise<Encryptor> {
