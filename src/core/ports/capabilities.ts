@@ -1,4 +1,4 @@
-import type { BackupScope, ContentsGroup } from '../model';
+import type { BackupScope, ContentsGroup, ItemSelector } from '../model';
 import type { Recovery } from '../recovery/quorumRecovery';
 import type { BackupPlan, BackupRequest } from './backup';
 import type { HostedBackups, HostedRetention } from './hosted';
@@ -28,6 +28,14 @@ export interface BackupPartInfo {
   encrypted?: boolean;
 }
 
+/** What was chosen for a backup, and which of it could not be read. */
+export interface PartialBackup {
+  parts: readonly string[];
+  /** Empty for the whole cluster. */
+  only: readonly ItemSelector[];
+  incomplete: readonly string[];
+}
+
 /**
  * What a cluster type can do. An optional feature contains the functions that implement it, so a type has a feature
  * exactly if it implements it. Wrap them in `lazy`, because callers read the capabilities without loading any adapter.
@@ -53,7 +61,12 @@ export interface Capabilities {
    * Set if a backup's objects can be browsed. `live` names a backup mode without side effects that reads the cluster's
    * current contents. `restores`: single objects can be restored, so the adapter is an `ItemisedAdapter`.
    */
-  inside?: { live?: string; restores?: boolean };
+  inside?: {
+    live?: string;
+    restores?: boolean;
+    /** Answers `covers` for a backup that lacks something. Without it, such a backup covers no path. */
+    covers?(backup: PartialBackup, path: string): boolean;
+  };
   /** The changes between two backups can be undone. */
   undo?: {
     /** The kinds of objects whose changes can be undone. */

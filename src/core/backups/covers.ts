@@ -1,0 +1,21 @@
+import type { Manifest } from '../model';
+import type { SystemDefinition } from '../ports';
+
+/**
+ * Whether a backup would contain an object if the cluster had it, as far as the manifest tells. Once a backup is read,
+ * `Contents.coverage` also knows what chosen objects depend on, and which volumes were excluded.
+ *
+ * @param definition undefined for an unknown cluster type
+ * @param path ends with `/` for everything in a folder; `''` is the whole cluster
+ */
+export function covers(
+  { scope, incomplete = [] }: Pick<Manifest, 'scope' | 'incomplete'>,
+  definition: Pick<SystemDefinition, 'capabilities'> | undefined,
+  path: string,
+): boolean {
+  const { parts, only = [], whole = false } = scope ?? {};
+  if (only.length === 0 && (parts === undefined || whole) && incomplete.length === 0) return true;
+  const { inside, parts: allParts = [] } = definition?.capabilities ?? {};
+  const defaults = allParts.filter(({ byDefault }) => byDefault).map(({ id }) => id);
+  return inside?.covers?.({ parts: parts ?? defaults, only, incomplete }, path) ?? false;
+}

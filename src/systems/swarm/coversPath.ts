@@ -1,0 +1,52 @@
+import { pathBytes } from '../../core/contents/pathName';
+import type { ItemSelector } from '../../core/model';
+import type { PartialBackup } from '../../core/ports';
+
+/** See `covers`. The paths are those of `SwarmWalker`. */
+export function coversPath({ parts, only, incomplete }: PartialBackup, path: string): boolean {
+  const id = pathBytes(path).toString();
+  const isLost = (lost: string) =>
+    isInFolder(id, lost) || (isFolder(id) && lost.startsWith(id)) || isOnLostNode(id, lost);
+  return (
+    hasPartsFor(parts, id) &&
+    (only.length === 0 || only.some((selector) => isChosen(id, selector))) &&
+    !incomplete.some(isLost)
+  );
+}
+
+function hasPartsFor(parts: readonly string[], id: string): boolean {
+  const [kind, ...names] = id.split('/');
+  if (id === '') return ['definitions', 'volumes', 'dumps'].every((part) => parts.includes(part));
+  if (kind === 'dump') return parts.includes('dumps');
+  if (kind !== 'volume') return parts.includes('definitions');
+  // `volume/node1/data` is the volume's definition, which both parts contain.
+  const isDefinition = names.length === 2 && !isFolder(id);
+  return parts.includes('volumes') || (isDefinition && parts.includes('definitions'));
+}
+
+/** The objects of a stack, and those that a service needs, are not known by their names. */
+function isChosen(id: string, { kind, name }: ItemSelector): boolean {
+  const [first, node = ''] = id.split('/');
+  if (first === 'dump') return kind === 'service' && isInFolder(id, `dump/${name}`);
+  return [`${kind}/${name}`, `${kind}/${node}/${name}`].some(
+    (chosen) => id === chosen || id.startsWith(`${chosen}/`),
+  );
+}
+
+/** A volume that could not be read still has its definition. A dump has nothing else. */
+function isInFolder(id: string, folder: string): boolean {
+  return id.startsWith(`${folder}/`) || (id === folder && id.startsWith('dump/'));
+}
+
+/** The volumes and containers of a node are unknown if its engine did not respond. */
+function isOnLostNode(id: string, lost: string): boolean {
+  if (!lost.startsWith('node/')) return false;
+  return ['volume', 'container'].some((kind) => {
+    const folder = `${kind}/${lost.slice('node/'.length)}/`;
+    return id.startsWith(folder) || (isFolder(id) && folder.startsWith(id));
+  });
+}
+
+function isFolder(id: string): boolean {
+  return id === '' || id.endsWith('/');
+}
