@@ -13,7 +13,7 @@ import { exists, makeClusterFolder } from './writer';
 const PARALLEL_CHANGES = 16;
 
 /**
- * The IDs of the backups that a backup folder should have, as empty files `.ids/<cluster>/<ID>`. They are outside the
+ * The IDs of the backups that a backup folder should have, as empty files `.ids/<cluster>/.<ID>`. They are outside the
  * clusters' folders, so that they outlast them. An ID is added after its backup, and removed before it, so that a crash
  * never makes a backup look vanished.
  */
@@ -44,11 +44,11 @@ export class KnownIds {
   /** @throws `vault.…` like other changes of the backup folder */
   async forget(cluster: string, ids: readonly string[]): Promise<void> {
     const folder = join(this.folder, cluster);
-    await mapLimited(ids, PARALLEL_CHANGES, (id) => rm(join(folder, id), { force: true })).catch(
-      (error: unknown) => {
-        throw backupFolderError(error, 'Recording the deletion', folder, 'write');
-      },
-    );
+    await mapLimited(ids, PARALLEL_CHANGES, (id) =>
+      rm(join(folder, `.${id}`), { force: true }),
+    ).catch((error: unknown) => {
+      throw backupFolderError(error, 'Recording the deletion', folder, 'write');
+    });
   }
 
   /** See `BackupFolder.vanished`. */
@@ -83,7 +83,7 @@ export class KnownIds {
 
   private async read(cluster: string): Promise<string[]> {
     const entries = await readFolder(join(this.folder, cluster));
-    return entries.map(({ name }) => name).filter((name) => ULID.test(name));
+    return entries.map(({ name }) => name.slice(1)).filter((id) => ULID.test(id));
   }
 
   private async write(cluster: string, ids: readonly string[]): Promise<void> {
@@ -91,7 +91,7 @@ export class KnownIds {
     await makeFolder(this.folder);
     await makeClusterFolder(folder);
     await mapLimited(ids, PARALLEL_CHANGES, async (id) =>
-      (await openNewFile(join(folder, id))).close(),
+      (await openNewFile(join(folder, `.${id}`))).close(),
     );
   }
 }

@@ -120,6 +120,7 @@ const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
   restored: 'last used for a restore',
   damaged: 'not counted: damaged',
   missing: 'not counted: its file is missing',
+  undated: 'not counted: its time is not known',
   future: 'not counted: dated in the future',
 };
 

@@ -12,7 +12,12 @@ export interface Requirement {
  * Whether a backup was made to restore the cluster from. One of single objects was not, nor the state from before a
  * restore or an undo, which the user chose to leave.
  */
-export function isProtection({ safety, singleObjects, isExport, failed }: PolicyBackup): boolean {
+export function isProtection({
+  safety,
+  singleObjects,
+  isExport,
+  failed,
+}: Pick<PolicyBackup, 'safety' | 'singleObjects' | 'isExport' | 'failed'>): boolean {
   return !safety && !singleObjects && !isExport && !failed;
 }
 
@@ -22,8 +27,19 @@ export function hasIntactFile(backup: PolicyBackup): boolean {
 }
 
 /** Whether a backup leaves out parts that the policy does not leave out. */
-export function lacksParts({ parts }: PolicyBackup, { policy }: Requirement): boolean {
+export function lacksParts(
+  { parts }: Pick<PolicyBackup, 'parts'>,
+  { policy }: Requirement,
+): boolean {
   return parts !== undefined && policy?.parts?.every((part) => parts.includes(part)) !== true;
+}
+
+/** Whether a backup has all that the policy asks for. */
+export function hasAllData(
+  backup: Pick<PolicyBackup, 'parts' | 'incomplete'>,
+  requirement: Requirement,
+): boolean {
+  return backup.incomplete === undefined && !lacksParts(backup, requirement);
 }
 
 /**
@@ -39,7 +55,7 @@ export function newestRestorable<B extends PolicyBackup>(
   const preferences: ((backup: B) => boolean)[] = [
     ({ copyOnly }) => copyOnly !== 'deleted',
     (backup) => isDatedBy(backup, now.getTime()),
-    (backup) => backup.incomplete === undefined && !lacksParts(backup, requirement),
+    (backup) => hasAllData(backup, requirement),
   ];
   for (const isPreferred of preferences) {
     if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);

@@ -211,10 +211,10 @@ function pathOf(field: string): (string | number)[] {
   return field.split('.').map((part) => (/^\d+$/.test(part) ? Number(part) : part));
 }
 
-/** The retention fields of a policy. */
+/** The retention fields of a policy. `parts` decides which backup is the newest restorable one, which is always kept. */
 export type FolderRetention = Pick<
   PolicyConfig,
-  'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy'
+  'schedules' | 'manualCount' | 'maxBackups' | 'timeZone' | 'smallerBy' | 'parts'
 >;
 
 /** A copy location and its retention. */

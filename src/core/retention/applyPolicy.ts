@@ -1,7 +1,8 @@
 import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { DateFormatter } from './dateText';
-import { alwaysKeptBackups, isDatedBy, isUsable } from './guards';
+import { alwaysKeptBackups } from './alwaysKept';
+import { isDatedBy, isUsable } from './guards';
 import { byKind } from './kinds';
 import type { BackupKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
@@ -41,7 +42,7 @@ export function applyPolicy(
       keep(backup, 'undated', 'its time is not known: kept until a verification finds it');
   }
 
-  const alwaysKept = alwaysKeptBackups(backups, now);
+  const alwaysKept = alwaysKeptBackups(backups, { policy }, now);
   for (const { backup, by, why } of alwaysKept) {
     if (!isKept(backup)) keep(backup, by, why);
   }

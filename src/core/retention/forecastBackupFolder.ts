@@ -55,12 +55,16 @@ export function forecastBackupFolder(
   const span: ForecastPeriod = { from: now.getTime(), until: until.getTime() };
   const future = futureBackupTimes(policy, backups, { key, now, until });
   const counted = [
-    ...backups.filter(isUsable),
+    ...backups.filter(isCounted),
     ...future.map((one) => toFutureBackup(one, size.bytes)),
   ];
   counted.sort(olderFirst);
   const futureIds = new Set(future.map(({ id }) => id));
-  const options = { storage: 'backupFolder', zone: keep.timeZone, isGuarded: true } as const;
+  const options = {
+    storage: 'backupFolder',
+    zone: keep.timeZone,
+    guarded: { policy: keep },
+  } as const;
   const entries = counted.map((backup) => ({ ...backup, existing: !futureIds.has(backup.id) }));
   const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
   const forecasted = lifetimes.map((one, at): FolderForecastBackup => {
@@ -68,8 +72,8 @@ export function forecastBackupFolder(
     const isAhead = one.existing && created > span.from;
     return { ...one, bytes, pinned, ...(isAhead && withFutureReason(one)) };
   });
-  const unusable = backups.filter((backup) => !isUsable(backup)).map(toUnusableForecastBackup);
-  const all = [...forecasted, ...unusable].sort((a, b) => a.made.getTime() - b.made.getTime());
+  const uncounted = backups.filter((backup) => !isCounted(backup)).map(toUncountedForecastBackup);
+  const all = [...forecasted, ...uncounted].sort((a, b) => a.made.getTime() - b.made.getTime());
   return { backups: all, size };
 }
 
@@ -155,16 +159,21 @@ function toFutureBackup({ id, at }: FutureBackup, bytes: number): PolicyBackup {
   return { id, ...made, check: 'ok', bytes, alike: '' };
 }
 
-/** A damaged or missing backup is kept until a user deletes it. */
-function toUnusableForecastBackup({
+function isCounted(backup: PolicyBackup): boolean {
+  return isUsable(backup) && !backup.undated;
+}
+
+/** A damaged, missing or undated backup is kept until a user deletes it. */
+function toUncountedForecastBackup({
   id,
   created,
   scheduled,
   pinned,
   missing,
+  check,
   bytes,
 }: PolicyBackup) {
-  const by = missing ? 'missing' : 'damaged';
+  const by = missing ? 'missing' : check === 'damaged' ? 'damaged' : 'undated';
   return {
     id,
     made: new Date(created),

@@ -29,22 +29,6 @@ export function isCompleteBackup({
   return part !== true && incomplete === undefined;
 }
 
-/**
- * Returns the backups you would restore from: the newest that is complete and verified, or else the newest verified one
- * and the newest complete one.
- *
- * @param byAge oldest first
- * @param time the current time; later backups are ignored
- */
-export function lastGoodBackups<T extends PolicyBackup>(byAge: readonly T[], time: number): T[] {
-  const usable = byAge.filter((backup) => isDatedBy(backup, time) && isUsable(backup));
-  const good = usable.findLast((backup) => isVerified(backup) && isCompleteBackup(backup));
-  if (good !== undefined) return [good];
-  return [usable.findLast(isVerified), usable.findLast(isCompleteBackup)].filter(
-    (backup) => backup !== undefined,
-  );
-}
-
 /** Returns the backup that was restored last, if any was. */
 export function lastRestored<T extends Pick<PolicyBackup, 'restored'>>(
   backups: readonly T[],
@@ -54,26 +38,6 @@ export function lastRestored<T extends Pick<PolicyBackup, 'restored'>>(
     if ((backup.restored ?? -Infinity) > (last?.restored ?? -Infinity)) last = backup;
   }
   return last;
-}
-
-/** Returns the backups that are kept regardless of the policy: `lastGoodBackups`, and the last restored one. */
-export function alwaysKeptBackups<T extends PolicyBackup>(
-  byAge: readonly T[],
-  time: number,
-): { backup: T; by: string; why: string }[] {
-  const all = lastGoodBackups(byAge, time).map((backup) => {
-    const which = !isCompleteBackup(backup)
-      ? 'newest verified backup'
-      : isVerified(backup)
-        ? 'newest complete and verified backup'
-        : 'newest complete backup';
-    return { backup, by: 'newestVerified', why: `the ${which} is always kept` };
-  });
-  const backup = lastRestored(byAge);
-  if (backup !== undefined) {
-    all.push({ backup, by: 'restored', why: 'the last restored backup is always kept' });
-  }
-  return all;
 }
 
 /**

@@ -1,3 +1,5 @@
+import { hasAllData, isProtection } from '../backups/restorable';
+import type { Requirement } from '../backups/restorable';
 import { defined } from '../util/defined';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { isCompleteBackup, lastRestored } from './guards';
@@ -22,7 +24,15 @@ interface KeepReason {
 /** An existing or future backup, before its lifetime is known. */
 export interface ForecastEntry extends Pick<
   PolicyBackup,
-  'id' | 'created' | 'scheduled' | 'safety' | 'part' | 'incomplete' | 'restored'
+  | 'id'
+  | 'created'
+  | 'scheduled'
+  | 'safety'
+  | 'part'
+  | 'singleObjects'
+  | 'parts'
+  | 'incomplete'
+  | 'restored'
 > {
   existing: boolean;
   /** Kept permanently. It represents its interval like any other backup, and counts for no limit. */
@@ -57,13 +67,13 @@ export interface ForecastPeriod {
  * Returns how long each existing and future backup is kept, in the given order.
  *
  * @param entries all that were made, oldest first, including those that are deleted by the end
- * @param isGuarded always keeps the newest complete backup and the last restored one
+ * @param guarded if set, the backups of `alwaysKeptBackups` are kept
  */
 export function computeLifetimes(
   policy: RetentionPolicy,
   entries: readonly ForecastEntry[],
   span: ForecastPeriod,
-  { isGuarded = false, ...calendar }: PolicyCalendar & { isGuarded?: boolean } = {},
+  { guarded, ...calendar }: PolicyCalendar & { guarded?: Requirement } = {},
 ): ForecastBackup[] {
   const backups = entries.map((entry): Lifetime => ({
     ...entry,
@@ -76,7 +86,7 @@ export function computeLifetimes(
     else addManualReasons(policy, kind.text, kind.backups);
   }
   for (const { pinned, reasons } of backups) if (pinned === true) reasons.push({ by: 'pin' });
-  if (isGuarded) addGuards(backups);
+  if (guarded !== undefined) addGuards(backups, guarded);
   for (const backup of backups) backup.deletion = deletionOf(backup, span.from);
   if (policy.maxBackups !== undefined) applyMaxBackups(policy.maxBackups, backups, span.from);
   return backups.map((backup) => toForecastBackup(backup, span));
@@ -116,27 +126,32 @@ function addManualReasons(
   });
 }
 
-/**
- * Guards the newest complete backup until the next one is made, or the newest backup while none is complete. The last
- * restored backup is guarded permanently.
- */
-function addGuards(backups: readonly Lifetime[]): void {
+function addGuards(backups: readonly Lifetime[], requirement: Requirement): void {
+  guardNewest(backups, isCompleteBackup);
+  guardNewest(backups.filter(isProtection), (backup) => hasAllData(backup, requirement));
+  const restored = lastRestored(backups);
+  if (restored !== undefined) guard(restored, 'restored', Infinity);
+}
+
+/** Guards the newest complete backup until the next one is made, or the newest backup while none is complete. */
+function guardNewest(
+  backups: readonly Lifetime[],
+  isComplete: (backup: Lifetime) => boolean,
+): void {
   let newest: Lifetime | undefined;
   for (const backup of backups) {
     if (newest !== undefined) {
-      if (isCompleteBackup(newest) && !isCompleteBackup(backup)) continue;
+      if (isComplete(newest) && !isComplete(backup)) continue;
       guard(newest, 'newestVerified', backup.created);
     }
     newest = backup;
   }
   if (newest !== undefined) guard(newest, 'newestVerified', Infinity);
-  const restored = lastRestored(backups);
-  if (restored !== undefined) guard(restored, 'restored', Infinity);
 }
 
 function guard(backup: Lifetime, by: string, until: number): void {
   const { reasons } = backup;
-  backup.guardedUntil = until;
+  backup.guardedUntil = Math.max(backup.guardedUntil, until);
   if (reasons.some((reason) => (reason.until ?? Infinity) >= until)) return;
   const why = reasons.at(-1)?.why;
   reasons.push({

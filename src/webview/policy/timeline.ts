@@ -74,7 +74,8 @@ export function lanesOf(
 
 function longestKeepingRule({ automated, keptBy, keepReasons }: ForecastBackup): string {
   if (keptBy.includes('pin')) return 'pin';
-  if (keptBy.some((by) => ['damaged', 'missing', 'future'].includes(by))) return 'notCounted';
+  if (keptBy.some((by) => ['damaged', 'missing', 'future', 'undated'].includes(by)))
+    return 'notCounted';
   if (!automated) return 'manual';
   const rules = keepReasons.filter(({ by }) => keptBy.includes(by));
   const ends = rules.map(({ until }) => until?.getTime() ?? Infinity);

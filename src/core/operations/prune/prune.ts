@@ -12,12 +12,12 @@ import type { BackupFile, HostedRef } from '../../model';
 import { decideHosted } from '../../policy/hostedPolicy';
 import { backupsOf } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
+import { newestRestorable } from '../../backups/restorable';
 import { takenAtOf, toPolicyBackup } from '../../policy/policyBackup';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolder, BackupFolderLock } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import type { RetentionStop } from '../../retention/guards';
-import { isDatedBy, isVerified, isCompleteBackup } from '../../retention/guards';
 import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
 import { listHosted } from '../clusterDependencies';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
@@ -48,7 +48,7 @@ export interface PrunePlan {
   items: PruneItem[];
   /** The total size of the backups to be deleted. */
   frees: number;
-  /** When the newest complete, verified backup was made, in ISO 8601. It is kept. */
+  /** When the newest restorable backup was made, in ISO 8601. It is kept. */
   lastGood?: string;
   /** Why nothing is deleted for now. */
   stopped?: RetentionStop;
@@ -160,11 +160,9 @@ async function decideInBackupFolder(
     const { keep = true, keptBy = [], why = '' } = byId.get(id) ?? {};
     return { id, file, created, bytes, ...(label && { label }), keep, holds: keptBy, why };
   });
-  const good = candidates.find(
-    (one) => isDatedBy(one, now.getTime()) && isVerified(one) && isCompleteBackup(one),
-  );
+  const good = newestRestorable(candidates, { policy }, now);
   const lastGood = good && new Date(good.created).toISOString();
-  const required = requiredBackups(candidates, now.getTime());
+  const required = requiredBackups(candidates, { policy }, now.getTime());
   return {
     now,
     items,

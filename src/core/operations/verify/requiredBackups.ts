@@ -1,9 +1,11 @@
+import type { Requirement } from '../../backups/restorable';
 import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolder } from '../../ports';
-import { isDatedBy, lastGoodBackups } from '../../retention/guards';
+import { lastGoodBackups } from '../../retention/alwaysKept';
+import { isDatedBy } from '../../retention/guards';
 import { VERSION } from '../../version';
 import { damagedVerification, findStoredDamage } from './verifySource';
 
@@ -15,9 +17,13 @@ const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;
  *
  * @param backups newest first
  */
-export function requiredBackups(backups: readonly PolicyBackup[], now: number): PolicyBackup[] {
+export function requiredBackups(
+  backups: readonly PolicyBackup[],
+  requirement: Requirement,
+  now: number,
+): PolicyBackup[] {
   const byAge = backups.filter((backup) => isDatedBy(backup, now)).reverse();
-  return [...new Set([...byAge.slice(-1), ...lastGoodBackups(byAge, now)])];
+  return [...new Set([...byAge.slice(-1), ...lastGoodBackups(byAge, requirement, now)])];
 }
 
 /** Whether a backup's last verification is too old, or was made with a wrong clock. */

@@ -111,7 +111,7 @@ describe('Retention: the decision', () => {
   });
 
   it('keeps the newest complete backup and the last restored one, and counts them in the limit', () => {
-    const part = { scheduled: false, part: true } as const;
+    const part = { scheduled: false, part: true, singleObjects: true } as const;
     const given = [
       backup('2026-11-22T10:00:00Z', part),
       backup('2026-11-21T10:00:00Z', part),

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
+import { newestRestorable } from '../../../../src/core/backups/restorable';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import type { FolderRetention } from '../../../../src/core/config/policy';
@@ -104,11 +105,16 @@ describe('Retention: the decision for random backups and policies', () => {
       const left = kept(given, all, now);
       assert.equal(left.size === 0, all.length === 0);
       const verified = all
-        .filter(({ created, check, missing }) => created <= now && check === 'ok' && !missing)
+        .filter(
+          ({ created, undated, check, missing }) =>
+            created <= now && !undated && check === 'ok' && !missing,
+        )
         .sort((a, b) => a.created - b.created || (a.id < b.id ? -1 : 1));
       const whole = verified.filter(({ part, incomplete }) => !part && !incomplete);
       const newest = whole.at(-1) ?? verified.at(-1);
       assert.ok(newest === undefined || left.has(newest.id));
+      const restorable = newestRestorable(all, {}, new Date(now));
+      assert.ok(restorable === undefined || left.has(restorable.id));
       const restored = all.flatMap((one) => one.restored ?? []);
       const last = all.find((one) => one.restored === Math.max(...restored));
       assert.ok(last === undefined || left.has(last.id));

@@ -62,15 +62,23 @@ const oneBackup: fc.Arbitrary<Rest> = fc.record({
 });
 
 /** Fields that only some backups have. */
-const more = fc.record(
-  {
-    safety: fc.constant(true as const),
-    part: fc.constant(true as const),
-    incomplete: fc.constant(['volume/data']),
-    restored: moments,
-  },
-  { requiredKeys: [] },
-);
+const more = fc
+  .record(
+    {
+      safety: fc.constant(true as const),
+      part: fc.constant(true as const),
+      incomplete: fc.constant(['volume/data']),
+      restored: moments,
+      undated: fc.constantFrom(true, false, false),
+      isSingle: fc.boolean(),
+    },
+    { requiredKeys: [] },
+  )
+  .map(({ isSingle, undated, ...rest }) => ({
+    ...rest,
+    ...(undated === true && { undated }),
+    ...(rest.part && (isSingle === true ? { singleObjects: rest.part } : { parts: ['volumes'] })),
+  }));
 
 /** Backups in random order, some with the same time. */
 export const backups: fc.Arbitrary<PolicyBackup[]> = fc

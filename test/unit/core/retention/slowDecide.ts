@@ -17,7 +17,8 @@ export function slowDecide(
   backups: readonly PolicyBackup[],
   now: number,
 ): SlowDecision {
-  const isAside = (b: PolicyBackup) => b.missing || b.check === 'damaged' || b.created > now;
+  const isAside = (b: PolicyBackup) =>
+    b.missing || b.check === 'damaged' || b.created > now || b.undated === true;
   const counting = backups.filter((b) => !isAside(b));
   const staying = new Set(backups.filter((b) => isAside(b) || b.pinned));
   const newestOf = (some: readonly PolicyBackup[]) =>
@@ -52,7 +53,11 @@ export function slowDecide(
   const restored = [...backups]
     .sort((a, b) => (b.restored ?? -Infinity) - (a.restored ?? -Infinity))
     .find((b) => b.restored !== undefined);
-  const safe = [...stand, restored].filter((b) => b !== undefined && counting.includes(b));
+  const ofCluster = verified.filter((b) => !b.safety && !b.singleObjects);
+  const restorable = newestOf(ofCluster.filter(isWhole)) ?? newestOf(ofCluster);
+  const safe = [...stand, restorable, restored].filter(
+    (b) => b !== undefined && counting.includes(b),
+  );
   for (const b of safe) if (b !== undefined) staying.add(b);
   // Deletes the oldest backup until the limit is met or none can be deleted.
   const limited = () => counting.filter((b) => staying.has(b) && !b.pinned);
@@ -77,7 +82,7 @@ function stopOf(
   backups: readonly PolicyBackup[],
   now: number,
 ): string | undefined {
-  const past = backups.filter((b) => b.created <= now);
+  const past = backups.filter((b) => b.created <= now && !b.undated);
   const newest = past.find((b) => !past.some((other) => isNewer(other, b)));
   if (newest === undefined) return undefined;
   if (newest.missing) return 'newestMissing';

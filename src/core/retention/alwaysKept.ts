@@ -1,0 +1,45 @@
+import { newestRestorable } from '../backups/restorable';
+import type { Requirement } from '../backups/restorable';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { isCompleteBackup, isDatedBy, isUsable, isVerified, lastRestored } from './guards';
+
+/**
+ * Returns the backups you would restore from: the one that the verdict rests on, and the newest that is complete and
+ * verified, which may be a safety backup. If none is both, the newest verified one and the newest complete one.
+ *
+ * @param byAge oldest first
+ * @param time the current time; later backups are ignored
+ */
+export function lastGoodBackups<T extends PolicyBackup>(
+  byAge: readonly T[],
+  requirement: Requirement,
+  time: number,
+): T[] {
+  const usable = byAge.filter((backup) => isDatedBy(backup, time) && isUsable(backup));
+  const good = usable.findLast((backup) => isVerified(backup) && isCompleteBackup(backup));
+  const newest =
+    good === undefined ? [usable.findLast(isVerified), usable.findLast(isCompleteBackup)] : [good];
+  const restorable = newestRestorable(usable, requirement, new Date(time));
+  return [...new Set([...newest, restorable])].filter((backup) => backup !== undefined);
+}
+
+/** Returns the backups that are kept regardless of the policy: `lastGoodBackups`, and the last restored one. */
+export function alwaysKeptBackups<T extends PolicyBackup>(
+  byAge: readonly T[],
+  requirement: Requirement,
+  time: number,
+): { backup: T; by: string; why: string }[] {
+  const all = lastGoodBackups(byAge, requirement, time).map((backup) => {
+    const which = !isCompleteBackup(backup)
+      ? 'newest verified backup'
+      : isVerified(backup)
+        ? 'newest complete and verified backup'
+        : 'newest complete backup';
+    return { backup, by: 'newestVerified', why: `the ${which} is always kept` };
+  });
+  const backup = lastRestored(byAge);
+  if (backup !== undefined) {
+    all.push({ backup, by: 'restored', why: 'the last restored backup is always kept' });
+  }
+  return all;
+}
