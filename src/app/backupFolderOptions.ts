@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { systems } from '../systems/registry';
 import type { Log, SystemDefinition } from '../core/ports';
-import { detectFile } from '../systems/formats';
+import { detectFile, formatOfFile } from '../systems/formats';
 import { openKnownBackupFolders } from './state/knownBackupFolders';
 import type { BackupFolderOptions } from '../backupFolder/backupFolder';
 import { userFolders } from './environment/userFolders';
@@ -34,6 +34,12 @@ export async function isBackupWithGenericEnding(
   return (format !== undefined && id === format.id) || id === 'openpgp';
 }
 
+async function isBackup(path: string): Promise<boolean> {
+  if (formatOfFile(path) !== undefined) return true;
+  for (const system of systems) if (await isBackupWithGenericEnding(path, system)) return true;
+  return false;
+}
+
 /**
  * Returns the options with which all callers open a backup folder.
  *
@@ -45,5 +51,6 @@ export function backupFolderOptions(
   { state } = userFolders(process.env),
 ): BackupFolderOptions {
   const known = openKnownBackupFolders(state);
-  return { folder, clock: { now: () => new Date() }, log, endings: backupEndings(), known };
+  const clock = { now: () => new Date() };
+  return { folder, clock, log, endings: backupEndings(), isBackup, known };
 }

@@ -25,7 +25,7 @@ import { readBackupFile } from './reader';
 import { cleanUpBackupFolder } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
 import { listClusterFolders, findAtLastLocation, scanBackupFolder, type FoundBackup } from './scan';
-import { importUnmanagedFile, findUnmanagedFiles } from './unmanagedFiles';
+import { importUnmanagedFile, findUnmanagedFiles, findWaitingFiles } from './unmanagedFiles';
 import { FolderWatch } from './watch';
 import { FolderWriter } from './writer';
 import { withFileTimeout } from './fs/smallFile';
@@ -48,6 +48,8 @@ export interface BackupFolderOptions {
   known?: KnownBackupFolders;
   /** The endings of files to import, with the dot. `''` matches names without an ending. */
   endings?: readonly string[];
+  /** Whether a file with such an ending is a backup. By default, each is. */
+  isBackup?: (path: string) => Promise<boolean>;
   /** How long a file must be unchanged before it is imported. */
   settleMs?: number;
   /** A process without a heartbeat for this long counts as dead. At least 2000. */
@@ -76,6 +78,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
   const { clock, log, onStep: step = () => undefined } = options;
   const {
     endings = ['.snap', '.snap.gpg'],
+    isBackup = () => Promise.resolve(true),
     settleMs = 2_000,
     staleMs = STALE_MS,
     pollMs = 5_000,
@@ -222,6 +225,8 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
+    waitingFiles: (cluster) =>
+      findWaitingFiles(root, cluster, { endings, settleMs, staleMs, isBackup }, reader),
     importFile: async (path, manifest, previousId) => {
       if (previousId !== undefined) await knownIds.forget(manifest.cluster, [previousId]);
       const file = await importUnmanagedFile(root, resolve(path), manifest, step, previousId);

@@ -94,6 +94,11 @@ export const backupFolderErrors = errorTable('vault', {
     category: 'failed',
     next: 'Fix the manifest, or move it away: the backup is then imported again.',
   },
+  /** A file in the backup folder has no manifest yet, so it is not listed or searched. */
+  notImported: {
+    category: 'failed',
+    next: 'Run "cluster-backup list" as a user who may write to the backup folder. That imports the file.',
+  },
   /** A manifest was written by a newer version. */
   newerManifest: {
     category: 'refused',

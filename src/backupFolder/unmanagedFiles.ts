@@ -1,3 +1,4 @@
+import type { Stats } from 'node:fs';
 import { lstat } from 'node:fs/promises';
 import { basename, dirname, join, relative, sep } from 'node:path';
 import { defined } from '../core/util/defined';
@@ -8,7 +9,8 @@ import { backupFolderError, backupFolderErrors } from './errors';
 import { restrictPermissions, mapLimited, renameSynced, type StepHook } from './fs/files';
 import { lockedSince } from './locks/clusterLock';
 import { backupFileOf, readManifestOfFile } from './manifestReader';
-import { replaceManifest } from './manifestFile';
+import { backupFolderProblem, replaceManifest } from './manifestFile';
+import type { BackupFolderProblem } from './manifestFile';
 import type { ManifestReader } from './manifestReader';
 import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import {
@@ -50,15 +52,56 @@ export async function findUnmanagedFiles(
   const found = await mapLimited([undefined, ...clusters], 4, (cluster) =>
     findUnmanagedInFolder(root, cluster, options, reader),
   );
-  return found.flat();
+  return found.flat().flatMap(({ isChanging, ...file }) => (isChanging ? [] : file));
 }
+
+/** See `BackupFolder.waitingFiles`. */
+export async function findWaitingFiles(
+  root: string,
+  cluster: string,
+  options: UnmanagedFileOptions & { isBackup: (path: string) => Promise<boolean> },
+  reader: ManifestReader,
+): Promise<BackupFolderProblem[]> {
+  const found = await Promise.all(
+    [undefined, cluster].map((one) => findUnmanagedInFolder(root, one, options, reader)),
+  );
+  const waiting: BackupFolderProblem[] = [];
+  for (const file of found.flat()) {
+    const { path, isChanging, previous } = file;
+    // A new backup gets its manifest a moment after its name.
+    if (isChanging && isGeneratedName(basename(path))) {
+      const isLocked = (await lockedSince(dirname(path), options.staleMs)) !== undefined;
+      if (isLocked || (await succeeds(lstat(path + MANIFEST_SUFFIX)))) continue;
+    }
+    if (previous === undefined && !(await options.isBackup(path).catch(() => true))) continue;
+    waiting.push(backupFolderProblem(path, notImportedError(file, cluster)));
+  }
+  return waiting;
+}
+
+function notImportedError({ path, cluster: folder, isChanging }: Candidate, cluster: string) {
+  const message = `${path} is not imported yet`;
+  if (isChanging) {
+    return backupFolderErrors.notImported({
+      message: `${message}, because it may still be being written.`,
+      next: 'Try again in a few seconds.',
+    });
+  }
+  if (folder !== undefined) return backupFolderErrors.notImported({ message: `${message}.` });
+  return backupFolderErrors.notImported({
+    message: `${message}, and is not in the folder of a cluster.`,
+    next: `If it is a backup of "${cluster}", move it into ${join(dirname(path), cluster)}.`,
+  });
+}
+
+type Candidate = UnmanagedFile & { isChanging: boolean };
 
 async function findUnmanagedInFolder(
   root: string,
   cluster: string | undefined,
   { endings, settleMs, staleMs }: UnmanagedFileOptions,
   reader: ManifestReader,
-): Promise<UnmanagedFile[]> {
+): Promise<Candidate[]> {
   const folder = cluster === undefined ? root : join(root, cluster);
   const entries = await readFolder(folder);
   const names = new Set(entries.map((entry) => entry.name));
@@ -71,7 +114,7 @@ async function findUnmanagedInFolder(
   );
   if (candidates.length === 0) return [];
   const since = cluster === undefined ? undefined : await lockedSince(folder, staleMs);
-  const unmanaged: UnmanagedFile[] = [];
+  const unmanaged: Candidate[] = [];
   for (const entry of candidates) {
     const path = join(folder, entry.name);
     let previous: Manifest | undefined;
@@ -79,14 +122,13 @@ async function findUnmanagedInFolder(
       previous = await readOutdatedManifest(root, cluster, entry.name, reader);
       if (previous === undefined) continue;
     }
-    if (!entry.isFile() || !(await isSettled(path, settleMs, since))) continue;
-    if (
-      names.has(entry.name + UPDATING_SUFFIX) &&
-      (await ownerFileState(path + UPDATING_SUFFIX)) === 'alive'
-    ) {
-      continue;
-    }
-    unmanaged.push({ path, cluster, ...defined({ previous }) });
+    const stat = await lstat(path).catch(() => undefined);
+    if (stat?.isFile() !== true) continue;
+    const isChanging =
+      !isSettled(stat, settleMs, since) ||
+      (names.has(entry.name + UPDATING_SUFFIX) &&
+        (await ownerFileState(path + UPDATING_SUFFIX)) === 'alive');
+    unmanaged.push({ path, cluster, isChanging, ...defined({ previous }) });
   }
   return unmanaged;
 }
@@ -108,9 +150,7 @@ async function readOutdatedManifest(
  * Uses ctime too, because a copying program can set mtime back but not ctime. A file that changed after a living
  * process took the lock belongs to that process.
  */
-async function isSettled(path: string, settleMs: number, lockTime: number | undefined) {
-  const stat = await lstat(path).catch(() => undefined);
-  if (!stat?.isFile()) return false;
+function isSettled(stat: Stats, settleMs: number, lockTime: number | undefined): boolean {
   const changed = Math.max(stat.ctimeMs, stat.mtimeMs);
   if (lockTime !== undefined && changed >= lockTime) return false;
   return Date.now() - changed >= settleMs || changed - Date.now() > settleMs;

@@ -123,6 +123,15 @@ export function createBackupFolderOperations({ record }: Runtime) {
       return record(about, context, run, ({ manifest }) => manifest.id);
     },
 
+    /** Accepts the loss of vanished backups, so that they are no longer reported. */
+    async acknowledgeVanished(
+      params: { backupFolder: string; cluster: string; ids: readonly string[] },
+      context: RunContext,
+    ) {
+      const { backupFolder: folder, cluster, ids } = params;
+      await openBackupFolder(backupFolderOptions(folder, context.log)).forgetVanished(cluster, ids);
+    },
+
     /** Copies a backup's file out of the backup folder, as it is stored. */
     async exportBackup(
       params: BackupFolderParams & { id: string; to: string },

@@ -212,6 +212,7 @@ export function openCopiesAsBackupFolder(
     readLastScheduled: () => Promise.resolve(undefined),
     writeLastScheduled: rejectReadOnly,
     findUnmanagedFiles: () => Promise.resolve([]),
+    waitingFiles: () => Promise.resolve([]),
     importFile: rejectReadOnly,
     cleanUp: () => Promise.resolve([]),
     watch: () => ({ dispose: () => undefined }),

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { coreErrors, fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
@@ -9,6 +8,7 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { invalidConfigError, configuredBackupFolders } from '../configuration';
 import type { ConfiguredBackupFolder } from '../configuration';
+import { importWaitingFiles } from './clusterBackups';
 import { findHostedBackup, hostedHint } from './hostedBackups';
 import type { FoundHosted } from './hostedBackups';
 
@@ -46,7 +46,7 @@ export async function listBackups(
   for (const configured of configuredBackupFolders(await cli.configuration())) {
     if (options.backupFolder !== undefined && !samePath(configured.folder, options.backupFolder))
       continue;
-    if (options.adopt) await cleanUpAndImport(cli, configured);
+    if (options.adopt) await importWaitingFiles(cli, configured.folder);
     let failure: unknown;
     try {
       const backupFolder = await cli.services.openFolderOrCopies(
@@ -306,32 +306,6 @@ function ambiguousBackupError(text: string, matches: readonly FoundBackup[]) {
   return cliErrors.ambiguousBackup({
     message: `"${text}" matches ${matches.length} backups: ${list}${more}.`,
   });
-}
-
-/** A failed cleanup is only a warning, because the backup folder can still be listed. */
-async function cleanUpAndImport(
-  cli: Cli,
-  { folder, clusters }: ConfiguredBackupFolder,
-): Promise<void> {
-  if (!existsSync(folder)) return;
-  try {
-    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
-    await backupFolder.cleanUp();
-    // Loading the operations takes longer than listing a small backup folder.
-    if ((await backupFolder.findUnmanagedFiles()).length === 0) return;
-    const { adopted } = await (
-      await cli.operations()
-    ).cleanUpBackupFolder(
-      { backupFolder: folder, clusters: clusters.map(({ name, system }) => ({ name, system })) },
-      cli.context,
-    );
-    cli.out.clearProgress();
-    for (const path of adopted) cli.out.note(`Imported ${path}.`);
-  } catch (error) {
-    const info = toErrorInfo(error);
-    if (info.category === 'cancelled') throw error;
-    cli.out.warn(`${info.message} [${info.code}]`);
-  }
 }
 
 function createdTime({ backup }: FoundBackup): string {

@@ -3,6 +3,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../../core/model';
 import type { HostedBackups, SystemDefinition } from '../../core/ports';
+import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
@@ -196,22 +197,11 @@ export async function listAllHostedBackups(
     const system = systems.find(({ id }) => id === config.system);
     if (system?.capabilities.hosted === undefined) return [];
     if (clusterName !== undefined && config.name !== clusterName) return [];
-    const operations = await cli.operations();
-    const timeout = AbortSignal.timeout(timeoutMs);
-    const signal = AbortSignal.any([cli.context.signal, timeout]);
     try {
-      const cluster = await resolveClusterSecrets(cli, config, { ask: false });
-      const context = { ...cli.context, signal, progress: () => undefined };
-      const listing = await Promise.race([
-        operations.listHosted({ cluster }, context),
-        new Promise<never>((_, reject) =>
-          timeout.addEventListener('abort', () => reject(platformTimeoutError(config))),
-        ),
-      ]);
-      return [{ config, system, cluster, ...listing }];
+      return [{ config, system, ...(await listPlatformInTime(cli, config, timeoutMs)) }];
     } catch (cause) {
       cli.context.signal.throwIfAborted();
-      const error = toErrorInfo(timeout.aborted ? platformTimeoutError(config) : cause);
+      const error = toErrorInfo(cause);
       // A cluster that is not set up for its platform has nothing to report.
       return error.category === 'usage' && error.code !== 'config.secretMissing'
         ? []
@@ -219,6 +209,25 @@ export async function listAllHostedBackups(
     }
   });
   return (await Promise.all(lists)).flat();
+}
+
+/** Lists a cluster's backups on its platform, without a prompt for secrets. */
+export async function listPlatformInTime(
+  cli: Cli,
+  config: ClusterConfig,
+  timeoutMs = LIST_TIMEOUT_MS,
+): Promise<HostedListing & { cluster: ResolvedCluster }> {
+  const operations = await cli.operations();
+  const timeout = AbortSignal.timeout(timeoutMs);
+  const signal = AbortSignal.any([cli.context.signal, timeout]);
+  try {
+    const cluster = await resolveClusterSecrets(cli, config, { ask: false });
+    const context = { ...cli.context, signal, progress: () => undefined };
+    const listing = await untilCancelled(operations.listHosted({ cluster }, context), signal);
+    return { cluster, ...listing };
+  } catch (error) {
+    throw timeout.aborted ? platformTimeoutError(config) : error;
+  }
 }
 
 function platformTimeoutError({ name }: ClusterConfig) {

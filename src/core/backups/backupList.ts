@@ -21,8 +21,11 @@ export interface BackupList<B extends PolicyBackup = Backup> {
 
 /** Something that could not be read. */
 export interface UnknownPart {
-  /** `manifest`: of one file in the backup folder. `copy`: the manifest of one file at a location. */
-  what: 'backupFolder' | 'manifest' | 'location' | 'copy' | 'platform';
+  /**
+   * `manifest`: of one file in the backup folder. `import`: a file there that is not imported yet. `copy`: the manifest
+   * of one file at a location.
+   */
+  what: 'backupFolder' | 'manifest' | 'import' | 'location' | 'copy' | 'platform';
   /** A path or an address. For a platform, the cluster's name. */
   where: string;
   error: ErrorInfo;
@@ -81,8 +84,9 @@ export async function listClusterBackups(
     attempt('backupFolder', backupFolder.location, readFolder(backupFolder, cluster)),
     sources.listPlatform && attempt('platform', cluster, sources.listPlatform()),
   ]);
-  const { files: inFolder = [], vanished = [], problems = [] } = folder ?? {};
+  const { files: inFolder = [], vanished = [], problems = [], waiting = [] } = folder ?? {};
   addProblems('manifest', problems);
+  addProblems('import', waiting);
   const listWith = (copies: readonly BackupFile[]): BackupList => {
     const vanishedIds = new Set(vanished.map(({ id }) => id));
     const stored = backupsOf([...inFolder, ...copies]).map((backup): Backup => ({
@@ -119,9 +123,11 @@ export function factsOf({ backups, ...rest }: BackupList): BackupList<PolicyBack
 }
 
 async function readFolder(backupFolder: BackupFolder, cluster: string) {
+  // In this order, a file that is imported meanwhile is not missed.
+  const waiting = await backupFolder.waitingFiles(cluster);
   const files = await backupFolder.list(cluster);
   const problems = [...backupFolder.problems(cluster)];
-  return { files, problems, vanished: await backupFolder.vanished(cluster, files) };
+  return { files, problems, waiting, vanished: await backupFolder.vanished(cluster, files) };
 }
 
 function toPlatformBackup(onPlatform: HostedBackup): PlatformBackup {

@@ -89,14 +89,15 @@ export function verdictOf<B extends PolicyBackup>(
   return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
 }
 
-/** An unreadable location does not count while there is a backup, because locations are not always listed. */
+/** An unreadable location does not count while there is a backup, because locations are not always listed. Nor does a file that waits for its import. */
 function isOwnStorage({ what }: UnknownPart): boolean {
-  return what !== 'location' && what !== 'copy';
+  return what !== 'location' && what !== 'copy' && what !== 'import';
 }
 
 const UNREADABLE_LABELS = {
   backupFolder: 'backup folder not readable',
   manifest: 'manifest not readable',
+  import: 'file not imported',
   location: 'copies not readable',
   copy: 'copy not readable',
   platform: 'platform not reachable',

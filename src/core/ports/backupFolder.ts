@@ -123,6 +123,11 @@ export interface BackupFolder {
     { path: string; cluster: string | undefined; previous?: Manifest }[]
   >;
   /**
+   * Returns the files that may be backups of a cluster, but are not imported yet, and why. A backup that is being made
+   * is not among them.
+   */
+  waitingFiles(cluster: string): Promise<BackupFolderProblem[]>;
+  /**
    * Writes a manifest next to an unmanaged file.
    * @param previousId the backup whose manifest is replaced
    */

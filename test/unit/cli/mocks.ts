@@ -299,7 +299,10 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
   });
   const backupFolder = {
     read: () => Promise.resolve(Readable.from([CONTENT])),
+    location: '/vault',
     problems: () => world.problems ?? [],
+    waitingFiles: () => Promise.resolve([]),
+    vanished: () => Promise.resolve([]),
     list: (name?: string) =>
       Promise.resolve(backups.filter((b) => name === undefined || b.manifest.cluster === name)),
     lock: () =>
