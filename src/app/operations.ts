@@ -42,6 +42,7 @@ import type { ResolvedCluster } from './config/resolvedCluster';
 import { createRuntime } from './operations/runtime';
 import type { ActivityParams } from './operations/runtime';
 import { createUndoOperations } from './operations/undoOperations';
+import { createVerdictOperations } from './operations/verdictOperations';
 import { createSearchOperations } from './operations/searchOperations';
 import { createBackupFolderOperations } from './operations/backupFolderOperations';
 import { backupFolderOptions } from './backupFolderOptions';
@@ -99,6 +100,7 @@ export function createOperations(options: OperationsOptions) {
     ...createPassphraseOperations(),
     ...createPolicyOperations(runtime),
     ...createUndoOperations(runtime),
+    ...createVerdictOperations(runtime),
 
     /** Returns what a backup would do to the cluster, if its system has anything to report. */
     planBackup: onCluster(planBackup),

@@ -1,0 +1,53 @@
+import type { JudgedCluster } from '../core/backups/verdict';
+import type { ClusterConfig } from '../core/config/parse';
+import { isCancellation, toErrorInfo } from '../core/errors';
+import type { ErrorInfo } from '../core/errors';
+import { policyKey } from '../core/policy/effectivePolicy';
+import { isHostedByDefault, isHostedMode } from '../core/policy/hostedPolicy';
+import { defined } from '../core/util/defined';
+import { systemById } from '../systems/registry';
+import type { ListedCluster } from './clusterBackups';
+import type { ResolvedCluster } from './config/resolvedCluster';
+
+/** Where the backups that decide a cluster's verdict are. Plain data. */
+export interface VerdictSources {
+  cluster: ListedCluster;
+  /** Set if the platform's backups count: the connection, or why there is none. */
+  platform?: ResolvedCluster | { error: ErrorInfo };
+}
+
+/** Whether backups on the platform count for a cluster's verdict: its type or its policy stores them there. */
+export function dependsOnPlatform({ system, policy }: ListedCluster): boolean {
+  const definition = systemById(system);
+  if (definition === undefined) return false;
+  return isHostedByDefault(definition) || isHostedMode({ definition }, policy?.mode);
+}
+
+/**
+ * Returns the parameters of the operation `verdictBackups`.
+ *
+ * @param resolve looks up the cluster's secrets; only called for a platform
+ */
+export async function verdictSourcesOf(
+  { name, system, backupFolder, policy }: ClusterConfig,
+  resolve: () => Promise<ResolvedCluster>,
+): Promise<VerdictSources> {
+  const cluster = { name, system, backupFolder, ...defined({ policy }) };
+  if (!dependsOnPlatform(cluster)) return { cluster };
+  try {
+    return { cluster, platform: await resolve() };
+  } catch (error) {
+    if (isCancellation(error)) throw error;
+    return { cluster, platform: { error: toErrorInfo(error) } };
+  }
+}
+
+/** Returns what `verdictOf` needs of a cluster. */
+export function judgedCluster(cluster: ListedCluster): JudgedCluster {
+  const { name, system, policy } = cluster;
+  const definition = systemById(system);
+  const schedulesExports =
+    definition?.capabilities.exports !== undefined && !isHostedMode({ definition }, policy?.mode);
+  // A schedule of exports says nothing about how recent a backup must be.
+  return { name, key: policyKey(cluster), policy: schedulesExports ? undefined : policy };
+}

@@ -1,0 +1,50 @@
+import { ageText } from '../../text/figures';
+import type { Verdict, VerdictReason } from './verdict';
+
+/** A verdict as scripts get it: in `--json`, `/healthz` and notifications. */
+export interface VerdictReport {
+  state: Verdict['state'];
+  /** The backup to restore from. Absent if there is none. */
+  backupId?: string;
+  /** The time of that backup's state, in ISO 8601. Absent if it is not known, like `ageSeconds`. */
+  takenAt?: string;
+  ageSeconds?: number;
+  /** The most important first. */
+  reasons: Pick<VerdictReason, 'code' | 'text' | 'next'>[];
+}
+
+export const VERDICT_TITLES: Readonly<Record<Verdict['state'], string>> = {
+  restorable: 'Restorable',
+  atRisk: 'At risk',
+  notRestorable: 'Not restorable',
+  unknown: 'Unknown',
+};
+
+export function verdictReport({ state, backup, reasons }: Verdict, now: Date): VerdictReport {
+  return {
+    state,
+    ...(backup && { backupId: backup.id }),
+    ...(backup &&
+      !backup.undated && {
+        takenAt: new Date(backup.created).toISOString(),
+        ageSeconds: Math.max(0, Math.floor((now.getTime() - backup.created) / 1000)),
+      }),
+    reasons: reasons.map(({ code, text, next }) => ({ code, text, next })),
+  };
+}
+
+/** The state and the backup: `Restorable from backup 01M7…, made 38 minutes ago.` */
+export function verdictHeadline({ state, backupId, ageSeconds }: VerdictReport): string {
+  if (state === 'unknown') return 'Unknown whether the cluster can be restored.';
+  if (backupId === undefined) return `${VERDICT_TITLES[state]}.`;
+  const made = ageSeconds === undefined ? '' : `, made ${ageText(0, ageSeconds * 1000)}`;
+  const title = state === 'atRisk' ? 'At risk, but restorable' : VERDICT_TITLES[state];
+  return `${title} from backup ${backupId}${made}.`;
+}
+
+/** The headline, all reasons, and the step that fixes the first. */
+export function verdictText(report: VerdictReport): string {
+  const { reasons } = report;
+  const sentences = [verdictHeadline(report), ...reasons.map(({ text }) => text), reasons[0]?.next];
+  return sentences.filter(Boolean).join(' ');
+}
