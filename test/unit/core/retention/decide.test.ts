@@ -132,6 +132,30 @@ describe('Retention: the decision', () => {
     assert.match(fourth ?? '', /^\+ .*\[restored\] .*last restored .*always kept/);
   });
 
+  it('keeps the newest restorable backup although a safety backup is newer', () => {
+    const given = [
+      backup('2026-11-22T10:00:00Z', { scheduled: false, safety: true }),
+      backup('2026-11-21T10:00:00Z'),
+    ];
+    assert.deepEqual(
+      rows({ maxBackups: 1 }, given).map((row) => row[0]),
+      ['+', '+'],
+    );
+  });
+
+  it('keeps a backup without a known time, and does not count it', () => {
+    const given = [
+      backup('2026-11-22T11:00:00Z', { scheduled: false, undated: true, check: 'none' }),
+      backup('2026-11-21T10:00:00Z', { scheduled: false }),
+      backup('2026-11-20T10:00:00Z', { scheduled: false }),
+    ];
+    assert.deepEqual(rows({ manualCount: 1 }, given), [
+      '+ 2026-11-22T11:00:00Z [undated] its time is not known: kept until a verification finds it',
+      '+ 2026-11-21T10:00:00Z [manual] made by hand (1 of 1)',
+      '- 2026-11-20T10:00:00Z [] limit of 1 for backups made by hand: 1 newer',
+    ]);
+  });
+
   it('keeps an incomplete backup for its interval only if there is no complete one', () => {
     const incomplete = ['volume/data'];
     const given = [
