@@ -200,7 +200,12 @@ function optionLines({ questions, actions }: Pick<Notice, 'questions' | 'actions
     return flag ? `${title}${values && ` (${values})`}: ${flag}` : [];
   });
   const actionLines = applicableEntries(actions).flatMap(({ title, command }) =>
-    command ? `${title.replace(/…$/, '')}: ${command}` : [],
+    command ? `${buttonAsLabel(title)}: ${command}` : [],
   );
   return [...questionLines, ...actionLines].map((line) => `  ${printable(line)}`);
+}
+
+/** A button has title case, and a terminal has sentence case. Words such as "ID" keep their capitals. */
+function buttonAsLabel(title: string): string {
+  return title.replace(/…$/, '').replace(/ [A-Z](?=[a-z])/g, (initial) => initial.toLowerCase());
 }

@@ -55,6 +55,12 @@ export async function keyWarnings({
   return warnings.map(({ code, message, next }) => warning(code, message, next));
 }
 
+/** @param consequence a sentence about what happens to the cluster that is changed */
+export function otherClusterWarning(cluster: string, consequence: string): RestorePlanItem {
+  const title = `This is a backup of another cluster, "${cluster}"`;
+  return warning('core.otherCluster', title, consequence);
+}
+
 /** The type of the plan depends on its source. */
 type PlanOf<Source> = Source extends StoredSource ? RestorePlan : HostedRestorePlan;
 
@@ -104,9 +110,8 @@ async function readAndCompare(
   const items = damage === undefined ? [] : [damage];
   if (manifest !== undefined && manifest.cluster !== deps.name) {
     items.push(
-      warning(
-        'core.otherCluster',
-        `This is a backup of another cluster, "${manifest.cluster}"`,
+      otherClusterWarning(
+        manifest.cluster,
         isItemised(adapter, options.choices)
           ? `Objects from "${manifest.cluster}" will be restored into "${deps.name}".`
           : `Everything in "${deps.name}" will be replaced with the contents of "${manifest.cluster}".`,

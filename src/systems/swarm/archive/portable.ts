@@ -34,6 +34,11 @@ export interface PortableDefinition {
   node?: string;
   /** Has names instead of IDs, no allocated or default values, and sorted keys. */
   body: JsonObject;
+  /**
+   * When a secret was created. Docker never reveals its value, so only this shows that it was replaced. It is not in
+   * `body`, because a restored secret is equivalent although it is newer.
+   */
+  created?: string;
 }
 
 /** Maps the IDs of the source cluster to names. */
@@ -203,7 +208,8 @@ export function portable(definition: Definition, names: NameMap): PortableDefini
   const { kind, name, node } = definition;
   const value = cloneJson(definition.value as JsonObject) as JsonObject;
   const body = withSortedKeys(cloneJson(portableBody(kind, value, names))) as JsonObject;
-  return { kind, name, ...defined({ node }), body };
+  const created = kind === 'secret' ? textAt(value, 'CreatedAt') : undefined;
+  return { kind, name, ...defined({ node, created }), body };
 }
 
 /** Decodes base64 to text. Returns undefined if the text is unreadable or does not encode back to the same bytes. */
@@ -229,7 +235,7 @@ export function portableText(portable: PortableDefinition): string {
     if (text === undefined) body[key] = value;
     else body['Data (text)'] = text.split('\n');
   }
-  return toJson(body);
+  return toJson({ ...body, ...defined({ CreatedAt: portable.created }) });
 }
 
 function collectDifferences(

@@ -55,7 +55,7 @@ export class SwarmWalker implements ObjectWalker {
   /** The definitions come last, because they refer to each other by name. */
   finish(): WalkSummary {
     const { manifest, summary, head } = this.#reader;
-    const state = new SwarmState(this.#definitions);
+    const state = new SwarmState(this.#definitions, manifest);
     for (const definition of state.definitions) {
       const value = head.secrets.get(definition.id);
       this.visitor.object(definitionObject(definition, state.names, value));

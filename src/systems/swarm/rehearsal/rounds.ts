@@ -10,6 +10,8 @@ import { KEEP_UNNAMED } from '../restore/volumes/unnamed';
 
 /** The kinds that differ from one swarm to another. */
 const SWARM_SPECIFIC_KINDS = ['node', 'swarm', 'network'];
+/** A restored secret has another time of creation. The restore itself compares the rest. */
+const SWARM_SECRET = /^secret\/[^/]+$/;
 const NO_LIMIT = { limit: Infinity };
 const NODE_ID_CONSTRAINT = /node\.id\s*[=!]=\s*@/i;
 
@@ -84,7 +86,9 @@ export async function planSingleNodeRounds(
     rounds: [first, ...others],
     bounds: [BLOCKER_CODES.mountedElsewhere],
     mapPath: (path) =>
-      pinnedServices.has(path) ? undefined : path.replace(/^volume\/[^/]+\//, `volume/${host}/`),
+      pinnedServices.has(path) || SWARM_SECRET.test(path)
+        ? undefined
+        : path.replace(/^volume\/[^/]+\//, `volume/${host}/`),
   };
 }
 

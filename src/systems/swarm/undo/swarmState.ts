@@ -2,7 +2,7 @@ import { pathName } from '../../../core/contents/pathName';
 import type { Contents, ContentsObject } from '../../../core/ports';
 import { buildCreateRequest, type TargetIds } from '../archive/createRequest';
 import { objectAt, omitKeys, textAt, toJson, type JsonObject } from '../archive/jsonValues';
-import type { Definition } from '../archive/layout';
+import type { Definition, SwarmManifest } from '../archive/layout';
 import { nameMapOf, portable, type NameMap } from '../archive/portable';
 import { mapReferences } from '../archive/references';
 import { nameByContent } from '../restore/model';
@@ -15,7 +15,10 @@ export class SwarmState {
   readonly names: NameMap;
   private readonly byPath: ReadonlyMap<string, Definition>;
 
-  constructor(readonly definitions: readonly Definition[]) {
+  constructor(
+    readonly definitions: readonly Definition[],
+    readonly manifest?: SwarmManifest,
+  ) {
     this.names = nameMapOf(definitions);
     this.byPath = new Map(definitions.map((one) => [pathOf(one.id), one]));
   }

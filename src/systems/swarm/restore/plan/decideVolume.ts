@@ -158,7 +158,7 @@ function decideExistingVolume(
   }
   if (!acceptsBlocker(planning.choices, BLOCKER_CODES.volumeInUse)) {
     const reason =
-      `It is used by ${shortListText(users)}. Stop them first. If you accept this, the content is restored while the volume is in ` +
+      `It is used by ${shortListText(users)}. Stop ${users.length === 1 ? 'it' : 'them'} first. If you accept this, the content is restored while the volume is in ` +
       'use, and files that are not in the backup stay.';
     return cannotRestore(BLOCKER_CODES.volumeInUse, reason, {
       acceptable: true,

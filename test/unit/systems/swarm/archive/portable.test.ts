@@ -47,6 +47,16 @@ function shuffled(value: unknown, seed: () => number): unknown {
 }
 
 describe('a portable definition', () => {
+  it('shows that a secret was replaced, and still counts it as equivalent for a restore', () => {
+    const secret = (CreatedAt: string) => {
+      const value = { CreatedAt, Spec: { Name: 'db' } };
+      return portable({ id: 'secret/db', kind: 'secret', name: 'db', value }, names);
+    };
+    const [old, replaced] = [secret('2026-01-01T00:00:00Z'), secret('2026-02-01T00:00:00Z')];
+    assert.notEqual(portableText(old), portableText(replaced));
+    assert.deepEqual(differingPaths(old, replaced), []);
+  });
+
   it('refers to networks, secrets and configs by name, and contains no ID of its cluster', () => {
     const ids = definitions.flatMap(({ value }) => [value.Id, value.ID]).filter(Boolean);
     assert.ok(ids.length > 8);
