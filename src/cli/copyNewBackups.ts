@@ -3,7 +3,7 @@ import type { ClusterConfig } from '../core/config/parse';
 import { locationText } from '../core/copies/copyAddress';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
-import type { CopyReport } from '../core/operations/copy/updateLocation';
+import type { CopyReport } from '../core/operations/copy/copyTypes';
 import { listText } from '../text/figures';
 import type { Cli } from './cli';
 import { copyBusyText, copyToLocations } from './copyToLocations';

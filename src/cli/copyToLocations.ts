@@ -3,7 +3,7 @@ import { coreErrors, toErrorInfo } from '../core/errors';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
 import { sharedProgress } from '../core/operations/copy/copyBackups';
-import type { CopyReport } from '../core/operations/copy/updateLocation';
+import type { CopyReport } from '../core/operations/copy/copyTypes';
 import type { CopyTarget } from '../core/config/policy';
 import type { Operations } from '../app/operations';
 import type { RunContext } from '../core/ports';

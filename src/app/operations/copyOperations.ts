@@ -1,7 +1,7 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
-import type { CopyDependencies } from '../../core/operations/copy/updateLocation';
+import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
 import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
 import { copyErrors } from '../../backupFolder/copies/errors';

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
+import { backupsOf } from '../../core/backups/backup';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
@@ -189,7 +190,8 @@ async function replaceBackup(
     }
   }
   const ending = `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`;
-  await reencryptBackup(backup, { ...deps, ending }, context);
+  const otherIds = backupsOf(all).find(({ ids }) => ids.includes(id))?.ids ?? [];
+  await reencryptBackup(backup, { ...deps, ending, otherIds }, context);
 }
 
 async function hasCurrentEncryption(

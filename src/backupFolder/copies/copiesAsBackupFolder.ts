@@ -9,11 +9,7 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { BackupFile, Manifest } from '../../core/model';
-import type {
-  StoredCopy,
-  CopyListing,
-  UnreadableCopy,
-} from '../../core/operations/copy/updateLocation';
+import type { StoredCopy, CopyListing, UnreadableCopy } from '../../core/operations/copy/copyTypes';
 import type {
   CopiedFile,
   CopyStore,

@@ -91,7 +91,7 @@ function groupByState(files: readonly BackupFile[]): Files[] {
 }
 
 /** Files that share one of these keys contain the same state. */
-function stateKeys(file: BackupFile): string[] {
+export function stateKeys(file: BackupFile): string[] {
   const { created, sha256, snapshot } = file.manifest;
   // Earlier versions recorded no previous ID when they re-encrypted, but kept `created`. The content of an encrypted
   // import has no checksum, and its `created` is the time of the import.

@@ -1,5 +1,6 @@
+import { counted } from '../../text/figures';
 import { locationText } from './copyAddress';
-import type { CopyReport, UnreadableCopy } from '../operations/copy/updateLocation';
+import type { CopyReport, UnreadableCopy } from '../operations/copy/copyTypes';
 import type { CopyRecord } from '../operations/copy/copyRecords';
 
 const MAX_LISTED_NAMES = 5;
@@ -22,7 +23,7 @@ export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): 
 
 /** Returns the messages about a location other than what was copied, deleted or failed. */
 export function locationRemarks(report: CopyReport): string[] {
-  const { to, stored, rule, unreadable = [], notRemoved, error } = report;
+  const { to, stored, rule, unreadable = [], notRemoved, notReplaced, error } = report;
   const count = notRemoved?.ids.length ?? 0;
   return [
     ...(stored === 0 && error === undefined
@@ -33,6 +34,11 @@ export function locationRemarks(report: CopyReport): string[] {
       ? []
       : [
           `${count === 1 ? '1 expired copy was' : `${count} expired copies were`} not deleted. ${notRemoved.error.message}`,
+        ]),
+    ...(notReplaced === undefined
+      ? []
+      : [
+          `${counted(notReplaced.ids.length, 'copy', 'copies')} from before the re-encryption could not be deleted. ${notReplaced.error.message}`,
         ]),
     ...unreadableTexts(to, unreadable),
   ];

@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { PassThrough, Readable, pipeline } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import { throwIfCancelled } from '../errors';
@@ -106,4 +107,14 @@ function throttleStream(
   // Don't read ahead of the consumer.
   const slow = Readable.from(throttledChunks(), { highWaterMark: 1 });
   return slow.once('close', () => stream.destroy());
+}
+
+/** Reads a stream to its end, and returns its SHA-256. */
+export async function sha256Of(stream: Readable, signal: AbortSignal): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of stream as AsyncIterable<Uint8Array>) {
+    throwIfCancelled(signal);
+    hash.update(chunk);
+  }
+  return hash.digest('hex');
 }

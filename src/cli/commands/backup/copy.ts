@@ -6,7 +6,7 @@ import { pathProblem } from '../../../core/config/folderProblem';
 import { locationText, parseCopyAddress, withoutLogin } from '../../../core/copies/copyAddress';
 import { noCopiesReason } from '../../../core/policy/hostedPolicy';
 import { locationRemarks } from '../../../core/copies/copyText';
-import type { CopyReport } from '../../../core/operations/copy/updateLocation';
+import type { CopyReport } from '../../../core/operations/copy/copyTypes';
 import { counted, listText } from '../../../text/figures';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
@@ -99,24 +99,28 @@ export function parseLocationOption(
 /** Removes the details of errors, which are only for the log. */
 function copyDocument({ cluster, copies }: { cluster: string; copies: CopyReport[] }) {
   const withoutDetail = ({ detail: _, ...error }: ErrorInfo) => error;
-  const reports = copies.map(({ error, unreadable, notRemoved, ...report }) => ({
+  const reports = copies.map(({ error, unreadable, notRemoved, notReplaced, ...report }) => ({
     ...report,
     ...(unreadable && {
       unreadable: unreadable.map((one) => ({ ...one, error: withoutDetail(one.error) })),
     }),
     ...(notRemoved && { notRemoved: { ...notRemoved, error: withoutDetail(notRemoved.error) } }),
+    ...(notReplaced && {
+      notReplaced: { ...notReplaced, error: withoutDetail(notReplaced.error) },
+    }),
     ...(error && { error: withoutDetail(error) }),
   }));
   return { cluster, copies: reports };
 }
 
 function copyReportText(cluster: string, report: CopyReport): string {
-  const { to, copied, removed, error } = report;
+  const { to, copied, removed, replaced, error } = report;
   const outcomes = [
     copied.length > 0 || removed.length === 0
       ? `${counted(copied.length, 'backup')} copied`
       : undefined,
     removed.length > 0 ? `${counted(removed.length, 'copy', 'copies')} deleted` : undefined,
+    replaced && `${counted(replaced.length, 'copy', 'copies')} with the old encryption deleted`,
     error === undefined ? undefined : `FAILED: ${error.message} Next: ${error.next}`,
   ];
   const summary = outcomes.filter((one) => one !== undefined).join(', ');

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { ulid } from 'ulid';
+import { idsOf } from '../../backups/backup';
 import { throwIfCancelled } from '../../errors';
 import type { BackupFile } from '../../model';
 import type {
@@ -23,6 +24,8 @@ export interface ReencryptDependencies {
   encryption: Exclude<EncryptionRequest, { kind: 'none' }>;
   /** The ending of the new file, with the dot. */
   ending: string;
+  /** The backup's IDs that only its other files record. */
+  otherIds?: readonly string[];
 }
 
 /**
@@ -33,7 +36,7 @@ export interface ReencryptDependencies {
  */
 export async function reencryptBackup(
   backup: BackupFile,
-  { backupFolder, encryptor, decryption, encryption, ending }: ReencryptDependencies,
+  { backupFolder, encryptor, decryption, encryption, ending, otherIds = [] }: ReencryptDependencies,
   context: RunContext,
 ): Promise<BackupFile> {
   // Existing copies belong to the old backup.
@@ -67,6 +70,7 @@ export async function reencryptBackup(
     reencrypted = await writer.commit({
       ...kept,
       id,
+      previousIds: [...new Set([...idsOf(backup), ...otherIds])],
       sha256: { content: checksum },
       encryption: { kind: encryption.kind, ...(keyIds.length > 0 && { keyIds }) },
     });

@@ -2,8 +2,8 @@ import type { CopyTarget } from '../../config/policy';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { Progress, ProgressUpdate, RunContext } from '../../ports';
 import { updateLocation } from './updateLocation';
-import type { CopyReport, CopyDependencies } from './updateLocation';
-import { isUnwritable, runWithLock } from '../optionalWrite';
+import type { CopyReport, CopyDependencies } from './copyTypes';
+import { withLockedLocation } from './lockedLocation';
 
 /**
  * Updates the copies of a cluster's backups. Missing backups are copied newest first, each with its manifest last.
@@ -37,8 +37,8 @@ async function copyToLocation(
 ): Promise<CopyReport> {
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
-    await withLocationLock(deps, target.to, context, (locked) =>
-      updateLocation(deps, target, report, locked),
+    await withLockedLocation(deps, target.to, context, (location, locked) =>
+      updateLocation(location, target.keep ?? deps.policy, report, locked),
     );
   } catch (error) {
     report.error = toErrorInfo(error);
@@ -62,28 +62,4 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
       progress({ phase: `Copying to ${count} locations`, ...(bytes.total > 0 && bytes) });
     };
   };
-}
-
-/**
- * Runs work with the backup folder's lock for a copy location. Each location has its own lock, so that one that does
- * not respond blocks no other.
- *
- * @throws `vault.locked`, `vault.lockLost`
- */
-async function withLocationLock(
-  { backupFolder, cluster }: CopyDependencies,
-  to: string,
-  context: RunContext,
-  work: (context: RunContext) => Promise<void>,
-): Promise<void> {
-  const lock = await backupFolder.lock(cluster, 'copy', 'copy', to).catch((error: unknown) => {
-    // A backup folder that is read-only now can still be copied.
-    if (!isUnwritable(error)) throw error;
-  });
-  if (lock === undefined) return work(context);
-  await runWithLock(lock, context, (c) =>
-    work(c).catch((error: unknown) => {
-      throw lock.signal.aborted ? lock.signal.reason : error;
-    }),
-  );
 }

@@ -1,3 +1,4 @@
+import { withPreviousIds } from '../../backups/reencrypted';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile, Manifest } from '../../model';
 import type { RunContext, BackupFolder } from '../../ports';
@@ -54,6 +55,21 @@ export async function forgetCopy(
   await saveIfPossible(
     forgetting,
     `The deletion of the copy at ${to} could not be recorded in the backup folder.`,
+    context,
+  );
+}
+
+/** Records the IDs of a backup's copies that are about to be replaced, so that they still name the backup. */
+export async function recordPreviousIds(
+  backupFolder: Pick<BackupFolder, 'update'>,
+  { manifest }: BackupFile,
+  previousIds: readonly string[],
+  context: RecordContext,
+): Promise<void> {
+  if (withPreviousIds(manifest, previousIds) === manifest) return;
+  await saveIfPossible(
+    backupFolder.update(manifest.id, (current) => withPreviousIds(current, previousIds)),
+    `The previous IDs of ${manifest.file} could not be recorded in the backup folder.`,
     context,
   );
 }

@@ -6,7 +6,9 @@ import { copyBackups } from '../../../../../src/core/operations/copy/copyBackups
 import type {
   CopyDependencies,
   CopyReport,
-} from '../../../../../src/core/operations/copy/updateLocation';
+} from '../../../../../src/core/operations/copy/copyTypes';
+import type { Manifest } from '../../../../../src/core/model';
+import { AS_STORED } from '../../../../../src/core/ports';
 import { listCopies } from '../../../../../src/backupFolder/copies/copiesAsBackupFolder';
 import { copyErrors } from '../../../../../src/backupFolder/copies/errors';
 import { openCopies } from '../../../../../src/backupFolder/copies/openCopies';
@@ -37,7 +39,7 @@ describe('copies of backups', () => {
       ...manifest,
       origin: { kind: 'schedule', schedule: '1d' },
       verification: { at: created.toISOString(), by: '0', result: 'ok' },
-      sha256: {},
+      sha256: { content: AS_STORED },
     });
     return manifest.id;
   }
@@ -286,6 +288,81 @@ describe('copies of backups', () => {
       const before = names();
       await production();
       assert.deepEqual(names(), before);
+    });
+  });
+
+  describe('after a re-encryption', () => {
+    /** Replaces a file as re-encrypting does, and returns the new ID. */
+    async function reencrypt(oldId: string, changes: Partial<Manifest> = {}): Promise<string> {
+      const old = await backupFolder.get(oldId);
+      assert.ok(old);
+      const { copies: _, ...manifest } = old.manifest;
+      const created = new Date(manifest.created);
+      const id = ulid(created.getTime());
+      const writer = await backupFolder.create({ ...manifest, id, created, ending: '.snap.gpg' });
+      await writer.write(Buffer.from(`encrypted as ${id}`));
+      const encryption = { kind: 'passphrase' } as const;
+      await writer.commit({ ...manifest, id, encryption, previousIds: [oldId], ...changes });
+      await backupFolder.remove(oldId);
+      return id;
+    }
+    const copiedManifests = async () => {
+      const { signal } = coreContext();
+      const { copies } = await listCopies(stores.a, { address: 'a', signal });
+      return copies.map(({ backup }) => backup.manifest);
+    };
+    const copiedIds = async () => (await copiedManifests()).map(({ id }) => id);
+
+    for (const [version, changes] of [
+      ['this version', {}],
+      ['an earlier version', { previousIds: undefined }],
+    ] as const) {
+      it(`by ${version} are replaced, count once, and keep their old IDs`, async () => {
+        const targets = [{ to: 'a', keep: { maxBackups: 2 } }];
+        const [older, first] = [await make(2), await make(1)];
+        await copy({ targets });
+        await backupFolder.remove(older);
+        const second = await reencrypt(first, changes);
+        await copy({ targets });
+        const third = await reencrypt(second, changes);
+        const { copied, replaced, removed, stored } = await copyToOne({ targets });
+        assert.deepEqual([copied, replaced, removed, stored], [[third], [second], [], 1]);
+        assert.deepEqual(await copiedIds(), [third, older]);
+        assert.deepEqual((await copiedManifests())[0]?.previousIds, [second, first]);
+        const inFolder = await backupFolder.list('prod');
+        assert.deepEqual(
+          inFolder.map(({ manifest }) => manifest.previousIds),
+          [[second, first]],
+        );
+      });
+    }
+
+    it('stay if the new file is not known to be intact, or can’t be copied', async () => {
+      const old = await make(1);
+      await copy();
+      const id = await reencrypt(old, { verification: undefined });
+      await copy();
+      assert.deepEqual(await copiedIds(), [old]);
+      const verification = { at: NOW.toISOString(), by: '0', result: 'ok' } as const;
+      await backupFolder.update(id, (manifest) => ({ ...manifest, verification }));
+      refuse('put');
+      assert.equal((await copyToOne()).error?.code, 'copies.denied');
+      assert.deepEqual(await copiedIds(), [old]);
+    });
+
+    it('are named if they can’t be deleted, and deleted later only for a copy that is still intact', async () => {
+      const old = await make(1);
+      await copy();
+      const id = await reencrypt(old);
+      refuse('remove');
+      const { copied, notReplaced, error } = await copyToOne();
+      assert.deepEqual([copied, notReplaced?.ids, error], [[id], [old], undefined]);
+      const name = stores.a.uploads.at(-1) ?? '';
+      const intact = Buffer.from(`encrypted as ${id}`);
+      stores.a.files.set(name, Buffer.alloc(intact.length));
+      refuse();
+      assert.deepEqual((await copyToOne()).replaced, [old]);
+      assert.deepEqual([await copiedIds(), stores.a.files.get(name)], [[id], intact]);
     });
   });
 

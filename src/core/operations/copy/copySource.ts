@@ -1,0 +1,33 @@
+import type { RunContext } from '../../ports';
+import { defined } from '../../util/defined';
+import { putCopy } from './copyFiles';
+import { recordCopy } from './copyRecords';
+import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
+import type { LocatedBackup } from './locationState';
+
+/**
+ * Copies a backup from the backup folder, and adds the copy to `located`, the report and the backup's manifest.
+ *
+ * @returns undefined if the backup folder has no usable file of it, or the file was deleted meanwhile
+ */
+export async function copySource(
+  location: OpenLocation,
+  located: LocatedBackup,
+  report: CopyReport,
+  context: RunContext,
+): Promise<StoredCopy | undefined> {
+  const { backupFolder, cluster, to } = location;
+  const file = located.source && (await backupFolder.get(located.source.manifest.id));
+  if (file === undefined) return undefined;
+  const { id } = file.manifest;
+  const put = await putCopy(location, file, context).catch(async (error: unknown) => {
+    if ((await backupFolder.get(id)) !== undefined) throw error;
+  });
+  if (put === undefined) return undefined;
+  const { copy, verified } = put;
+  located.copies = [copy, ...located.copies.filter(({ name }) => name !== copy.name)];
+  await recordCopy(backupFolder, id, to, (made) => ({ made, ...defined({ verified }) }), context);
+  report.copied.push(id);
+  context.log.info(`${cluster}: copied ${file.manifest.file} to ${to}.`);
+  return copy;
+}

@@ -1,0 +1,78 @@
+import type { CopyTarget, FolderRetention } from '../../config/policy';
+import type { ErrorInfo } from '../../errors';
+import type { BackupFile } from '../../model';
+import type { BackupFolder, CopyStore, RunContext } from '../../ports';
+
+/** A copy that exists but can't be read, so it may or may not be intact. It is neither copied again nor deleted. */
+export interface UnreadableCopy {
+  /** The name of the file at the location: `prod/prod-20261220T090000Z-7f3k2a.snap`. */
+  name: string;
+  /** Undefined if there is only a manifest. */
+  bytes?: number | undefined;
+  /** The ID of the matching backup in the backup folder, if there is one. */
+  id?: string;
+  /** The storage service's message, and the permission that is needed. */
+  error: ErrorInfo;
+}
+
+/** The result for one location. */
+export interface CopyReport {
+  to: string;
+  /** The IDs of the backups that were copied, and of the copies that the policy deleted. */
+  copied: string[];
+  removed: string[];
+  /** The IDs of the copies with an old encryption that were deleted after their re-encrypted file was copied. */
+  replaced?: string[];
+  /** The IDs of such copies that the location does not let us delete, and why. The new copies were made. */
+  notReplaced?: { ids: string[]; error: ErrorInfo };
+  /** How many backups of the backup folder have a copy there now. Missing if the location could not be listed. */
+  stored?: number;
+  /** The location's own retention rule, which applies regardless of the policy. */
+  rule?: string;
+  /** Copies that can't be read. */
+  unreadable?: UnreadableCopy[];
+  /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
+  notRemoved?: { ids: string[]; error: ErrorInfo };
+  /** Why some or all backups were not copied. */
+  error?: ErrorInfo;
+}
+
+/** A copy at a location. */
+export interface StoredCopy {
+  backup: BackupFile;
+  /** The name of the file at the location. */
+  name: string;
+}
+
+/**
+ * The copies at a location. There is no listing for a location that could not be listed, because its copies are
+ * unknown.
+ */
+export interface CopyListing {
+  /** Newest first. */
+  copies: StoredCopy[];
+  unreadable: UnreadableCopy[];
+}
+
+export interface CopyDependencies {
+  backupFolder: BackupFolder;
+  cluster: string;
+  targets: readonly CopyTarget[];
+  /** The retention of the backup folder. */
+  policy?: FolderRetention | undefined;
+  open: (to: string) => Promise<CopyStore>;
+  /** @param where `folders` are the cluster's folders at the location */
+  list: (
+    store: CopyStore,
+    where: { to: string; folders: readonly string[] },
+    context: RunContext,
+  ) => Promise<CopyListing>;
+  /** Called with the result for each location as soon as it is known; the slowest one may take hours. */
+  onReport?: ((report: CopyReport) => void | Promise<void>) | undefined;
+}
+
+/** One cluster at one open location. */
+export interface OpenLocation extends Pick<CopyDependencies, 'backupFolder' | 'cluster' | 'list'> {
+  to: string;
+  store: CopyStore;
+}

@@ -1,0 +1,93 @@
+import { backupsOf, filesInFolder, isUsableFile, stateKeys } from '../../backups/backup';
+import type { StoredBackup } from '../../backups/backup';
+import { latestFile } from '../../backups/reencrypted';
+import { copyFolders, copyName } from '../../copies/copyNames';
+import type { BackupFile } from '../../model';
+import type { RunContext } from '../../ports';
+import type { OpenLocation, StoredCopy, UnreadableCopy } from './copyTypes';
+
+/** One backup, with its files in the backup folder and at one location. */
+export interface LocatedBackup {
+  backup: StoredBackup;
+  /** The file of the backup folder to copy. Undefined if none is usable. */
+  source: BackupFile | undefined;
+  /** There may be several: with different encryptions, or in the folders of a cluster's old and new name. */
+  copies: StoredCopy[];
+  /** A copy of a file of the backup folder that may or may not be intact. */
+  unreadable: UnreadableCopy | undefined;
+}
+
+export interface LocationState {
+  /** Newest first. */
+  backups: LocatedBackup[];
+  /** Copies in the cluster's folder that were made from another backup folder or cluster. They are never changed. */
+  foreign: StoredCopy[];
+  /** This cluster's unreadable copies. */
+  unreadable: UnreadableCopy[];
+  /** Also those of other clusters, in the folders of this cluster's previous names. */
+  allUnreadable: UnreadableCopy[];
+}
+
+/** Lists a location, and matches its copies to the cluster's backups. It changes nothing. */
+export async function readLocation(
+  location: OpenLocation,
+  context: RunContext,
+): Promise<LocationState> {
+  const { backupFolder, cluster, store, to } = location;
+  const inFolder = await backupFolder.list(cluster);
+  const folders = copyFolders(cluster, inFolder);
+  const listing = await location.list(store, { to, folders }, context);
+  const own = await ownCopies(location, listing.copies, inFolder);
+  const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
+  const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
+  const copyOf = new Map<BackupFile, StoredCopy>(
+    [...own].map((copy) => [{ ...copy.backup, location: to }, copy]),
+  );
+  const backups = backupsOf([...inFolder, ...copyOf.keys()]).map((backup) => ({
+    backup,
+    source: latestFile(filesInFolder(backup).filter(isUsableFile)),
+    copies: backup.files.flatMap((file) => copyOf.get(file) ?? []),
+    unreadable: backup.ids.map((id) => unreadableById.get(id)).find(Boolean),
+  }));
+  const foreign = listing.copies.filter(
+    (one) => !own.has(one) && one.name.startsWith(`${cluster}/`),
+  );
+  return { backups, foreign, unreadable, allUnreadable: listing.unreadable };
+}
+
+/** Returns this cluster's copies, without those of other backup folders or other clusters. */
+async function ownCopies(
+  { backupFolder, cluster }: OpenLocation,
+  copies: readonly StoredCopy[],
+  inFolder: readonly BackupFile[],
+): Promise<Set<StoredCopy>> {
+  const isTwinOf = (files: readonly BackupFile[]) => {
+    const keys = new Set(files.flatMap(stateKeys));
+    return ({ backup }: StoredCopy) => stateKeys(backup).some((key) => keys.has(key));
+  };
+  const isKnown = isTwinOf(inFolder);
+  const folderId = await backupFolder.id?.();
+  const orphans = copies.filter(
+    (one) =>
+      !isKnown(one) &&
+      one.name.startsWith(`${cluster}/`) &&
+      [undefined, folderId].includes(one.backup.manifest.vault),
+  );
+  // Another cluster may now have this cluster's previous name.
+  const isOfOtherCluster = isTwinOf(orphans.length === 0 ? [] : await backupFolder.list());
+  return new Set([...copies.filter(isKnown), ...orphans.filter((one) => !isOfOtherCluster(one))]);
+}
+
+/** Matches unreadable copies to the files of the backup folder by name and size. */
+function matchToFiles(
+  cluster: string,
+  found: readonly UnreadableCopy[],
+  inFolder: readonly BackupFile[],
+): UnreadableCopy[] {
+  const manifests = new Map(inFolder.map(({ manifest }) => [copyName(manifest), manifest]));
+  return found.flatMap((one) => {
+    const manifest = manifests.get(one.name.slice(one.name.lastIndexOf('/') + 1));
+    if (manifest !== undefined && manifest.bytes === one.bytes) return { ...one, id: manifest.id };
+    return one.name.startsWith(`${cluster}/`) ? one : [];
+  });
+}
