@@ -18,7 +18,7 @@ export function backupsOfCluster(
   { name, system, backupFolder, policy }: ListedCluster,
   locations: LocationsToList,
   context: Pick<RunContext, 'signal' | 'clock' | 'log'>,
-  more: Partial<Pick<BackupSources, 'listPlatform' | 'backupFolder'>> = {},
+  more: Partial<Pick<BackupSources, 'listPlatform' | 'listLocation' | 'backupFolder'>> = {},
 ): Promise<BackupList> {
   const sources: BackupSources = {
     cluster: name,

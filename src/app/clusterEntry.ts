@@ -1,7 +1,9 @@
+import type { StoredBackup } from '../core/backups/backup';
+import type { BackupList } from '../core/backups/backupList';
 import type { BackupRef } from './createClusterDependencies';
 import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
-import type { BackupFile, ClusterStatus } from '../core/model';
+import type { ClusterStatus } from '../core/model';
 import type { SystemDefinition } from '../core/ports';
 
 /** The last known health of a cluster. */
@@ -10,24 +12,24 @@ export type Health =
   | { state: 'known'; status: ClusterStatus; at: Date }
   | { state: 'unreachable'; error: ErrorInfo; at: Date };
 
-/** A cluster as the views show it. */
-export interface ClusterEntry {
+/** A cluster as the views show it, with the list of its backups in the backup folder and at its locations. */
+export interface ClusterEntry extends BackupList<StoredBackup> {
   /** Unique even if two files use the same cluster name. */
   key: string;
   config: ClusterConfig;
   definition: SystemDefinition;
   health: Health;
-  /** Newest first. */
-  backups: BackupFile[];
-  /** The location that `backups` were listed from, if the backup folder is unreadable or empty. */
-  copiesAt?: string;
-  /** The backup folder was read, so an empty list really means that there are no backups. */
-  listed?: boolean;
-  /** Why the backup folder can't be read. */
-  backupFolderError?: ErrorInfo;
-  /** Backups whose manifest is unusable. They must not silently disappear. */
-  backupFolderProblems: ErrorInfo[];
+  /** The backup folder was read, or has failed. Before that, an empty list says nothing. */
+  listed: boolean;
+  /** The newest restorable backup may be at a location that has not responded yet. */
+  awaitsCopies: boolean;
   warnings: string[];
+}
+
+/** A backup and its cluster. */
+export interface ListedBackup {
+  entry: ClusterEntry;
+  backup: StoredBackup;
 }
 
 /**
@@ -50,22 +52,37 @@ export function createClusterEntry(
     config,
     definition,
     health: same ? old.health : { state: 'unknown' },
-    ...(old?.config.backupFolder === config.backupFolder
-      ? { backups: old.backups, listed: old.listed === true }
-      : { backups: [] }),
-    backupFolderProblems: [],
+    ...listingOf(old?.config.backupFolder === config.backupFolder ? old : undefined),
     warnings: definition.warnings(config.connection),
   };
 }
 
 /** Returns a reference to a backup of a cluster, wherever its files are. */
-export function backupSourceOf(
-  { config, copiesAt }: Pick<ClusterEntry, 'config' | 'copiesAt'>,
-  id: string,
-): BackupRef {
-  const backupFolder = copiesAt ?? config.backupFolder;
+export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: string): BackupRef {
+  const { backupFolder } = config;
   const locations = config.policy?.copies?.map(({ to }) => to) ?? [];
   return { kind: 'backup', backupFolder, id, cluster: config.name, locations };
+}
+
+function listingOf(entry: Partial<ClusterEntry> = {}) {
+  const { backups = [], vanished = [], unknown = [], listed = false, awaitsCopies = false } = entry;
+  return { backups, vanished, unknown, listed, awaitsCopies };
+}
+
+/** Returns why a cluster's backup folder can't be read, if it can't. */
+export function backupFolderErrorOf({
+  unknown,
+}: Pick<BackupList, 'unknown'>): ErrorInfo | undefined {
+  return unknown.find(({ what }) => what === 'backupFolder')?.error;
+}
+
+/** Returns the backups that have a file in the backup folder. Policies apply only to them. */
+export function backupsInFolder({ backups }: Pick<ClusterEntry, 'backups'>): StoredBackup[] {
+  return backups.filter(isInFolder);
+}
+
+export function isInFolder({ copyOnly }: StoredBackup): boolean {
+  return copyOnly === undefined;
 }
 
 /** Whether both entries are the same cluster with the same configuration. */

@@ -19,25 +19,18 @@ export function backupFolderErrorLabel({ code }: Pick<ErrorInfo, 'code'>): strin
   return code === 'vault.notMounted' ? 'backup folder not found' : 'backup folder not readable';
 }
 
-type BackupFolderListing = Pick<
-  ClusterEntry,
-  'backups' | 'backupFolderError' | 'backupFolderProblems'
->;
+type BackupFolderListing = Pick<ClusterEntry, 'backups' | 'unknown' | 'awaitsCopies'>;
 
-/**
- * Whether a cluster may have backups although none is listed, because its backup folder or its manifests can't be read.
- */
+/** Whether a cluster may have backups although none is listed, because something was not read. */
 export function isBackupCountUnknown({
   backups,
-  backupFolderError,
-  backupFolderProblems,
+  unknown,
+  awaitsCopies,
 }: BackupFolderListing): boolean {
-  return (
-    backups.length === 0 && (backupFolderError !== undefined || backupFolderProblems.length > 0)
-  );
+  return backups.length === 0 && (unknown.length > 0 || awaitsCopies);
 }
 
-/** Formats the number of a cluster's backups in its backup folder. */
+/** Formats the number of a cluster's backups. */
 export function backupCountText(entry: BackupFolderListing): string {
   return isBackupCountUnknown(entry) ? 'unknown' : String(entry.backups.length);
 }

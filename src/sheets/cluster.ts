@@ -1,3 +1,4 @@
+import { backupFolderErrorOf } from '../app/clusterEntry';
 import type { ClusterEntry } from '../app/clusterEntry';
 import type { PolicyConfig } from '../core/config/policy';
 import type { ClusterStatus, HostedBackup } from '../core/model';
@@ -79,7 +80,8 @@ export function clusterSheet(
   const problems = (state?.lines ?? []).filter(
     ({ code }) => !['manifest', 'unreachable', 'noLeader'].includes(code),
   );
-  const flaw = cluster.backups[0] && BACKUP_PROBLEM_LABELS[backupState(cluster.backups[0])];
+  const flaw =
+    cluster.backups[0] && BACKUP_PROBLEM_LABELS[backupState(cluster.backups[0].files[0])];
   const worstSeverity = problems[0]?.severity ?? (flaw ? 'warning' : undefined);
   const warnings = clusterWarnings(cluster);
   const newest = newestBackupText(cluster, hosted, now);
@@ -158,7 +160,7 @@ function newestBackupText(
   const isHosted = isHostedByDefault(cluster.definition);
   const created = isHosted
     ? newestRestorableTime(hosted ?? [])
-    : cluster.backups[0]?.manifest.created;
+    : cluster.backups[0]?.files[0].manifest.created;
   if (created !== undefined) return ageText(created, now);
   if (isHosted) return hosted && 'no backup that can be restored';
   return cluster.listed && !isBackupCountUnknown(cluster) ? 'no backup yet' : undefined;
@@ -179,7 +181,7 @@ function policySummary({ schedules = [], manualCount, maxBackups }: PolicyConfig
 function rehearsalFact({ definition, backups, ...backupFolder }: ClusterEntry, now: Date): Fact {
   const name = 'Rehearsal';
   const [last] = backups
-    .flatMap(({ manifest }) => manifest.drill ?? [])
+    .flatMap(({ files }) => files[0].manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1));
   if (last !== undefined) {
     const result = last.result === 'ok' ? 'succeeded' : 'failed';
@@ -191,6 +193,6 @@ function rehearsalFact({ definition, backups, ...backupFolder }: ClusterEntry, n
     return [name, 'runs on the platform, see the Activity view for results'];
   }
   if (!definition.loadRehearsal) return [name, "this cluster type can't be rehearsed here"];
-  const isKnown = backupFolder.listed && !backupFolder.backupFolderError;
+  const isKnown = backupFolder.listed && !backupFolderErrorOf(backupFolder);
   return [name, isKnown ? 'none yet' : 'not known, because the backup folder was not read'];
 }

@@ -1,3 +1,4 @@
+import { backupFolderErrorOf } from '../app/clusterEntry';
 import { defined } from '../core/util/defined';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
@@ -24,10 +25,7 @@ export interface ClusterState extends Pick<PolicyStatus, 'newest' | 'next'> {
 const SEVERITY_RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
 
 /** The fields of a store entry that the state is computed from. */
-export type ClusterStateInput = Pick<
-  ClusterEntry,
-  'health' | 'backupFolderError' | 'backupFolderProblems'
->;
+export type ClusterStateInput = Pick<ClusterEntry, 'health' | 'unknown'>;
 
 /** The labels for the problems of a single backup. */
 export const BACKUP_PROBLEM_LABELS: Record<string, string> = {
@@ -57,11 +55,12 @@ export interface IdleSchedules {
  * @param idle undefined if the schedules are running, or there are none
  */
 export function clusterState(
-  { health, backupFolderError, backupFolderProblems }: ClusterStateInput,
+  { health, unknown }: ClusterStateInput,
   policyStatus: PolicyStatus | undefined,
   idle?: IdleSchedules,
 ): ClusterState {
-  const [problem] = backupFolderProblems;
+  const backupFolderError = backupFolderErrorOf({ unknown });
+  const problem = unknown.find(({ what }) => what === 'manifest')?.error;
   const error = health.state === 'unreachable' ? health.error : undefined;
   const status = health.state === 'known' ? health.status : undefined;
   const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';

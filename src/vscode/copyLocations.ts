@@ -1,3 +1,4 @@
+import { backupsInFolder } from '../app/clusterEntry';
 import { locationText } from '../core/copies/copyAddress';
 import type { CopyTarget } from '../core/config/policy';
 import { noCopiesReason } from '../core/policy/hostedPolicy';
@@ -26,7 +27,7 @@ export function copiedText(
 ): string {
   const noun = backupFolderLabels(definition)?.plural.toLowerCase() ?? 'backups';
   const done =
-    backups.length === 0
+    backupsInFolder({ backups }).length === 0
       ? `Nothing was copied: there are no ${noun} of ${config.name} in the backup folder.`
       : `The ${noun} of ${config.name} in the backup folder are also stored at ${listText(locations.map(locationText))}.`;
   const onPlatform = noCopiesReason(definition, config.policy?.mode);

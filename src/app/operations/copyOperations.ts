@@ -1,3 +1,4 @@
+import { listLocation } from '../listLocation';
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
@@ -51,6 +52,23 @@ export function createCopyOperations({ record }: Runtime) {
         undefined,
         (reports) => reports?.find(({ error }) => error !== undefined)?.error,
       ),
+
+    /** Lists a cluster's copies at one location. It is meant for the background, so it waits for a slow location. */
+    async listLocation(
+      { backupFolder, cluster, at }: BackupFolderLocation & { at: string },
+      { log, signal }: Pick<RunContext, 'log' | 'signal'>,
+    ) {
+      // The copies matter most when the backup folder can't be read, which the caller reports.
+      const inFolder = await openBackupFolder(backupFolderOptions(backupFolder, log))
+        .list(cluster)
+        .catch(() => []);
+      const listed = await listLocation(at, { cluster, inFolder, isNeeded: true }, signal);
+      const problems = listed.problems.map(({ path, error }) => ({
+        path,
+        error: toErrorInfo(error),
+      }));
+      return { files: listed.files, problems };
+    },
 
     /**
      * Lists a cluster's backups at the first readable location, for when the backup folder is lost.

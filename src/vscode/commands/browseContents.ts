@@ -1,5 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
+import type { StoredBackup } from '../../core/backups/backup';
 import { defined } from '../../core/util/defined';
 import type { SourceRef } from '../../app/createClusterDependencies';
 import { formatValue } from '../../core/contents/formatValue';
@@ -8,7 +9,6 @@ import type { Difference } from '../../core/contents/compare';
 import type { ObjectVersion } from '../../core/contents/history';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import { parseSelector } from '../../core/model';
-import type { BackupFile } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { changesText } from '../../sheets/backup';
 import { counted } from '../../text/figures';
@@ -30,8 +30,8 @@ import { runCommand } from './runCommand';
 import type { Services } from '../services';
 import { shortTimeText } from '../ui/text';
 import { backupSourceOf } from '../../app/clusterEntry';
-import type { ClusterEntry } from '../store/clusterStore';
-import { backupName } from '../tree/backupItem';
+import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { backupName, hasFile } from '../tree/backupItem';
 import { backupPick, chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';
 import { openBackup } from './manageBackup';
@@ -68,10 +68,10 @@ export async function browseContents(
   argument?: ClusterArgument,
 ): Promise<void> {
   const question = 'Select a backup to browse';
-  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
+  const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
   if (chosen === undefined) return;
   await openBackup(services, chosen);
-  (await import('../editors/backupPanel')).revealContents(chosen.backup.path);
+  (await import('../editors/backupPanel')).revealContents(chosen.backup.files[0].path);
 }
 
 /** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
@@ -117,17 +117,17 @@ export async function compareBackup(
   second?: ClusterArgument,
 ): Promise<void> {
   const question = 'Select a backup to compare';
-  const chosen = await chooseBackup(services, argument, question, isPresent, canBrowse);
+  const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
-  const { id } = backup.manifest;
+  const { id } = backup;
   const now = {
     icon: 'pulse',
     label: `${entry.config.name} now`,
     detail: 'The cluster as it is now',
     other: undefined,
   };
-  const others = entry.backups.filter((one) => isPresent(one) && one.manifest.id !== id);
+  const others = entry.backups.filter((one) => hasFile(one) && one.id !== id);
   const items = [
     ...(entry.definition.capabilities.inside?.live !== undefined ? [now] : []),
     ...others.map((other) => ({ ...backupPick(other), other })),
@@ -140,7 +140,7 @@ export async function compareBackup(
   const picked =
     second?.backup === undefined
       ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
-      : { other: second.backup };
+      : { other: services.store.entryOfBackup(second.backup.id).backup };
   if (picked === undefined) return;
   const first = await openBackupContents(services, entry, backup);
   if (first === undefined) return;
@@ -151,7 +151,7 @@ export async function compareBackup(
       ? await openBackupContents(services, second?.entry ?? entry, other)
       : await openLiveContents(services, entry);
     // The older one is on the left.
-    const isOlder = other === undefined || other.manifest.created > backup.manifest.created;
+    const isOlder = other === undefined || other.created > backup.created;
     if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
   } finally {
     first.close();
@@ -248,12 +248,12 @@ export async function openObject(
 /** Compares an object in a backup with the object in the cluster. Either may be missing. */
 export async function compareBackupObjectWithLive(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
+  { entry, backup }: ListedBackup,
   decryption: DecryptionSecrets,
   path: string,
 ): Promise<void> {
-  const source = backupSourceOf(entry, backup.manifest.id);
-  const details = { file: backup.path, name: backupName(backup), decryption };
+  const source = backupSourceOf(entry, backup.id);
+  const details = { file: backup.files[0].path, name: backupName(backup), decryption };
   const contents = await openSource(services, source, details);
   try {
     await compareObjectWithLive(services, entry, contents, path);
@@ -265,16 +265,16 @@ export async function compareBackupObjectWithLive(
 /** Opens an object of a backup that is not open. The backup is read again if the user asks for its secrets. */
 export async function openObjectOfBackup(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
+  { entry, backup }: ListedBackup,
   path: string,
   decryption: DecryptionSecrets,
 ): Promise<void> {
-  const details = { file: backup.path, name: backupName(backup), decryption };
-  const source = backupSourceOf(entry, backup.manifest.id);
+  const details = { file: backup.files[0].path, name: backupName(backup), decryption };
+  const source = backupSourceOf(entry, backup.id);
   const withSession: BrowsableContents['withSession'] = async (question) => {
     const opened = await readWithDecryption(
       services,
-      backup.path,
+      backup.files[0].path,
       (secrets) => openSource(services, source, { ...details, decryption: secrets }),
       decryption,
     );
@@ -367,7 +367,7 @@ async function showHistory(
     version.content?.masked === true &&
     before?.content !== undefined &&
     Buffer.compare(version.content.bytes, before.content.bytes) === 0;
-  const fileOf = (id?: string) => backups.find(({ manifest }) => manifest.id === id)?.path;
+  const fileOf = (id = '') => backups.find(({ ids }) => ids.includes(id))?.files[0].path;
   const loadSide = async (one: ObjectVersion | undefined, note = '') => {
     if (one?.content === undefined)
       return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
@@ -431,10 +431,10 @@ async function readObject(
 async function openBackupContents(
   services: Services,
   entry: ClusterEntry,
-  backup: BackupFile,
+  backup: StoredBackup,
 ): Promise<OpenContents | undefined> {
-  const { path, manifest } = backup;
-  const source = backupSourceOf(entry, manifest.id);
+  const [{ path }] = backup.files;
+  const source = backupSourceOf(entry, backup.id);
   const configured = await configuredDecryption(services, entry);
   return withDecryption(services, path, configured, (decryption) =>
     openSource(services, source, { file: path, name: backupName(backup), decryption }),
@@ -475,8 +475,4 @@ function toOpenContents(
         .catch((error: unknown) => log.debug(`${details.name}: ${String(error)}`));
     },
   };
-}
-
-function isPresent({ state }: BackupFile): boolean {
-  return state === 'present';
 }

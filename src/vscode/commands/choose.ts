@@ -1,11 +1,12 @@
-import type { BackupFile, ContentsItem, HostedBackup } from '../../core/model';
+import type { StoredBackup } from '../../core/backups/backup';
+import type { ContentsItem, HostedBackup } from '../../core/model';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
 import { commands } from '../../ids';
 import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
+import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { backupRow } from '../tree/backupItem';
 import { healthDisplay } from '../../sheets/cluster';
 import { hostedRow } from '../../sheets/hosted';
@@ -22,7 +23,7 @@ function assertNotEmpty(items: readonly unknown[], message: string): void {
 /** The argument that a tree passes to a command. The palette passes none. */
 export interface ClusterArgument {
   entry?: ClusterEntry;
-  backup?: BackupFile;
+  backup?: Pick<StoredBackup, 'id'>;
 }
 
 /**
@@ -68,16 +69,18 @@ export async function chooseBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  backupFilter: (backup: BackupFile) => boolean = () => true,
+  backupFilter: (backup: StoredBackup) => boolean = () => true,
   clusterFilter?: (entry: ClusterEntry) => boolean,
-): Promise<{ entry: ClusterEntry; backup: BackupFile } | undefined> {
+): Promise<ListedBackup | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
-    return services.store.entryOfBackup(argument.backup.manifest.id);
+    return services.store.entryOfBackup(argument.backup.id);
   }
   const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
   if (entry === undefined) return undefined;
   if (entry.backups.length === 0) {
+    // What can't be read may contain backups.
+    if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
     throw editorErrors.noBackups({ message: `Cluster "${entry.config.name}" has no backups.` });
   }
   const items = entry.backups
@@ -129,7 +132,7 @@ export type BackupArgument = ClusterArgument & { hosted?: HostedBackup | undefin
 
 /** A backup in the backup folder or on the platform. */
 export type ChosenBackup =
-  | { entry: ClusterEntry; backup: BackupFile; hosted?: undefined }
+  | { entry: ClusterEntry; backup: StoredBackup; hosted?: undefined }
   | { entry: ClusterEntry; hosted: HostedBackup; backup?: undefined };
 
 /** Selects the backups on a platform to offer; all by default. */
@@ -220,7 +223,7 @@ async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: 
 }
 
 /** Returns the quick pick item for a backup. */
-export function backupPick(backup: BackupFile): PickItem {
+export function backupPick(backup: StoredBackup): PickItem {
   const { sheet, label, facts, time } = backupRow(backup, new Date());
   const { icon, title } = sheet.verdict;
   const detail = title === 'Verified' ? [...facts, 'verified'] : facts;

@@ -34,7 +34,7 @@ export async function compareDefinition(
     `Select the ${noun} to compare ${item.name} with`,
   );
   if (backup === undefined) return;
-  await openDiff(services, entry, item.id, backup.backup.path);
+  await openDiff(services, entry, item.id, backup.backup.files[0].path);
 }
 
 /** Compares an object of an open backup with the backup's cluster, or with a cluster that the user picks. */

@@ -1,4 +1,7 @@
 import * as vscode from 'vscode';
+import { backupName } from '../tree/backupItem';
+import { backupDisplayName } from '../../sheets/backup';
+import { filesInFolder } from '../../core/backups/backup';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { BackupFile, HostedBackup } from '../../core/model';
 import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
@@ -14,7 +17,7 @@ import { dialogText } from '../ui/renderSheet';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { backupName } from '../tree/backupItem';
+import { timeText } from '../ui/text';
 import { chooseAnyBackup } from './choose';
 import type { BackupArgument, ChosenBackup } from './choose';
 
@@ -40,6 +43,13 @@ export async function deleteBackup(
     selected.length > 1
       ? selected.flatMap((row) => resolveRow(services, row))
       : [(await chooseBackupToDelete(services, argument)) ?? []].flat();
+  const copy = rows.find(({ backup }) => backup?.copyOnly)?.backup;
+  if (copy !== undefined) {
+    throw editorErrors.deleteBlocked({
+      message: `Backup "${backupName(copy)}" exists only as a copy, and this command keeps copies.`,
+      next: 'Select only backups in the backup folder. The policy deletes copies.',
+    });
+  }
   const removals: Removal[] = [];
   for (const entry of new Set(rows.map((row) => row.entry))) {
     const clusterRows = rows.filter((row) => row.entry === entry);
@@ -78,7 +88,7 @@ function chooseBackupToDelete(
 
 /** Looks a selected row up again, because the tree may be out of date. */
 function resolveRow(services: Services, { entry, backup, hosted }: BackupArgument): ChosenBackup[] {
-  if (backup !== undefined) return [services.store.entryOfBackup(backup.manifest.id)];
+  if (backup !== undefined) return [services.store.entryOfBackup(backup.id)];
   return entry === undefined || hosted === undefined ? [] : [{ entry, hosted }];
 }
 
@@ -88,9 +98,9 @@ async function planDeletion(
   entry: ClusterEntry,
   rows: readonly ChosenBackup[],
 ): Promise<Removal> {
-  const stored = rows.flatMap(({ backup }) => backup ?? []);
+  const stored = rows.flatMap(({ backup }) => (backup ? filesInFolder(backup) : []));
   const hostedBackups = rows.flatMap(({ hosted }) => hosted ?? []);
-  const plans: RemovePlan[] = planRemoval(stored, entry.backups, new Date());
+  const plans: RemovePlan[] = planRemoval(stored, entry.backups.flatMap(filesInFolder), new Date());
   if (hostedBackups.length === 0) return { entry, plans };
   const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
   for (const hosted of hostedBackups) {
@@ -109,7 +119,9 @@ async function planDeletion(
 }
 
 function backupLabel(entry: ClusterEntry, backup: BackupFile | HostedBackup): string {
-  return isInBackupFolder(backup) ? backupName(backup) : hostedLabel({ entry, hosted: backup });
+  return isInBackupFolder(backup)
+    ? backupDisplayName(backup.manifest, timeText)
+    : hostedLabel({ entry, hosted: backup });
 }
 
 async function runDeletion(services: Services, { entry, plans, cluster }: Removal): Promise<void> {

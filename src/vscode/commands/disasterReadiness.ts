@@ -2,15 +2,13 @@ import * as vscode from 'vscode';
 import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { newestRestorable } from '../../core/backups/restorable';
+import { filesInFolder, isUsableFile } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
 import { describeCopyRemotes } from '../../app/copyRemotes';
 import { rememberSheet } from '../../app/state/printedSheets';
 import { userFolders } from '../../app/environment/userFolders';
-import {
-  isPresentAndIntact,
-  recoverySheet,
-  recoverySheetCluster,
-} from '../../core/recovery/recoverySheet';
+import { recoverySheet, recoverySheetCluster } from '../../core/recovery/recoverySheet';
 import { toErrorInfo } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
@@ -22,7 +20,7 @@ import { commands } from '../../ids';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from './runCommand';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
-import { backupSourceOf } from '../../app/clusterEntry';
+import { backupFolderErrorOf, backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
@@ -49,19 +47,20 @@ export async function rehearseRestore(
     await rehearseHosted(services, cluster, argument?.hosted);
     return;
   }
-  // On a cluster's row, use its newest good backup. From the palette, ask.
+  // On a cluster's row, use its newest restorable backup. From the palette, ask.
   const preselected =
-    argument?.backup ?? (argument?.entry && cluster.backups.find(isPresentAndIntact));
+    argument?.backup ??
+    (argument?.entry && newestRestorable(cluster.backups, cluster.config, new Date()));
   const chosen = await chooseBackup(
     services,
     { entry: cluster, ...(preselected && { backup: preselected }) },
     'Select a backup to rehearse with',
-    isPresentAndIntact,
+    (backup) => backup.files.some(isUsableFile),
     canRehearse,
   );
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
-  const { manifest, path } = backup;
+  const { manifest, path } = backup.files[0];
   const name = manifest.label ?? manifest.file;
   const configured = await configuredDecryption(services, entry);
   const rehearsal = await withDecryption(services, path, configured, (decryption) =>
@@ -196,9 +195,9 @@ export async function saveRecoverySheet(
   const { env } = process;
   const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
   const remotes = await describeCopyRemotes(copies, env);
-  const clusters = entries.map(({ config, definition, backups, backupFolderError }) =>
+  const clusters = entries.map(({ config, definition, backups, unknown }) =>
     recoverySheetCluster(config, definition, {
-      backups: backupFolderError?.message ?? backups,
+      backups: backupFolderErrorOf({ unknown })?.message ?? backups.flatMap(filesInFolder),
       remotes,
       env,
     }),

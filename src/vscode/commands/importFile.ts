@@ -115,7 +115,7 @@ async function importIntoBackupFolder(
         : services.ui.info(`${imported}: ${bytesText(bytes)}, verified.`, OPEN);
   void notification.then(async (answer) => {
     if (answer === OPEN) {
-      await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+      await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
     }
   });
 }

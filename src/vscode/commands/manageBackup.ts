@@ -1,6 +1,11 @@
 import { homedir } from 'node:os';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
 import * as vscode from 'vscode';
+import { isInFolder } from '../../app/clusterEntry';
+import { applicableEntries } from '../../core/sheet';
+import { locationText } from '../../core/copies/copyAddress';
+import { backupName } from '../tree/backupItem';
+import { filesInFolder } from '../../core/backups/backup';
 import { labelProblem } from '../../core/model';
 import type { BackupFile } from '../../core/model';
 import { commands } from '../../ids';
@@ -13,8 +18,8 @@ import { editorErrors } from '../editorErrors';
 import { showHostedBackup } from '../panels/hostedPanel';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
-import { shortTimeText, timeText } from '../ui/text';
+import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { shortTimeText } from '../ui/text';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { flashStatusMessage } from '../ui/progress';
@@ -28,14 +33,31 @@ export async function openBackup(services: Services, argument?: BackupArgument):
     showHostedBackup(services, chosen.entry, chosen.hosted);
     return;
   }
-  const { path, manifest } = chosen.backup;
+  const [file] = chosen.backup.files;
+  const { path, manifest, location } = file;
+  if (location !== undefined && !isAbsolute(path)) {
+    // Not awaited, because the user may never answer.
+    void offerActionsForCopy(services, chosen, location);
+    return;
+  }
   if (isTextFormat(manifest.format)) {
-    await openExport(services, chosen.entry, chosen.backup);
+    await openExport(services, chosen.entry, file);
     return;
   }
   const uri = vscode.Uri.file(path);
   const editor = editorOf(manifest.format) ?? editorOf(defaultFormatId);
   await vscode.commands.executeCommand('vscode.openWith', uri, editor);
+}
+
+/** A page needs a file on this machine. The other commands read a copy from its location. */
+async function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, location: string) {
+  const buttons = new Map<string | undefined, string>([
+    ['Restore…', commands.restoreBackup],
+    ['Export…', commands.exportBackup],
+  ]);
+  const text = `Backup "${backupName(chosen.backup)}" exists only as a copy at ${locationText(location)}.`;
+  const command = buttons.get(await ui.info(text, ...applicableEntries([...buttons.keys()])));
+  if (command !== undefined) await vscode.commands.executeCommand(command, chosen);
 }
 
 /** Opens an export as text. The tab's title says that it is not a backup. */
@@ -54,29 +76,36 @@ async function openExport(
 
 /** Changes or removes a backup's label. */
 export async function labelBackup(services: Services, argument?: ClusterArgument): Promise<void> {
-  const chosen = await chooseBackup(services, argument, 'Select a backup to label');
+  const chosen = await chooseBackup(services, argument, 'Select a backup to label', isInFolder);
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const label = await services.ui.input({
     title: 'Label Backup',
     prompt: 'Enter any text. Leave it empty to remove the label.',
-    value: backup.manifest.label ?? '',
+    value: backup.files[0].manifest.label ?? '',
     validateInput: (value) => labelProblem(value),
   });
   if (label === undefined) return;
   const backupFolder = await services.store.backupFolderOf(entry);
-  await backupFolder.update(backup.manifest.id, ({ label: _old, ...manifest }) => ({
-    ...manifest,
-    ...(label !== '' && { label }),
-  }));
+  for (const file of filesInFolder(backup)) {
+    await backupFolder.update(file.manifest.id, ({ label: _old, ...manifest }) => ({
+      ...manifest,
+      ...(label !== '' && { label }),
+    }));
+  }
   await services.store.refreshBackups();
 }
 
 /** Reveals the file in VS Code's Explorer if it is in the workspace, otherwise in the system's file manager. */
 export async function revealBackup(services: Services, argument?: ClusterArgument): Promise<void> {
-  const chosen = await chooseBackup(services, argument, 'Select a backup to reveal its file');
+  const chosen = await chooseBackup(
+    services,
+    argument,
+    'Select a backup to reveal its file',
+    isInFolder,
+  );
   if (chosen === undefined) return;
-  const uri = vscode.Uri.file(chosen.backup.path);
+  const uri = vscode.Uri.file(chosen.backup.files[0].path);
   if (vscode.workspace.getWorkspaceFolder(uri) !== undefined) {
     await vscode.commands.executeCommand('revealInExplorer', uri);
   } else {
@@ -90,7 +119,7 @@ export async function copyBackupPath(
 ): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to copy its path');
   if (chosen === undefined) return;
-  await vscode.env.clipboard.writeText(chosen.backup.path);
+  await vscode.env.clipboard.writeText(chosen.backup.files[0].path);
   flashStatusMessage('check', 'Path copied', 3);
 }
 
@@ -98,7 +127,8 @@ export async function copyBackupPath(
 export async function exportBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const chosen = await chooseBackup(services, argument, 'Select a backup to export');
   if (chosen === undefined) return;
-  const { entry, backup } = chosen;
+  const { entry } = chosen;
+  const [backup] = chosen.backup.files;
   const onDisk = vscode.workspace.workspaceFolders?.find(({ uri }) => uri.scheme === 'file');
   const folder = onDisk?.uri.fsPath ?? homedir();
   const target = await services.ui.saveFile({
@@ -108,7 +138,7 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   });
   if (target === undefined) return;
   await runOperation(services, `Export ${backup.manifest.file}`, 'exportBackup', {
-    backupFolder: entry.config.backupFolder,
+    backupFolder: backup.location ?? entry.config.backupFolder,
     id: backup.manifest.id,
     to: target.fsPath,
   });
@@ -124,20 +154,20 @@ export async function pinBackup(
   pin: boolean,
 ): Promise<void> {
   const question = pin ? 'Select a backup to pin' : 'Select a backup to unpin';
-  const chosen = await chooseBackup(services, argument, question, ({ manifest }) =>
-    pin ? manifest.pin !== true : manifest.pin === true,
+  const chosen = await chooseBackup(
+    services,
+    argument,
+    question,
+    (backup) => isInFolder(backup) && backup.pinned !== pin,
   );
   if (chosen === undefined) return;
   const { config } = chosen.entry;
-  const { id, label, created } = chosen.backup.manifest;
-  await services.client.call('pin', {
-    backupFolder: config.backupFolder,
-    cluster: config.name,
-    id,
-    pin,
-  });
+  const { backupFolder, name: cluster } = config;
+  for (const { manifest } of filesInFolder(chosen.backup)) {
+    await services.client.call('pin', { backupFolder, cluster, id: manifest.id, pin });
+  }
   await services.store.refreshBackups();
-  const name = label ?? timeText(created);
+  const name = backupName(chosen.backup);
   if (pin) {
     void services.ui.info(
       `Backup "${name}" of ${config.name} is pinned. No policy will delete it.`,
@@ -146,7 +176,7 @@ export async function pinBackup(
   }
   const { entries } = services.store;
   const entry = entries.find(({ key }) => key === chosen.entry.key) ?? chosen.entry;
-  const decision = services.policyStatus.decisionOf(entry, id);
+  const decision = services.policyStatus.decisionOf(entry, chosen.backup.id);
   const pruneNote =
     decision?.keep === false
       ? ` The policy will delete it at the next prune: ${decision.why}.`
@@ -194,7 +224,7 @@ export async function downloadHosted(services: Services, argument?: BackupArgume
   const done = `Downloaded ${name} to the backup folder of ${entry.config.name}`;
   void notifyResult(ui, newBackupSheet(done, backup, took), 'Open').then(async (answer) => {
     if (answer === undefined) return;
-    await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+    await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
   });
 }
 

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { backupsInFolder } from '../../app/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { settings } from '../../ids';
@@ -40,7 +41,7 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
   if (entry === undefined) return;
   const { name, file, backupFolder } = entry.config;
-  const { length } = entry.backups;
+  const { length } = backupsInFolder(entry);
   const keptNote =
     length === 0
       ? 'Its stored secrets are kept.'

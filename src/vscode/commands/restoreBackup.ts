@@ -1,3 +1,4 @@
+import { hasFile } from '../tree/backupItem';
 import type { SourceRef } from '../../app/createClusterDependencies';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
@@ -82,7 +83,7 @@ export async function restoreFile(
   const ref: SourceRef =
     folderBackup === undefined
       ? { kind: 'file', path }
-      : backupSourceOf(folderBackup.entry, folderBackup.backup.manifest.id);
+      : backupSourceOf(folderBackup.entry, folderBackup.backup.id);
   const configured =
     decryptionSecrets ?? (await configuredDecryption(services, folderBackup?.entry ?? entry));
   await restoreFrom(services, entry, { ref, name: path, configured }, { dryRun: false });
@@ -264,8 +265,8 @@ async function chooseSource(
   const configured = await configuredDecryption(services, entry);
   const ref = (id: string) => backupSourceOf(entry, id);
   if (argument?.backup !== undefined) {
-    const { backup } = services.store.entryOfBackup(argument.backup.manifest.id);
-    return { ref: ref(backup.manifest.id), name: backup.path, configured };
+    const { backup } = services.store.entryOfBackup(argument.backup.id);
+    return { ref: ref(backup.id), name: backup.files[0].path, configured };
   }
   const file: PickItem & { backup?: undefined } = {
     icon: 'folder-opened',
@@ -273,9 +274,7 @@ async function chooseSource(
     detail: 'Any snapshot file, including one outside the backup folder',
   };
   const items = [
-    ...entry.backups
-      .filter((b) => b.state === 'present')
-      .map((backup) => ({ ...backupPick(backup), backup })),
+    ...entry.backups.filter(hasFile).map((backup) => ({ ...backupPick(backup), backup })),
     file,
   ];
   const picked = await services.ui.pick(items, {
@@ -286,7 +285,7 @@ async function chooseSource(
   });
   if (picked === undefined) return undefined;
   if (picked.backup !== undefined) {
-    return { ref: ref(picked.backup.manifest.id), name: picked.backup.path, configured };
+    return { ref: ref(picked.backup.id), name: picked.backup.files[0].path, configured };
   }
   const uri = await services.ui.openFile({ title: 'Restore from file', openLabel: 'Choose' });
   return uri && { ref: { kind: 'file', path: uri.fsPath }, name: uri.fsPath, configured };

@@ -1,4 +1,3 @@
-import type { BackupFile } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verify/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
@@ -8,7 +7,7 @@ import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import { backupSourceOf } from '../../app/clusterEntry';
-import type { ClusterEntry } from '../store/clusterStore';
+import type { ListedBackup } from '../store/clusterStore';
 import { chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';
 
@@ -21,7 +20,7 @@ export async function verifyBackup(
   const chosen = await chooseBackup(services, argument, 'Verify which backup?');
   if (chosen === undefined) return undefined;
   const result = await verifyStored(services, chosen, knownSecrets);
-  const { manifest } = chosen.backup;
+  const { manifest } = chosen.backup.files[0];
   const name = manifest.label ?? manifest.file;
   if (result !== undefined) notifyVerifyResult(services, name, result, manifest.incomplete);
   return result;
@@ -35,10 +34,10 @@ export async function verifyBackups(
   let intactCount = 0;
   for (const { backup: row } of selected) {
     if (row === undefined) continue;
-    const chosen = services.store.entryOfBackup(row.manifest.id);
+    const chosen = services.store.entryOfBackup(row.id);
     const result = await verifyStored(services, chosen);
     if (result === undefined) return;
-    const { label, file, incomplete } = chosen.backup.manifest;
+    const { label, file, incomplete } = chosen.backup.files[0].manifest;
     if (result.error === undefined && incomplete === undefined) intactCount += 1;
     else notifyVerifyResult(services, label ?? file, result, incomplete);
   }
@@ -50,12 +49,12 @@ export async function verifyBackups(
 
 async function verifyStored(
   services: Services,
-  { entry, backup }: { entry: ClusterEntry; backup: BackupFile },
+  { entry, backup }: ListedBackup,
   knownSecrets?: DecryptionSecrets,
 ): Promise<VerifyResult | undefined> {
-  const { manifest } = backup;
+  const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
-  return withDecryption(services, backup.path, configured, (decryption) =>
+  return withDecryption(services, path, configured, (decryption) =>
     runOperation(services, `Verify ${manifest.label ?? manifest.file}`, 'verify', {
       source: backupSourceOf(entry, manifest.id),
       decryption,

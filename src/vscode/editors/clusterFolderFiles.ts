@@ -181,14 +181,14 @@ class BackupFolder {
       const { entry, backup } = await this.#findBackup();
       const source = backupSourceOf(entry, id);
       const open = async (decryption: DecryptionSecrets) => {
-        const session = await withReadProgress(backup.path, (options) =>
+        const session = await withReadProgress(backup.files[0].path, (options) =>
           services.client.call('contentsOpen', { source, decryption }, options),
         );
         this.#decryption = decryption;
         return session;
       };
       const known = this.#decryption ?? (await configuredDecryption(services, entry));
-      return await readWithDecryption(services, backup.path, open, known);
+      return await readWithDecryption(services, backup.files[0].path, open, known);
     } catch (cause) {
       const error = isCancellation(cause)
         ? coreErrors.cancelled({
@@ -204,11 +204,11 @@ class BackupFolder {
   /** Only backups of configured clusters are found, whatever the URI says. */
   async #findBackup() {
     const { store } = this.services;
-    const isListed = () =>
-      store.entries.some(({ backups }) => backups.some(({ manifest }) => manifest.id === this.id));
-    // After a window reload, the Explorer asks before the backup folders are listed.
-    if (!isListed()) await store.reload();
-    if (isListed()) return store.entryOfBackup(this.id);
+    // After a window reload, the Explorer asks before the backups are listed.
+    if (!store.findBackup(this.id)) await store.reload();
+    if (!store.findBackup(this.id)) await store.refreshCopies();
+    const found = store.findBackup(this.id);
+    if (found !== undefined) return found;
     throw coreErrors.unknownBackup({
       message: `The folder shows backup ${this.id}, which is not in the backup folder of a configured cluster.`,
       next: 'Close the folder, and run "Open Cluster at a Time…" again.',

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
+import type { StoredBackup } from '../../core/backups/backup';
 import { parseSelector } from '../../core/model';
-import type { BackupFile, ItemSelector } from '../../core/model';
+import type { ItemSelector } from '../../core/model';
 import type { UndoChoices } from '../../core/operations/undo/undoPlan';
 import { contextKeys } from '../../ids';
 import type { Services } from '../services';
@@ -19,7 +20,7 @@ export interface ComparedDocument {
 /** An object in a tab that can be restored from a backup in a backup folder. */
 export interface RestorableObject extends ComparedDocument {
   entry: ClusterEntry;
-  backup: BackupFile;
+  backup: StoredBackup;
   path: string;
   selector: ItemSelector;
 }
@@ -77,8 +78,8 @@ export function undoableChanges({ store }: Services): BackupChanges | undefined 
   const choices = path === undefined ? {} : { only: [path] };
   return {
     entry: from.entry,
-    from: from.backup.manifest.id,
-    to: to.backup.manifest.id,
+    from: from.backup.id,
+    to: to.backup.id,
     choices,
     path,
   };

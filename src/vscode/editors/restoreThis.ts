@@ -42,7 +42,7 @@ async function pickObjects(
       description: description(one),
       objects: [one],
     }));
-  const groupOf = ({ backup, kind }: RestorableObject) => `${backup.manifest.id} ${kind ?? ''}`;
+  const groupOf = ({ backup, kind }: RestorableObject) => `${backup.id} ${kind ?? ''}`;
   const groups = [...new Set(all.map(groupOf))].flatMap((group) => {
     const objects = all.filter((one) => groupOf(one) === group);
     const [first] = objects;

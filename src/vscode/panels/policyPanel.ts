@@ -1,12 +1,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as vscode from 'vscode';
+import { factsOfBackup } from '../../core/backups/backup';
+import { backupFolderErrorOf, backupsInFolder } from '../../app/clusterEntry';
 import type { NamedBackup, PolicyRequest } from '../../app/messages/policyMessages';
 import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
 import { planPolicy } from '../../core/policy/policyPlan';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { commands, settings } from '../../ids';
@@ -138,12 +139,12 @@ export class PolicyPanel extends FormPanel {
   /** Returns undefined if the backups can't be read. Never asks for a secret. */
   async #loadBackups(): Promise<NamedBackup[] | undefined> {
     const { store, client, secrets, log } = this.services;
-    const { config, backups, backupFolderError } = this.entry;
+    const { config } = this.entry;
     if (!prunesOnPlatform(this.entry)) {
-      if (backupFolderError !== undefined) return undefined;
-      return backups.map((one) => ({
-        ...toPolicyBackup(one),
-        ...defined({ label: one.manifest.label }),
+      if (backupFolderErrorOf(this.entry) !== undefined) return undefined;
+      return backupsInFolder(this.entry).map((one) => ({
+        ...factsOfBackup(one),
+        ...defined({ label: one.files[0].manifest.label }),
       }));
     }
     try {

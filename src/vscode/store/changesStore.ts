@@ -1,6 +1,8 @@
 import type * as vscode from 'vscode';
+import { isCompleteBackup, isUsable } from '../../core/retention/guards';
+import type { StoredBackup } from '../../core/backups/backup';
 import type { OperationsClient } from '../../app/workers/operationsClient';
-import type { Differences, BackupFile } from '../../core/model';
+import type { Differences } from '../../core/model';
 import { toErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
@@ -12,7 +14,7 @@ const MAX_BACKUP_BYTES = 32_000_000;
 const MAX_CACHED = 1_000;
 const STORAGE_KEY = 'changes';
 
-type Pair = readonly [after: BackupFile, before: BackupFile];
+type Pair = readonly [after: StoredBackup, before: StoredBackup];
 
 /**
  * The differences between each backup and the one before it, for the tree. They are computed in a separate process when
@@ -35,8 +37,8 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 
   /** Returns undefined if the backup has not been compared. */
-  of(entry: ClusterEntry, { manifest: { id } }: BackupFile): Differences | undefined {
-    const pair = comparablePairs(entry).find(([after]) => after.manifest.id === id);
+  of(entry: ClusterEntry, { id }: StoredBackup): Differences | undefined {
+    const pair = comparablePairs(entry).find(([after]) => after.id === id);
     return pair && this.#cache[pairKey(pair)];
   }
 
@@ -73,7 +75,7 @@ export class ChangesStore extends Observable<ClusterEntry> {
           backupFolder: entry.config.backupFolder,
           cluster: entry.config.name,
           maxBytes: MAX_BACKUP_BYTES,
-          ids: backups.map(({ manifest }) => manifest.id),
+          ids: backups.map(({ id }) => id),
           decryption: await this.decryptionOf(entry),
         },
         { own: true, signal },
@@ -95,18 +97,15 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 }
 
-/** Pairs each of the newest backups with the one before it. Partial and incomplete backups are left out. */
+/** Pairs each of the newest backups with the one before it. Only complete backups in the backup folder are compared. */
 function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
   if (definition.capabilities.inside === undefined) return [];
   const comparable = backups
     .slice(0, MAX_COMPARED_BACKUPS + 1)
-    .filter(
-      ({ state, manifest }) =>
-        state === 'present' && manifest.scope === undefined && manifest.incomplete === undefined,
-    );
-  return comparable.slice(1).map((before, at) => [comparable[at] as BackupFile, before]);
+    .filter((one) => isUsable(one) && isCompleteBackup(one) && !one.copyOnly && !one.undated);
+  return comparable.slice(1).map((before, at) => [comparable[at] as StoredBackup, before]);
 }
 
 function pairKey([after, before]: Pair): string {
-  return `${before.manifest.id}-${after.manifest.id}`;
+  return `${before.id}-${after.id}`;
 }

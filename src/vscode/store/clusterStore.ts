@@ -1,29 +1,33 @@
 import * as vscode from 'vscode';
-import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { isStored } from '../../core/backups/backup';
 import { userFolders } from '../../app/environment/userFolders';
 import type { UserFolders } from '../../app/environment/userFolders';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model';
+import type { ClusterConfig } from '../../core/config/parse';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
-import { createClusterEntry, isSameCluster } from '../../app/clusterEntry';
-import type { ClusterEntry } from '../../app/clusterEntry';
+import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../app/clusterEntry';
+import type { ClusterEntry, ListedBackup } from '../../app/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
+import { LocationListings } from './locationListings';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../backupFolder/watch';
 
-export type { ClusterEntry } from '../../app/clusterEntry';
+export type { ClusterEntry, ListedBackup } from '../../app/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
 const loadDependencies = () => import('./lazyDependencies');
 
 /** How long a change in a backup folder waits for a running operation to end. */
 const OPERATION_END_MS = 2_000;
+
+/** Other processes change the locations too, so a health check lists them again after this time. */
+const MAX_COPIES_AGE_MS = 15 * 60_000;
 
 export type StoreState = 'loading' | 'empty' | 'untrusted' | 'ready';
 
@@ -52,7 +56,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #queuedReload: Promise<void> | undefined;
   #listings = 0;
   #operations = 0;
-  /** The number of the listing that each entry's backups came from. */
+  readonly #locations: LocationListings;
+  #sequence = 0;
+  /** The sequence number of the listing that each entry's backups came from. */
   readonly #listedBy = new WeakMap<ClusterEntry, number>();
 
   /** The watchers of the configuration files, created on the first load. */
@@ -66,11 +72,13 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   ) {
     super();
     this.folders = userFolders(env);
+    this.#locations = new LocationListings(client, (cluster) => this.#onLocationResponse(cluster));
     const reload = () => void this.reload();
     this.subscriptions.push(
       { dispose: () => this.#closeBackupFolders([]) },
       { dispose: () => void this.#watchers?.dispose() },
       this.#checked,
+      this.onDidCheck(({ config }) => this.#locations.refresh(config, MAX_COPIES_AGE_MS)),
       vscode.workspace.onDidGrantWorkspaceTrust(reload),
       vscode.workspace.onDidChangeWorkspaceFolders(reload),
       secrets.onDidChange(() => void this.refreshHealth()),
@@ -162,65 +170,72 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Lists the backups of every backup folder again. */
+  /** Lists the backups of every cluster again. Resolves when the backup folders are listed; the locations follow. */
   async refreshBackups(): Promise<void> {
+    await this.#listAll();
+    void this.refreshCopies();
+  }
+
+  /** Lists the locations of one cluster or all. */
+  async refreshCopies(only?: ClusterEntry): Promise<void> {
+    const targets = only === undefined ? this.#entries : [only];
+    await Promise.all(targets.map(({ config }) => this.#locations.refresh(config)));
+  }
+
+  /** @returns the entries whose newest restorable backup may be a copy */
+  async #listAll(): Promise<ClusterEntry[]> {
     await Promise.all(
       [...this.#backupFolders.values()].map(({ watcher }) => watcher.beforeListing()),
     );
-    const listing = ++this.#listings;
+    this.#listings += 1;
     const entries = this.#entries;
-    await Promise.all(entries.map((entry) => this.#list(entry, listing)));
+    const needsCopies = await Promise.all(entries.map((entry) => this.#list(entry)));
     // The configuration was reloaded meanwhile, and its new entries may have outdated lists.
-    if (entries !== this.#entries) return this.refreshBackups();
+    if (entries !== this.#entries) return this.#listAll();
     // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
-    for (const entry of this.#entries) this.changed.fire(entry);
-  }
-
-  /** @param listing a sequence number, so that a slow listing does not overwrite a newer one */
-  async #list(entry: ClusterEntry, listing: number): Promise<void> {
-    const isNewest = (): boolean => {
-      if ((this.#listedBy.get(entry) ?? 0) > listing) return false;
-      this.#listedBy.set(entry, listing);
-      return true;
-    };
-    try {
-      const backupFolder = await this.backupFolderOf(entry);
-      const backups = await backupFolder.list(entry.config.name);
-      if (!isNewest()) return;
-      entry.backups = backups;
-      const folder = join(backupFolder.location, entry.config.name);
-      entry.backupFolderProblems = backupFolder
-        .problems()
-        .filter(({ path }) => dirname(path) === folder)
-        .map(({ error }) => toErrorInfo(error));
-      entry.listed = true;
-      delete entry.backupFolderError;
-      delete entry.copiesAt;
-      if (backups.length > 0) return;
-    } catch (error) {
-      if (!isNewest()) return;
-      entry.backupFolderError = toErrorInfo(error);
-    }
-    // In the background: a location may take long to answer.
-    void this.#useCopies(entry, listing);
+    for (const entry of entries) this.changed.fire(entry);
+    return entries.filter((_, at) => needsCopies[at]);
   }
 
   /**
-   * Shows the copies of a cluster whose backup folder can't be read, or is empty: it may have been lost with its disk.
+   * Lists the backup folder, and adds what the locations responded last.
+   *
+   * @returns whether the newest restorable backup may be a copy
    */
-  async #useCopies(entry: ClusterEntry, listing: number): Promise<void> {
-    const { name, policy } = entry.config;
-    const locations = policy?.copies?.map(({ to }) => to) ?? [];
-    if (locations.length === 0) return;
-    try {
-      const copies = await this.client.call('firstCopies', { cluster: name, locations });
-      if (copies === undefined || copies.backups.length === 0) return;
-      if (this.#listedBy.get(entry) !== listing) return;
-      entry.backups = copies.backups;
-      entry.copiesAt = copies.at;
+  async #list(entry: ClusterEntry): Promise<boolean> {
+    const { config } = entry;
+    const sequence = ++this.#sequence;
+    const { backupsOfCluster } = await loadDependencies();
+    const copies = { areNeeded: false, areAwaited: false };
+    const context = {
+      signal: new AbortController().signal,
+      clock: { now: () => new Date() },
+      log: this.log,
+    };
+    const list = await backupsOfCluster(config, 'always', context, {
+      backupFolder: await this.backupFolderOf(entry),
+      listLocation: (at, { isNeeded }) => {
+        copies.areNeeded = isNeeded;
+        copies.areAwaited = isNeeded && !this.#locations.haveResponded(config);
+        return this.#locations.last(config, at);
+      },
+    });
+    // A slow listing must not overwrite a newer one.
+    if (sequence > (this.#listedBy.get(entry) ?? 0)) {
+      this.#listedBy.set(entry, sequence);
+      const backups = list.backups.filter(isStored);
+      Object.assign(entry, list, { backups, listed: true, awaitsCopies: copies.areAwaited });
+    }
+    return copies.areNeeded;
+  }
+
+  async #onLocationResponse(cluster: Pick<ClusterConfig, 'name' | 'backupFolder'>): Promise<void> {
+    const entries = this.#entries.filter(
+      ({ config }) => config.name === cluster.name && config.backupFolder === cluster.backupFolder,
+    );
+    for (const entry of entries) {
+      await this.#list(entry);
       this.changed.fire(entry);
-    } catch (error) {
-      this.log.warn(`Copies of ${name}: ${toErrorInfo(error).message}`);
     }
   }
 
@@ -278,23 +293,30 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Returns a backup and its cluster by the backup's ID. */
-  entryOfBackup(id: string): { entry: ClusterEntry; backup: BackupFile } {
+  /** Returns a backup and its cluster, by any ID that the backup has had. */
+  findBackup(id: string): ListedBackup | undefined {
     for (const entry of this.#entries) {
-      const backup = entry.backups.find((b) => b.manifest.id === id);
+      const backup = entry.backups.find(({ ids }) => ids.includes(id));
       if (backup !== undefined) return { entry, backup };
     }
+    return undefined;
+  }
+
+  /** Like `findBackup`. @throws `core.unknownBackup` */
+  entryOfBackup(id: string): ListedBackup {
+    const found = this.findBackup(id);
+    if (found !== undefined) return found;
     throw coreErrors.unknownBackup({ message: `There is no backup ${id} any more.` });
   }
 
   async #onBackupFolderChanged(isUnlisted: boolean): Promise<void> {
-    const hasFailed = this.#entries.some(
-      ({ backupFolderError }) => backupFolderError !== undefined,
-    );
+    const hasFailed = this.#entries.some(backupFolderErrorOf);
     const listings = this.#listings;
     // Most likely the operation made this change, and is about to list the backup folder.
     if (this.#operations > 0) await delay(OPERATION_END_MS);
-    if ((isUnlisted || hasFailed) && listings === this.#listings) await this.refreshBackups();
+    if ((isUnlisted || hasFailed) && listings === this.#listings) {
+      for (const entry of await this.#listAll()) void this.refreshCopies(entry);
+    }
     // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);
     this.timer = setTimeout(() => void this.#cleanUpBackupFolders(), 3_000);
@@ -318,7 +340,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
         });
         for (const path of adopted) log.info(`Imported ${path}.`);
         for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
-        if (adopted.length > 0) await this.refreshBackups();
+        if (adopted.length > 0) await this.#listAll();
       } catch (error) {
         log.warn(`Cleaning up ${backupFolder}: ${toErrorInfo(error).message}`);
       }

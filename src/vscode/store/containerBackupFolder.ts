@@ -1,6 +1,7 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
+import { backupsInFolder } from '../../app/clusterEntry';
 import { isDeletedWithContainer } from '../../app/environment/container';
 import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { editConfig } from '../../core/config/edit';
@@ -93,12 +94,13 @@ async function folderPicks(
 /** Creates the backup folder, and moves the cluster's existing backups into it. */
 async function createFolderAndMoveBackups(
   { log }: Pick<Services, 'log'>,
-  { config, backups }: ClusterEntry,
+  entry: ClusterEntry,
   folder: string,
 ): Promise<void> {
+  const { config } = entry;
   await mkdir(folder, { recursive: true, mode: 0o700 });
   if (folder.endsWith(PROJECT_BACKUP_FOLDER)) await writeFile(join(folder, '.gitignore'), '*\n');
-  if (backups.length === 0) return;
+  if (backupsInFolder(entry).length === 0) return;
   const { moveBackups, openBackupFolder, backupFolderOptions } = await import('./lazyDependencies');
   await withStatusBarProgress(`Moving backups of ${config.name}`, () =>
     moveBackups(

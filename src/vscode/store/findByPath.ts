@@ -1,22 +1,18 @@
 import { basename } from 'node:path';
-import type { BackupFile } from '../../core/model';
 import { isInside, samePath } from '../../core/util/paths';
-import type { ClusterEntry, ClusterStore } from './clusterStore';
+import type { ClusterEntry, ClusterStore, ListedBackup } from './clusterStore';
 
 const normalizeName = (name: string): string => name.normalize().toLowerCase();
 
 type Entries = Pick<ClusterStore, 'entries'>;
 
-/** Returns the backup with this path, and its cluster. */
-export function findBackupByPath(
-  { entries }: Entries,
-  path: string,
-): { entry: ClusterEntry; backup: BackupFile } | undefined {
+/** Returns the backup that has a file with this path, and its cluster. */
+export function findBackupByPath({ entries }: Entries, path: string): ListedBackup | undefined {
   // Compare names first: comparing paths is slower.
   const name = normalizeName(basename(path));
   for (const entry of entries) {
-    const backup = entry.backups.find(
-      (one) => normalizeName(one.manifest.file) === name && samePath(one.path, path),
+    const backup = entry.backups.find(({ files }) =>
+      files.some((one) => normalizeName(one.manifest.file) === name && samePath(one.path, path)),
     );
     if (backup !== undefined) return { entry, backup };
   }

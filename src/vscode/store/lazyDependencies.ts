@@ -6,3 +6,4 @@ export { moveBackups } from '../../app/moveBackups';
 export { resolveCluster } from '../../app/config/resolvedCluster';
 export { backupFolderOptions } from '../../app/backupFolderOptions';
 export { openBackupFolder } from '../../backupFolder/backupFolder';
+export { backupsOfCluster } from '../../app/clusterBackups';

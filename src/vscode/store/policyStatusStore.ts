@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
+import { backupFolderErrorOf, backupsInFolder } from '../../app/clusterEntry';
 import type { Activity } from '../../core/operations/activity';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { policyStatusOf } from '../../core/policy/policyStatus';
@@ -102,7 +102,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   #computeStatus(entry: ClusterEntry): CachedStatus | undefined {
     const { policy, backupFolder, name } = entry.config;
     const isHosted = prunesOnPlatform(entry);
-    const isListed = entry.listed === true && entry.backupFolderError === undefined;
+    const isListed = entry.listed && backupFolderErrorOf(entry) === undefined;
     const source = isHosted ? this.hosted.of(entry) : isListed ? entry.backups : undefined;
     if (source === undefined) return undefined;
     const now = new Date();
@@ -113,7 +113,7 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const inputs = [source, policy, minute, run?.id, running, runsInEditor];
     let cached = this.#cache.get(entry);
     if (cached?.inputs.every((input, at) => input === inputs[at]) !== true) {
-      const backups = isHosted ? (this.hosted.of(entry) ?? []) : entry.backups.map(toPolicyBackup);
+      const backups = isHosted ? (this.hosted.of(entry) ?? []) : backupsInFolder(entry);
       const last = toLastRun(run, running, backups);
       const key = policyKey({ backupFolder, name });
       const standing = policyStatusOf(policy, key, backups, now, last);

@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
-import type { BackupFile, Differences } from '../../core/model';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
+import type { StoredBackup } from '../../core/backups/backup';
+import type { Differences } from '../../core/model';
+import { isVerified } from '../../core/retention/guards';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import { applicableEntries } from '../../core/sheet';
@@ -20,24 +21,43 @@ import { timeText } from '../ui/text';
 import { contextValue } from './nodes';
 import type { BackupNode } from './nodes';
 
-export const backupName = ({ manifest }: BackupFile): string =>
-  backupDisplayName(manifest, timeText);
+export const backupName = ({ files }: StoredBackup): string =>
+  backupDisplayName(files[0].manifest, timeText);
+
+/** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
+export function hasFile({ files, copies }: StoredBackup): boolean {
+  return copies !== undefined || files.some(({ state }) => state === 'present');
+}
 
 /**
  * Returns the texts that the tree and quick picks share. A problem comes before the name, because a narrow view cuts
  * off the end.
  */
-export function backupRow(backup: BackupFile, now: Date, context?: BackupContext) {
-  const sheet = backupSheet(backup, { ...context, time: timeText });
+export function backupRow(backup: StoredBackup, now: Date, context?: BackupContext) {
+  const [file] = backup.files;
+  const sheet = backupSheet(file, { ...context, time: timeText });
   const { title, verdict } = sheet;
   const problem = ['bad', 'warning'].includes(verdict.tone) && verdict.title.toLowerCase();
-  const time = timeText(backup.manifest.created);
+  const time = timeText(new Date(backup.created).toISOString());
   // Safety backups share their names, so a narrow view must show their time of day.
-  const isSafety = backup.manifest.origin.kind === 'safety';
-  const name = isSafety ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
+  const name = backup.safety ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
   const label = problem ? `${verdict.title}: ${name}` : name;
-  const facts = rowFacts(sheet, now);
-  return { sheet, problem, label, facts, time: title === time ? undefined : time };
+  const words = [
+    backup.copyOnly && 'only a copy',
+    problem !== false &&
+      !isVerified(backup) &&
+      backup.intactCopy !== undefined &&
+      !backup.copyOnly &&
+      'intact copy',
+  ];
+  const facts = rowFacts({ ...sheet, words }, now);
+  return {
+    sheet,
+    problem,
+    label,
+    facts,
+    time: title === time || backup.undated ? undefined : time,
+  };
 }
 
 /**
@@ -51,19 +71,22 @@ export function backupItem(
   changes?: Differences,
 ): vscode.TreeItem {
   const { backup, entry } = node;
-  const { id, encryption, copies = [], pin = false } = backup.manifest;
+  const {
+    id,
+    pinned: pin,
+    files: [file],
+  } = backup;
+  const isInFolder = backup.copyOnly === undefined;
   const { verify } = entry.config.policy ?? {};
-  const overdue =
-    verify !== undefined && isVerificationOverdue(verify, toPolicyBackup(backup), now);
+  const overdue = isInFolder && verify !== undefined && isVerificationOverdue(verify, backup, now);
   const policy = { ...decision, checkOverdue: overdue };
   const { sheet, problem, facts, label, time } = backupRow(backup, now, { policy, changes });
   if (time !== undefined) facts.push(time);
-  const state = backupState(backup);
+  const state = backupState(file);
   const verified = state === 'verified';
-  const encrypted = encryption.kind !== 'none';
-  const present = backup.state === 'present';
-  // A copy replaces a file that is gone.
-  const isReadable = present || copies.length > 0;
+  const encrypted = file.manifest.encryption.kind !== 'none';
+  const present = isInFolder && file.state === 'present';
+  const isReadable = hasFile(backup);
   const restores = restoresFromBackupFolder(entry.definition);
   const title = `${backupFolderLabels(entry.definition)?.title ?? 'Backup'} ${sheet.title}`;
   const spellOut = (fact: string) =>
@@ -79,7 +102,8 @@ export function backupItem(
   // The last icon that applies is the most important.
   let { tone, icon } = sheet.verdict;
   if (verified && encrypted) icon = 'lock';
-  if (pin && !problem) icon = 'pinned';
+  if (!isInFolder && !problem) icon = 'cloud';
+  if (pin && isInFolder && !problem) icon = 'pinned';
   if (overdue && !problem) [tone, icon] = ['warning', 'history'];
 
   const item = new vscode.TreeItem(label);
@@ -93,17 +117,18 @@ export function backupItem(
     verified,
     incomplete: state === 'incomplete',
     damaged: state === 'damaged',
-    backupFolder: true,
+    backupFolder: isInFolder,
+    copy: !isInFolder,
     present,
-    removable: true,
+    removable: isInFolder,
     inside: isReadable && entry.definition.capabilities.inside !== undefined,
     restorable: isReadable && restores,
     rehearsable: isReadable && entry.definition.loadRehearsal !== undefined,
-    pinned: restores && pin,
-    unpinned: restores && !pin,
+    pinned: isInFolder && restores && pin,
+    unpinned: isInFolder && restores && !pin,
     overdue,
   });
-  const command = present ? commands.openBackup : commands.showState;
+  const command = present || !isInFolder ? commands.openBackup : commands.showState;
   item.command = { command, title: 'Open', arguments: [node] };
   return item;
 }

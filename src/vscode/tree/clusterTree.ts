@@ -6,7 +6,6 @@ import {
   backupCountText,
   isBackupCountUnknown,
   restoresFromBackupFolder,
-  backupFolderErrorLabel,
   backupFolderLabels,
 } from '../../sheets/backupFolder';
 import { ageText } from '../../text/figures';
@@ -68,7 +67,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       );
     }
     if (node.kind === 'backup') {
-      const decision = policyStatus.decisionOf(node.entry, node.backup.manifest.id);
+      const decision = policyStatus.decisionOf(node.entry, node.backup.id);
       return backupItem(node, now, decision, this.changes?.of(node.entry, node.backup));
     }
     const { kind, id, menu = kind, command, children } = node;
@@ -103,7 +102,7 @@ export class ClusterTree extends Observable<Node | undefined> {
 
   /** Returns the row of a backup to reveal, or undefined if it is on a page of older backups. */
   backupNode(entry: ClusterEntry, id: string): Node | undefined {
-    const backup = entry.backups.slice(0, PAGE_SIZE).find(({ manifest }) => manifest.id === id);
+    const backup = entry.backups.slice(0, PAGE_SIZE).find(({ ids }) => ids.includes(id));
     return backup && { kind: 'backup', entry, backup };
   }
 
@@ -156,10 +155,10 @@ function backupFolderNode(entry: ClusterEntry, title: string, backups: () => Nod
     entry,
     menu: contextValue('backups', { restores: restoresFromBackupFolder(entry.definition) }),
     sheet(now) {
-      const newest = entry.backups[0]?.manifest.created;
+      const newest = entry.backups.find(({ undated }) => !undated)?.created;
       const backupFolderLabels = [
         backupCountText(entry),
-        newest && `newest ${ageText(newest, now)}`,
+        newest !== undefined && `newest ${ageText(newest, now)}`,
       ];
       return {
         title,
@@ -173,7 +172,7 @@ function backupFolderNode(entry: ClusterEntry, title: string, backups: () => Nod
 }
 
 function hasEmptyBackupFolder(entry: ClusterEntry): boolean {
-  return entry.listed === true && entry.backups.length === 0 && !isBackupCountUnknown(entry);
+  return entry.listed && entry.backups.length === 0 && !isBackupCountUnknown(entry);
 }
 
 /** The row in place of the backups. A click makes the first one. */
@@ -185,10 +184,8 @@ function emptyNode(entry: ClusterEntry): SheetNode {
 }
 
 function emptyText(entry: ClusterEntry): string {
-  const { definition, backupFolderError } = entry;
-  if (backupFolderError !== undefined)
-    return `Unknown: ${backupFolderErrorLabel(backupFolderError)}`;
-  if (isBackupCountUnknown(entry)) return 'Unknown: manifests not readable';
-  if (entry.listed !== true) return 'Loading…';
+  const { definition, listed, awaitsCopies } = entry;
+  if (!listed || awaitsCopies) return 'Loading…';
+  if (isBackupCountUnknown(entry)) return 'Not known whether there are backups';
   return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;
 }

@@ -1,14 +1,14 @@
 import * as vscode from 'vscode';
+import type { ClusterArgument } from '../commands/choose';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { ErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model';
 import { applicableEntries, noticeText } from '../../core/sheet';
 import { commands } from '../../ids';
 import { backupSheet } from '../../sheets/backup';
 import { isCredentialError } from '../../sheets/cluster';
 import { TRY_AGAIN } from '../commands/runCommand';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
+import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from './nodes';
 
@@ -28,13 +28,14 @@ const BUTTON_COMMANDS: Readonly<Record<string, string>> = {
 /** Handles a click on a red row: asks for a missing secret, or shows the whole message with buttons for what to do. */
 export async function explainProblem(
   services: Services,
-  { entry, error, backup }: Pick<SheetNode, 'entry' | 'error' | 'backup'>,
+  { entry, error, backup }: ClusterArgument & Pick<SheetNode, 'error'>,
 ): Promise<void> {
   if (entry === undefined) return;
   if (error?.code === 'config.secretMissing' && (await askMissingSecrets(services, entry))) return;
   // Not awaited, because a notification stays until it is closed.
   if (error !== undefined) void showError(services, entry, error);
-  else if (backup !== undefined) void showMissingBackup(services, entry, backup);
+  else if (backup !== undefined)
+    void showMissingBackup(services, services.store.entryOfBackup(backup.id));
 }
 
 function storedSecretNeeds({ config, definition }: ClusterEntry) {
@@ -76,22 +77,21 @@ async function showError(services: Services, entry: ClusterEntry, error: ErrorIn
 async function recheck({ store, contents, hosted }: Services, entry: ClusterEntry) {
   const failed = [contents, hosted].filter((list) => list.of(entry).error !== undefined);
   await Promise.all([
+    store.refreshCopies(entry),
     store.refreshBackups(),
     store.refreshHealth(entry),
     ...failed.map((list) => list.refresh(entry)),
   ]);
-  const { health, backupFolderError, backupFolderProblems } =
-    store.entries.find(({ key }) => key === entry.key) ?? entry;
+  const { health, unknown } = store.entries.find(({ key }) => key === entry.key) ?? entry;
   return applicableEntries([
     health.state === 'unreachable' && health.error,
-    backupFolderError,
-    ...backupFolderProblems,
+    ...unknown.map(({ error }) => error),
     ...failed.map((list) => list.of(entry).error),
   ]);
 }
 
-async function showMissingBackup({ ui }: Services, entry: ClusterEntry, backup: BackupFile) {
-  const text = noticeText(backupSheet(backup).verdict);
+async function showMissingBackup({ ui }: Services, { entry, backup }: ListedBackup) {
+  const text = noticeText(backupSheet(backup.files[0]).verdict);
   await runButton(await ui.warn(text, BACK_UP, DELETE), { entry, backup });
 }
 

@@ -1,7 +1,9 @@
+import { takenAtOf } from '../../core/policy/policyBackup';
+import type { StoredBackup } from '../../core/backups/backup';
 import type { ConfigProblem } from '../../core/config/parse';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
-import type { BackupFile, ContentsItem, HostedBackup } from '../../core/model';
+import type { ContentsItem, HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { RowSheet } from '../../sheets/row';
@@ -19,7 +21,7 @@ export interface ClusterNode {
 export interface BackupNode {
   kind: 'backup';
   entry: ClusterEntry;
-  backup: BackupFile;
+  backup: StoredBackup;
 }
 
 /** A part of a configuration file that can't be used. */
@@ -39,7 +41,7 @@ export interface SheetNode extends Partial<ProblemNode> {
   item?: ContentsItem;
   hosted?: HostedBackup;
   /** The backup that the row's command applies to. */
-  backup?: BackupFile;
+  backup?: StoredBackup;
   error?: ErrorInfo;
   sheet: (now: Date) => RowSheet;
   /** The context value that menus match. Defaults to the kind. */
@@ -92,7 +94,8 @@ export function paginate(parent: string, nodes: (BackupNode | SheetNode)[], plur
   for (let from = PAGE_SIZE; from < nodes.length; from += PAGE_SIZE) {
     const page = nodes.slice(from, from + PAGE_SIZE);
     const days = [page.at(-1), page[0]].flatMap((node) => {
-      const time = node?.kind === 'backup' ? node.backup.manifest.created : node?.hosted?.created;
+      const time =
+        node?.kind === 'backup' ? takenAtOf(node.backup.files[0].manifest) : node?.hosted?.created;
       return time === undefined ? [] : localTimeText(time).slice(0, 10);
     });
     const title = `${plural} ${from + 1} to ${from + page.length}`;

@@ -1,3 +1,4 @@
+import type { UnknownPart } from '../../core/backups/backupList';
 import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/sheet';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
@@ -53,26 +54,23 @@ export function configProblemNodes({
 
 /** Returns the warnings and errors that are shown above a cluster's objects and backups. */
 export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState): SheetNode[] {
-  const { health, backupFolderError, copiesAt } = entry;
+  const { health } = entry;
   const warning = (text: string) => noteNode(entry.key, 'warning', text);
   const isIdle = lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
   const error = health.state === 'unreachable' ? health.error : undefined;
   return applicableEntries([
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
-    backupFolderError &&
-      errorNode(
-        entry,
-        backupFolderErrorLabel(backupFolderError).replace('backup', 'Backup'),
-        backupFolderError,
-      ),
-    copiesAt !== undefined && warning(`Using the copies at ${locationText(copiesAt)}`),
-    ...entry.backupFolderProblems.map((problem) =>
-      errorNode(entry, 'Manifest not readable', problem),
-    ),
+    ...entry.unknown.map((part) => errorNode(entry, unknownPartTitle(part), part.error)),
     ...remedyNodes(entry, lines),
     ...clusterWarnings(entry).map(warning),
   ]);
+}
+
+function unknownPartTitle({ what, where, error }: UnknownPart): string {
+  if (what === 'backupFolder') return capitalised(backupFolderErrorLabel(error));
+  if (what === 'location') return `Copies not known: ${locationText(where)}`;
+  return what === 'copy' ? 'Manifest of a copy not readable' : 'Manifest not readable';
 }
 
 function connectionErrorTitle({ definition }: ClusterEntry, code: string): string {
@@ -87,7 +85,7 @@ function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): 
     const remedy = REMEDIES[code];
     if (remedy === undefined || rows.has(remedy.command) || !needsRow(entry, code)) continue;
     const { command, hint, title = capitalised(label) } = remedy;
-    const backup = entry.backups.find(({ manifest }) => manifest.id === id);
+    const backup = entry.backups.find((one) => one.id === id);
     rows.set(command, {
       kind: 'warning',
       id: `remedy:${entry.key}:${code}`,

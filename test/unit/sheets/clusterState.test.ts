@@ -8,7 +8,8 @@ import type { ClusterState, ClusterStateInput } from '../../../src/sheets/cluste
 const AT = new Date('2026-05-03T10:00:00Z');
 const problem = toErrorInfo(coreErrors.unexpected({ message: 'The disk said no.' }));
 
-const well: ClusterStateInput = { health: { state: 'unknown' }, backupFolderProblems: [] };
+const well: ClusterStateInput = { health: { state: 'unknown' }, unknown: [] };
+const unread = (what: 'manifest' | 'backupFolder') => ({ what, where: '/backups', error: problem });
 
 function answered(status: Partial<ClusterStatus>): ClusterStateInput['health'] {
   const whole: ClusterStatus = { health: 'healthy', servers: [], warnings: [], ...status };
@@ -60,7 +61,10 @@ describe('The state of a cluster', () => {
   });
 
   it('is bad if its backup folder cannot be read', () => {
-    const { severity, lines } = clusterState({ ...well, backupFolderError: problem }, undefined);
+    const { severity, lines } = clusterState(
+      { ...well, unknown: [unread('backupFolder')] },
+      undefined,
+    );
     assert.equal(severity, 'bad');
     const { message: text, next } = problem;
     assert.deepEqual(lines, [
@@ -69,14 +73,17 @@ describe('The state of a cluster', () => {
   });
 
   it('warns once about unreadable manifests', () => {
-    const state = clusterState({ ...well, backupFolderProblems: [problem, problem] }, standing([]));
+    const state = clusterState(
+      { ...well, unknown: [unread('manifest'), unread('manifest')] },
+      standing([]),
+    );
     assert.deepEqual(wordsOf(state), ['warning', ['manifest not readable']]);
     assert.equal(state.lines[0]?.text, problem.message);
-    const unread = clusterState(
-      { ...well, backupFolderProblems: [problem] },
+    const hidden = clusterState(
+      { ...well, unknown: [unread('manifest')] },
       standing([line('noBackup')]),
     );
-    assert.deepEqual(wordsOf(unread), ['warning', ['manifest not readable']]);
+    assert.deepEqual(wordsOf(hidden), ['warning', ['manifest not readable']]);
   });
 
   it('warns about an unreachable cluster, and distinguishes a missing secret', () => {
@@ -124,8 +131,7 @@ describe('The state of a cluster', () => {
     const state = clusterState(
       {
         health: { state: 'unreachable', error: problem, at: AT },
-        backupFolderError: problem,
-        backupFolderProblems: [problem],
+        unknown: [unread('backupFolder'), unread('manifest')],
       },
       standing([line('checkOverdue', 'warning'), line('missed')]),
     );

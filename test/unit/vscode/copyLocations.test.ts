@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { BackupFile } from '../../../src/core/model';
+import type { StoredBackup } from '../../../src/core/backups/backup';
 import { systemById } from '../../../src/systems/registry';
 import { copiedText, copyTargets } from '../../../src/vscode/copyLocations';
 
@@ -9,7 +9,7 @@ describe('the editor’s message about copies', () => {
   const entry = (system: string, count: number, mode?: string) => {
     const definition = systemById(system);
     assert.ok(definition);
-    const backups = Array.from({ length: count }, () => ({}) as BackupFile);
+    const backups = Array.from({ length: count }, () => ({}) as StoredBackup);
     const policy = { copies, ...(mode === undefined ? {} : { mode }) };
     const config = { name: 'prod', system, policy } as never;
     return { definition, config, backups };

@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { backupFolderErrorOf } from '../../../app/clusterEntry';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../../core/model';
 import { isHostedMode } from '../../../core/policy/hostedPolicy';
 import { commands } from '../../../ids';
@@ -84,7 +85,7 @@ function notifyBackupDone(
   const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
   void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
     if (answer === OPEN) {
-      await vscode.commands.executeCommand(commands.openBackup, { entry, backup });
+      await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
     } else if (answer !== undefined) await companion?.start();
   });
 }
@@ -114,8 +115,9 @@ function notifyHostedBackupDone(
  */
 export async function confirmNewBackupFolder(
   { ui }: { ui: Pick<Ui, 'confirm'> },
-  { backupFolderError }: ClusterEntry,
+  entry: ClusterEntry,
 ): Promise<true | undefined> {
+  const backupFolderError = backupFolderErrorOf(entry);
   if (backupFolderError?.code !== 'vault.notMounted') return undefined;
   const isConfirmed = await ui.confirm({
     message: backupFolderError.message,

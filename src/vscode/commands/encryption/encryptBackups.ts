@@ -104,8 +104,8 @@ async function askEncryption(
   const encryption = { passphrase: { secret } };
   const need = passphraseNeedOf({ ...entry, config: { ...entry.config, encryption } });
   // The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid.
-  const hasEncrypted = entry.backups.some(
-    ({ manifest }) => manifest.encryption.kind === 'passphrase',
+  const hasEncrypted = entry.backups.some(({ files }) =>
+    files.some(({ manifest }) => manifest.encryption.kind === 'passphrase'),
   );
   const passphrase =
     need && hasEncrypted

@@ -23,7 +23,7 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   if (entry === undefined) return;
   const { name: cluster, policy } = entry.config;
   if (entry.backups.length === 0) {
-    if (entry.backupFolderError !== undefined) throw fromErrorInfo(entry.backupFolderError);
+    if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
     throw editorErrors.noBackups({
       message: `Cluster "${cluster}" has no backups in its backup folder.`,
       next: 'Back up the cluster first.',
@@ -71,17 +71,17 @@ export async function closeAtTime(services: Services, argument: unknown): Promis
 /** Shows while the user types which backup a time selects. */
 async function askForTime(
   { ui }: Services,
-  { config, backups, backupFolderProblems }: ClusterEntry,
+  { config, backups, unknown }: ClusterEntry,
   zone: string,
 ): Promise<BackupAtTime<BackupFile> | undefined> {
-  const candidates = backups.map(backupFolderCandidate);
+  const candidates = backups.map(({ files }) => backupFolderCandidate(files[0]));
   const choose = (text: string): BackupAtTime<BackupFile> | TimeProblem => {
     const parsed = parsePastTime(text, zone, new Date());
     if ('problem' in parsed) return parsed;
     const at = { cluster: config.name, time: parsed.time, zone };
     const choice = chooseBackupAtTime(candidates, at);
     if ('problem' in choice) return choice;
-    const unread = backupFolderProblems[0] && `Not searched: ${backupFolderProblems[0].message}`;
+    const unread = unknown[0] && `Not searched: ${unknown[0].error.message}`;
     const parts = [choice.message, choice.warning, parsed.warning, unread];
     return { ...choice, message: parts.filter((part) => part !== undefined).join(' ') };
   };

@@ -138,7 +138,7 @@ export async function openSearchResult(
     await openObjectOfBackup(services, found, action.path, cluster.decryption);
     return undefined;
   }
-  const entered = await askUntilOpened(services, cluster, found.backup);
+  const entered = await askUntilOpened(services, cluster, found.backup.files[0]);
   if (entered === undefined) return undefined;
   const decryption = withEarlierSecrets(entered, cluster.decryption);
   const clusters = results.clusters.map((one) => (one === cluster ? { ...one, decryption } : one));

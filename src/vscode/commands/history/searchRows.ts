@@ -165,7 +165,7 @@ function notSearchedRow(
   const title = `${name}: ${notSearchedText(part)}`;
   const names = notSearchedNames(part);
   if ('error' in part) {
-    const backupId = part.backups.at(-1) ?? cluster?.entry.backups[0]?.manifest.id;
+    const backupId = part.backups.at(-1) ?? cluster?.entry.backups[0]?.id;
     const action = part.reason === 'locked' &&
       cluster &&
       backupId !== undefined && { cluster, backupId };

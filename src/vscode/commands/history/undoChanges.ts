@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { backupSourceOf } from '../../../app/clusterEntry';
-import type { BackupFile } from '../../../core/model';
+import type { StoredBackup } from '../../../core/backups/backup';
 import { selectExactly } from '../../../core/operations/undo/selection';
 import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets } from '../../../core/ports';
@@ -11,7 +11,7 @@ import { UndoPanel } from '../../panels/undoPanel';
 import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
-import { backupName } from '../../tree/backupItem';
+import { backupName, hasFile } from '../../tree/backupItem';
 import { chooseBackup, chooseCluster } from '../choose';
 import { runOperation } from '../runOperation';
 
@@ -38,21 +38,21 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
   );
   if (entry === undefined) return undefined;
   // Newest first.
-  const backups = entry.backups.filter(({ state }) => state === 'present');
+  const backups = entry.backups.filter(hasFile);
   if (backups.length < 2) {
     throw editorErrors.noItems({
       message: `An undo needs a backup from before the changes and one from after them, but "${entry.config.name}" has ${backups.length === 0 ? 'no backups' : 'only one backup'}.`,
       next: 'If the changes were made after the last backup, back up the cluster now. Then run this command again.',
     });
   }
-  const pick = async (when: string, offered: BackupFile[]) => {
+  const pick = async (when: string, offered: StoredBackup[]) => {
     const among = { entry: { ...entry, backups: offered } };
     return (await chooseBackup(services, among, `Select a backup from ${when} the changes`))
       ?.backup;
   };
   const from = await pick('before', backups.slice(1));
   const to = from && (await pick('after', backups.slice(0, backups.indexOf(from))));
-  return to && { entry, from: from.manifest.id, to: to.manifest.id, choices: {} };
+  return to && { entry, from: from.id, to: to.id, choices: {} };
 }
 
 /** Returns undefined if a backup is encrypted and the user cancels. */

@@ -43,7 +43,7 @@ describe('The folder of a cluster at a time', function () {
       // Without the passphrase in the configuration, the folder has to ask for it.
       await configure(services, { clusters: { past } });
       await until('the backup', () => entry().backups[0]);
-      root = clusterFolderUri(entry().backups[0]?.manifest.id ?? '', 'past');
+      root = clusterFolderUri(entry().backups[0]?.id ?? '', 'past');
     } finally {
       await consul.stop();
     }
@@ -90,7 +90,9 @@ describe('The folder of a cluster at a time', function () {
   });
 
   it('is not opened if that would stop a running activity', async () => {
-    const ui = (services.ui = scriptedUi({ inputs: [entry().backups[0]?.manifest.created] }));
+    const ui = (services.ui = scriptedUi({
+      inputs: [entry().backups[0]?.files[0].manifest.created],
+    }));
     const running = services.activities.track('running', new AbortController());
     await vscode.commands.executeCommand(commands.openAtTime, { entry: entry() });
     running.dispose();

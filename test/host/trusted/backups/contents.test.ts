@@ -69,7 +69,7 @@ describe('Browsing a backup', function () {
   const withDocument = async (
     run: (document: BackupDocument) => Promise<unknown>,
   ): Promise<void> => {
-    const path = entry().backups.at(-1)?.path ?? '';
+    const path = entry().backups.at(-1)?.files[0].path ?? '';
     const document = new BackupDocument(vscode.Uri.file(path), services, 'consul');
     await document.read();
     try {
@@ -212,7 +212,7 @@ describe('Browsing a backup', function () {
     assert.ok(newer && older);
     const rows = [older, newer].map((backup) => ({ entry: entry(), backup }));
     await vscode.commands.executeCommand(commands.compareBackup, rows[0], rows);
-    const texts = [older, newer].map(async ({ path: file }) => {
+    const texts = [older, newer].map(async ({ files: [{ path: file }] }) => {
       const uri = definitionUri(path, { of: 'object', path, form: 'text', file });
       return (await vscode.workspace.openTextDocument(uri)).getText();
     });
@@ -287,7 +287,7 @@ describe('Browsing a backup', function () {
   it('offers another cluster if the backup’s own does not respond', async () => {
     const spare = { system: 'consul', address: consul.address, backupFolder: './vault' };
     const prod = { ...spare, address: `http://127.0.0.1:${await freePort()}` };
-    const path = argument().backup?.path ?? '';
+    const path = argument().backup?.files[0].path ?? '';
     await configure(services, { clusters: { prod, spare } });
     await until('the backups', () => entry().backups.length > 0);
     services.ui = scriptedUi({ presses: ['Choose Another Cluster…'], picks: ['spare'] });

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { backupsOf } from '../../../../src/core/backups/backup';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { removeFolder } from '../../../programs/folders';
@@ -45,7 +46,7 @@ describe('The backup commands in the editor', function () {
     await vscode.commands.executeCommand(commands.createBackup, { entry });
     await until(
       'the copy',
-      () => services.store.entries[0]?.backups[0]?.manifest.copies?.length === 1,
+      () => services.store.entries[0]?.backups[0]?.files[0].manifest.copies?.length === 1,
     );
     const names = await readdir(join(elsewhere(), 'prod'));
     assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
@@ -57,7 +58,7 @@ describe('The backup commands in the editor', function () {
     try {
       await services.store.refreshBackups();
       const entry = () => services.store.entries[0];
-      await until('the copies', () => entry()?.copiesAt === elsewhere());
+      await until('the copies', () => entry()?.backups[0]?.files[0].location === elsewhere());
       assert.equal(entry()?.backups.length, 1);
       const ui = scriptedUi({});
       services.ui = ui;
@@ -69,7 +70,7 @@ describe('The backup commands in the editor', function () {
       await rename(`${backupFolder}-gone`, backupFolder);
       await services.store.refreshBackups();
     }
-    assert.equal(services.store.entries[0]?.copiesAt, undefined);
+    assert.equal(services.store.entries[0]?.backups[0]?.copyOnly, undefined);
   });
 
   it('rehearse the newest backup of a cluster, or a selected backup', async () => {
@@ -87,7 +88,9 @@ describe('The backup commands in the editor', function () {
       const source = {
         kind: 'backup',
         backupFolder: entry.config.backupFolder,
-        id: newest.manifest.id,
+        id: newest.id,
+        cluster: 'prod',
+        locations: [elsewhere()],
       };
       for (const [argument, picks] of [
         [{ entry }, []],
@@ -116,7 +119,8 @@ describe('The backup commands in the editor', function () {
     handlePlanRequest('prod', { type: 'close' });
     await until('the copy', () =>
       services.store.entries[0]?.backups.some(
-        ({ manifest }) => manifest.origin.kind === 'safety' && manifest.copies?.length === 1,
+        ({ files: [{ manifest }] }) =>
+          manifest.origin.kind === 'safety' && manifest.copies?.length === 1,
       ),
     );
   });
@@ -139,15 +143,18 @@ describe('The backup commands in the editor', function () {
       assert.ok(tooltip instanceof vscode.MarkdownString);
       return `${String(description)} ${tooltip.value}`;
     };
-    const backups = [1, 2].map((day) => {
-      const drill = {
-        at: `2026-01-0${day}T00:00:00Z`,
-        by: '',
-        result: 'ok' as const,
-        seconds: day * 60,
-      };
-      return { ...backup, manifest: { ...backup.manifest, drill } };
-    });
+    const backups = [1, 2]
+      .map((day) => {
+        const drill = {
+          at: `2026-01-0${day}T00:00:00Z`,
+          by: '',
+          result: 'ok' as const,
+          seconds: day * 60,
+        };
+        const [file] = backup.files;
+        return backupsOf([{ ...file, manifest: { ...file.manifest, drill } }]);
+      })
+      .flat();
     assert.match(shown(entry), /Rehearsal.*none yet/);
     assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
     const definition = { ...entry.definition };

@@ -3,6 +3,7 @@ import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as vscode from 'vscode';
+import { backupsOf } from '../../../../src/core/backups/backup';
 import { commands } from '../../../../src/ids';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
@@ -73,7 +74,7 @@ describe('Clusters in the editor', function () {
     assert.ok(cluster);
     await vscode.commands.executeCommand(commands.createBackup, { entry: cluster });
     assert.match(ui.told.join(), /Backed up/);
-    const manifest = services.store.entries[0]?.backups[0]?.manifest;
+    const manifest = services.store.entries[0]?.backups[0]?.files[0].manifest;
     assert.ok(manifest);
     return manifest;
   };
@@ -186,7 +187,7 @@ describe('Clusters in the editor', function () {
     services.ui = { ...ui, error: correctAtSecondFailure };
     await vscode.commands.executeCommand(commands.createBackup);
     await until('the result', () => failures > 2 || ui.told.join().includes('Backed up'));
-    const made = services.store.entries[0]?.backups[0]?.manifest;
+    const made = services.store.entries[0]?.backups[0]?.files[0].manifest;
     assert.deepEqual([failures, made?.label, made?.mode], [2, 'before upgrade', 'stale']);
   });
 
@@ -273,7 +274,7 @@ describe('Clusters in the editor', function () {
     assert.ok(backup);
     assert.deepEqual(others, []);
     const opened: { data: unknown } = await openpgp.decrypt({
-      message: await openpgp.readMessage({ binaryMessage: await readFile(backup.path) }),
+      message: await openpgp.readMessage({ binaryMessage: await readFile(backup.files[0].path) }),
       decryptionKeys: await openpgp.readPrivateKey({ armoredKey: keys.privateKey }),
       format: 'binary',
     });
@@ -333,10 +334,12 @@ describe('Clusters in the editor', function () {
     await configure(services, { clusters: { prod: entry() } });
     const { label: _, ...made } = await backUp('any');
     const manifest = { ...made, origin: { kind: 'safety' } } as Manifest;
-    const { label } = backupRow({ manifest, path: made.file, state: 'present' }, new Date());
-    assert.match(label, /^Before a restore, \d\d:\d\d:\d\d$/);
-    const ofUndo = { manifest: { ...manifest, label: 'before-undo' }, path: made.file };
-    assert.match(backupRow({ ...ofUndo, state: 'present' }, new Date()).label, /^before-undo, \d/);
+    const labelOf = (one: Manifest) =>
+      backupsOf([{ manifest: one, path: made.file, state: 'present' }])
+        .map((backup) => backupRow(backup, new Date()).label)
+        .join();
+    assert.match(labelOf(manifest), /^Before a restore, \d\d:\d\d:\d\d$/);
+    assert.match(labelOf({ ...manifest, label: 'before-undo' }), /^before-undo, \d/);
   });
 
   it('get their health even if the configuration is reloaded during the request', async () => {
@@ -381,7 +384,7 @@ describe('Clusters in the editor', function () {
     const node = () => {
       const [cluster] = services.store.entries;
       assert.ok(cluster);
-      return { entry: cluster, backup: cluster.backups.find((b) => b.manifest.id === manifest.id) };
+      return { entry: cluster, backup: cluster.backups.find((b) => b.id === manifest.id) };
     };
 
     let ui = scriptedUi({});
@@ -391,7 +394,7 @@ describe('Clusters in the editor', function () {
 
     services.ui = scriptedUi({ inputs: ['renamed'] });
     await vscode.commands.executeCommand(commands.labelBackup, node());
-    assert.equal(node().backup?.manifest.label, 'renamed');
+    assert.equal(node().backup?.files[0].manifest.label, 'renamed');
 
     // A dry run ends after the plan, without questions or changes.
     await consul.request('PUT', '/v1/kv/late', { body: 'x' });
@@ -447,11 +450,11 @@ describe('Clusters in the editor', function () {
     const folder = join(backupFolder(), 'prod');
     await copyFile(join(folder, manifest.file), join(folder, 'dropped.snap'));
     const dropped = () =>
-      services.store.entries[0]?.backups.find((b) => b.manifest.file === 'dropped.snap');
+      services.store.entries[0]?.backups.find((b) => b.files[0].manifest.file === 'dropped.snap');
     await until('the dropped file is adopted', () => dropped() !== undefined);
-    assert.equal(dropped()?.manifest.verification?.result, 'ok');
+    assert.equal(dropped()?.files[0].manifest.verification?.result, 'ok');
     await rm(join(folder, 'dropped.snap'));
-    await until('its absence is seen', () => dropped()?.state === 'missing');
+    await until('its absence is seen', () => dropped()?.files[0].state === 'missing');
   });
 
   describe('whose backup folder responds slowly', () => {
@@ -492,7 +495,7 @@ describe('Clusters in the editor', function () {
 
     const lay = () =>
       writeSampleBackup(backupFolder(), 'prod', { created: new Date(), check: 'ok' });
-    const shown = () => services.store.entries[0]?.backups.map(({ manifest }) => manifest.id);
+    const shown = () => services.store.entries[0]?.backups.map(({ id }) => id);
 
     it('keep the newest listing when an older listing arrives late', async () => {
       await delayListings(1);
@@ -567,8 +570,8 @@ describe('Clusters in the editor', function () {
     const backups = services.store.entries[0]?.backups ?? [];
     assert.equal(backups.length, 2, ui.told.join());
     for (const backup of backups) {
-      assert.match(backup.path, /\.snap\.gpg$/);
-      const bytes = await readFile(backup.path);
+      assert.match(backup.files[0].path, /\.snap\.gpg$/);
+      const bytes = await readFile(backup.files[0].path);
       assert.notEqual(bytes[0], 0x1f, 'gzip stands on disk in clear');
     }
     const told = scriptedUi({});

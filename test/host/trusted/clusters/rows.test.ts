@@ -52,8 +52,8 @@ describe('Rows of the Clusters view', () => {
     await vscode.commands.executeCommand(commands.deleteBackup, older, [older, oldest]);
     assert.deepEqual(ui.asked, ['Delete 2 backups?']);
     assert.deepEqual(
-      rows().map(({ backup }) => backup.manifest.id),
-      [newest?.backup.manifest.id],
+      rows().map(({ backup }) => backup.id),
+      [newest?.backup.id],
     );
   });
 
@@ -108,7 +108,7 @@ describe('Rows of the Clusters view', () => {
       /from a friend\.snap is now in the backup folder .*prod.* is damaged/,
     );
     assert.deepEqual(
-      rows().map(({ backup }) => backup.manifest.file),
+      rows().map(({ backup }) => backup.files[0].manifest.file),
       ['from a friend.snap'],
     );
     ui = scriptedUi({});

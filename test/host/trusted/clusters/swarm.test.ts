@@ -92,7 +92,7 @@ describe('A swarm in the editor', function () {
     services.ui = ui;
     await vscode.commands.executeCommand(commands.backUpItem, await item('stacks', 'shop'));
     assert.match(ui.told.join(), /Backed up stack shop of prod: .*verified/);
-    const path = entry().backups[0]?.path;
+    const path = entry().backups[0]?.files[0].path;
     assert.ok(path);
     return path;
   };
@@ -175,7 +175,9 @@ describe('A swarm in the editor', function () {
   it('is backed up one stack at a time, and the backup opens in its own editor', async () => {
     const path = await backUpStack();
     assert.match(path, /\.swarm\.tar$/);
-    assert.deepEqual(entry().backups[0]?.manifest.scope?.only, [{ kind: 'stack', name: 'shop' }]);
+    assert.deepEqual(entry().backups[0]?.files[0].manifest.scope?.only, [
+      { kind: 'stack', name: 'shop' },
+    ]);
     await vscode.commands.executeCommand(commands.openBackup, {
       entry: entry(),
       backup: entry().backups[0],
@@ -189,13 +191,13 @@ describe('A swarm in the editor', function () {
     const ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [['Definitions']] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
-    assert.deepEqual(entry().backups[0]?.manifest.scope?.parts, ['definitions']);
+    assert.deepEqual(entry().backups[0]?.files[0].manifest.scope?.parts, ['definitions']);
     assert.match(ui.told.join(), /Backed up prod/);
     assert.match(ui.told.join(), /value of 1 secret/, 'what is not in it is told at once');
 
     services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
-    assert.equal(entry().backups[0]?.manifest.scope?.parts, undefined);
+    assert.equal(entry().backups[0]?.files[0].manifest.scope?.parts, undefined);
   });
 
   it('undoes the changes to a service and its config from a comparison', async () => {
@@ -237,7 +239,7 @@ describe('A swarm in the editor', function () {
     const ui = scriptedUi({ picks: ['Back Up Now'], inputs: [passphrase, passphrase] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.backUpItem, await item('volumes', 'shop_data'));
-    const path = entry().backups[0]?.path ?? '';
+    const path = entry().backups[0]?.files[0].path ?? '';
     assert.match(path, /\.swarm\.tar\.gpg$/, ui.told.join());
     const document = new BackupDocument(vscode.Uri.file(path), services, 'swarm');
     await document.read();

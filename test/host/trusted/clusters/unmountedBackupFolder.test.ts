@@ -36,7 +36,10 @@ describe('An empty backup folder that had backups before', () => {
     await configure(services, {
       clusters: { prod: { system: 'consul', address, backupFolder: './vault' } },
     });
-    await until('it is missed', () => services.store.entries[0]?.backupFolderError !== undefined);
+    await until(
+      'it is missed',
+      () => services.store.entries[0]?.unknown[0]?.what === 'backupFolder',
+    );
   });
   after(async () => {
     tree.dispose();

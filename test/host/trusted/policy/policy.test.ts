@@ -42,7 +42,7 @@ describe('A policy in the editor', () => {
   const text = () => services.statusBar.item.text;
   const tooltip = (item: { tooltip?: unknown }) => (item.tooltip as vscode.MarkdownString).value;
   const row = (id: string) => {
-    const backup = entry().backups.find((b) => b.manifest.id === id);
+    const backup = entry().backups.find((b) => b.id === id);
     assert.ok(backup);
     return { kind: 'backup', entry: entry(), backup } as const;
   };
@@ -152,12 +152,12 @@ describe('A policy in the editor', () => {
       services.ui = ui;
       await vscode.commands.executeCommand(commands.unpinBackup, row(old.id));
       assert.match(ui.told.join(), /no longer pinned\. .*polic/);
-      await until('it is no more', () => row(old.id).backup.manifest.pin === undefined);
+      await until('it is no more', () => row(old.id).backup.files[0].manifest.pin === undefined);
     });
   });
 
   describe('Prune…', () => {
-    const ids = () => entry().backups.map(({ manifest }) => manifest.id);
+    const ids = () => entry().backups.map(({ id }) => id);
 
     it('shows the backups to delete with reasons, and deletes only those after a confirmation', async () => {
       const [a, b, c] = [

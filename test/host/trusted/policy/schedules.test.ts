@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
-import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import { settings } from '../../../../src/ids';
 import { startConsul } from '../../../programs/consul/server';
@@ -37,11 +36,9 @@ describe('Schedules that the editor runs itself', function () {
     ...fields,
   });
   const made = () =>
-    (services.store.entries[0]?.backups ?? []).filter(
-      ({ manifest }) => manifest.origin.kind === 'schedule',
-    );
+    (services.store.entries[0]?.backups ?? []).filter(({ scheduled }) => scheduled);
   const missedTwo = () => {
-    const due = backupDueOf({ schedules: EACH }, '', made().map(toPolicyBackup), new Date());
+    const due = backupDueOf({ schedules: EACH }, '', made(), new Date());
     return due?.missedSince !== undefined && due.since > due.missedSince;
   };
 
@@ -64,15 +61,11 @@ describe('Schedules that the editor runs itself', function () {
 
     await turn(true);
     await until('backups are made', () => made().length >= 2, LONG);
-    const ids = new Set(made().map(({ manifest }) => manifest.id));
+    const ids = new Set(made().map(({ id }) => id));
     // The policy deletes the older backups automatically.
-    await until(
-      'later ones take their place',
-      () => !made().some((b) => ids.has(b.manifest.id)),
-      LONG,
-    );
+    await until('later ones take their place', () => !made().some((b) => ids.has(b.id)), LONG);
     assert.ok(made().length <= 3, String(made().length));
-    assert.ok(made().every(({ manifest }) => manifest.origin.schedule === '3s'));
+    assert.ok(made().every(({ files: [{ manifest }] }) => manifest.origin.schedule === '3s'));
     const activities = await services.activityLog.list();
     const scheduled = activities.filter((a) => a.cluster === 'timed' && a.scheduled === true);
     assert.ok(scheduled.some(({ kind }) => kind === 'backup'));
@@ -109,6 +102,6 @@ describe('Schedules that the editor runs itself', function () {
     const asked = ui.told.filter((text) => text.includes('[Enter Secret…]'));
     assert.equal(asked.length, 1, ui.told.join('\n'));
     assert.match(asked.join(), /Schedules of locked can't run: The passphrase/);
-    assert.equal(made()[0]?.manifest.encryption.kind, 'passphrase');
+    assert.equal(made()[0]?.files[0].manifest.encryption.kind, 'passphrase');
   });
 });

@@ -1,0 +1,83 @@
+import type { ClusterEntry } from '../../app/clusterEntry';
+import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { BackupSources } from '../../core/backups/backupList';
+import { fromErrorInfo, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+
+type Cluster = Pick<ClusterEntry['config'], 'name' | 'backupFolder' | 'policy'>;
+type Copies = Awaited<ReturnType<BackupSources['listLocation']>>;
+
+interface Listing {
+  /** Undefined until the location has responded once. */
+  last?: { copies: Copies } | { error: ErrorInfo };
+  /** When the last request ended, in milliseconds since 1970. */
+  ended?: number;
+  running?: Promise<void> | undefined;
+  /** The request that starts after the running one. All callers in the meantime share it. */
+  queued?: Promise<void> | undefined;
+}
+
+/** The last response of each location for copies. Requests run in the background, in the operations process. */
+export class LocationListings {
+  readonly #listings = new Map<string, Listing>();
+
+  /** @param onResponse called after each request, whatever its result */
+  constructor(
+    private readonly client: Pick<OperationsClient, 'call'>,
+    private readonly onResponse: (cluster: Cluster) => Promise<void>,
+  ) {}
+
+  /** Returns at once what a location responded last: no copies if it has not responded yet. */
+  last(cluster: Cluster, at: string): Promise<Copies> {
+    const { last = { copies: { files: [], problems: [] } } } = this.#listingOf(cluster, at);
+    return 'error' in last
+      ? Promise.reject(fromErrorInfo(last.error))
+      : Promise.resolve(last.copies);
+  }
+
+  haveResponded(cluster: Cluster): boolean {
+    return locationsOf(cluster).every((at) => this.#listingOf(cluster, at).last !== undefined);
+  }
+
+  /** Lists a cluster's locations again, except those that have responded within `maxAgeMs`. Never rejects. */
+  async refresh(cluster: Cluster, maxAgeMs = 0): Promise<void> {
+    await Promise.all(
+      locationsOf(cluster).map(async (at) => {
+        const listing = this.#listingOf(cluster, at);
+        if (Math.abs(Date.now() - (listing.ended ?? 0)) < maxAgeMs) return;
+        const start = () => {
+          listing.queued = undefined;
+          listing.running = this.#request(cluster, at, listing);
+          return listing.running;
+        };
+        if (listing.running === undefined) await (listing.queued ?? start());
+        // The location may have changed since the running request began.
+        else if (maxAgeMs === 0) await (listing.queued ??= listing.running.then(start));
+      }),
+    );
+  }
+
+  async #request(cluster: Cluster, at: string, listing: Listing): Promise<void> {
+    const { name, backupFolder } = cluster;
+    try {
+      const copies = await this.client.call('listLocation', { backupFolder, cluster: name, at });
+      listing.last = { copies };
+    } catch (error) {
+      listing.last = { error: toErrorInfo(error) };
+    }
+    listing.ended = Date.now();
+    listing.running = undefined;
+    await this.onResponse(cluster);
+  }
+
+  #listingOf({ backupFolder, name }: Cluster, at: string): Listing {
+    const key = JSON.stringify([backupFolder, name, at]);
+    const listing = this.#listings.get(key) ?? {};
+    this.#listings.set(key, listing);
+    return listing;
+  }
+}
+
+function locationsOf({ policy }: Cluster): string[] {
+  return policy?.copies?.map(({ to }) => to) ?? [];
+}
