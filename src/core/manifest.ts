@@ -17,10 +17,12 @@ export const verificationSchema = z.object({
   /** For `damaged`: the error's code and message. */
   code: z.string().optional(),
   message: maskedText.optional(),
+  /** For `ok`: what that version did not understand in the backup, so that it could not list its objects. */
+  notUnderstood: z.string().optional(),
 });
 
 /** The result and the duration of a restore rehearsal. */
-export const rehearsalSchema = verificationSchema.omit({ of: true }).extend({
+export const rehearsalSchema = verificationSchema.omit({ of: true, notUnderstood: true }).extend({
   seconds: z.number().nonnegative().optional(),
   /** How many objects were restored and compared, by kind. */
   restored: z.record(z.string(), z.number()).optional(),

@@ -1,3 +1,4 @@
+import { notUnderstoodNotice } from '../core/contents/errors';
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
@@ -75,7 +76,10 @@ export function backupSheet(
     title: backupDisplayName(backup.manifest, context.time),
     verdict: { tone, icon, title, text, code: verification?.code },
     facts: backupFacts(backup, context),
-    notices: remarks.map((remark) => ({ tone: 'info', badge: 'Note', title: remark })),
+    notices: [
+      notUnderstoodNotice(verification?.notUnderstood),
+      ...remarks.map((remark): Notice => ({ tone: 'info', badge: 'Note', title: remark })),
+    ],
     sections: [
       storageSection(backup, context),
       { id: 'counts', title: 'Contents', facts: Object.entries(counts) },

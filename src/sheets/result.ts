@@ -1,4 +1,5 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
+import { notUnderstoodNotice } from '../core/contents/errors';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { BackupFile, HostedBackup, Verification } from '../core/model';
 import type { VerifyResult } from '../core/operations/verify/verifySource';
@@ -129,7 +130,8 @@ export function verifyResultSheet(
     const { message: text, next, code } = error;
     return { title: name, verdict: { ...verdict, text, next, code } };
   }
-  const records = (report.stats ?? []).reduce((sum, { count }) => sum + count, 0);
+  const stats = report.notUnderstood === undefined ? report.stats : undefined;
+  const records = (stats ?? []).reduce((sum, { count }) => sum + count, 0);
   const files = report.counts['File'];
   // A format that contains files has objects, not records.
   const countsText =
@@ -138,7 +140,7 @@ export function verifyResultSheet(
       : `${counted(records, 'object')} and ${counted(files, 'file')}`;
   const intact = incomplete ? `The rest of ${name} is intact` : verdict.title;
   const verb = files === undefined && records === 1 ? 'was' : 'were';
-  const read = report.stats === undefined ? 'all data was' : `${countsText} ${verb}`;
+  const read = stats === undefined ? 'all data was' : `${countsText} ${verb}`;
   return {
     title: name,
     verdict: { ...verdict, title: `${intact}: checksums match, and ${read} read.` },
@@ -149,6 +151,7 @@ export function verifyResultSheet(
       ['Contents', contentsSummaryText(report.identity.index, report.counts), { row: true }],
     ],
     notices: [
+      notUnderstoodNotice(report.notUnderstood),
       incomplete && {
         tone: 'warning',
         title: `The backup is incomplete. ${missingObjectsText(incomplete)}`,

@@ -87,7 +87,8 @@ export function createRehearsalOperations({
       const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined) throw fromErrorInfo(error);
       const report = await reader.partial();
-      const backup = await reader.contents();
+      const { notUnderstood } = report;
+      const backup = notUnderstood === undefined ? await reader.contents() : reader.readablePart();
       context.progress({ phase: 'Starting a temporary system' });
       const system = await start?.(
         {
@@ -129,6 +130,10 @@ export function createRehearsalOperations({
               const { changes } = plan;
               if (changes?.some(isActiveChange) !== false)
                 await restore(stored, all, { plan, payloads }, context);
+              if (notUnderstood !== undefined) {
+                notes.push(`The restored objects were not compared. ${notUnderstood}`);
+                return;
+              }
               context.progress({ phase: 'Comparing the result with the backup' });
               const live = await readLiveContents(deps, openTempFile, context);
               const expectedIds = new Set(changes?.filter(existsAfterRestore).map(({ id }) => id));
@@ -315,8 +320,8 @@ async function planAcceptingAll(
   const accept = new Set<string>();
   const first = { safetyBackup: false, choices: initialChoices };
   let plan = await planRestore(stored, deps, first, context);
-  for (let rounds = 0; plan.changes !== undefined && rounds < 3; rounds++) {
-    const { changes, items } = plan;
+  for (let rounds = 0; (plan.changes !== undefined || !plan.possible) && rounds < 3; rounds++) {
+    const { changes = [], items } = plan;
     for (const { id, asks } of changes) {
       if (asks?.given === false || asks?.stored === true) payloads[id] = PLACEHOLDER_SECRET;
     }
@@ -339,6 +344,10 @@ async function planAcceptingAll(
       { safetyBackup: false, choices, payloads, known: plan },
       context,
     );
+  }
+  // If the restore fails, this may be why.
+  for (const { acceptable, title } of plan.changes === undefined ? plan.items : []) {
+    if (acceptable === true) context.log.warn(`${title}. The rehearsal tries it anyway.`);
   }
   return { plan, payloads };
 }

@@ -8,6 +8,7 @@ import type {
   WalkSummary,
 } from '../ports';
 import { asError } from '../util/catchErrors';
+import { notUnderstoodError } from './errors';
 
 /** Passes the bytes of a backup to both readers of its format. Only the checker's failure is thrown. */
 export class CheckedWalk implements SnapshotChecker {
@@ -46,6 +47,7 @@ export class CheckedWalk implements SnapshotChecker {
     const ending = this.endWalk();
     const report = await this.#checker.finish().finally(() => ending);
     this.isIntact = true;
+    if (report.notUnderstood !== undefined) this.failure = notUnderstoodError(report.notUnderstood);
     return report;
   }
 

@@ -40,6 +40,11 @@ export class ContentsReader extends CheckedWalk {
     const { failure } = this;
     const isLimit = isClusterBackupError(failure) && failure.code.startsWith('contents.');
     if (failure !== undefined && (this.isIntact || isLimit)) throw failure;
+    return this.readablePart();
+  }
+
+  /** The objects that were found, which need not be all. Call it after `finish`. */
+  readablePart(): Contents {
     return this.#records.contents(this.summary);
   }
 }

@@ -1,5 +1,6 @@
 import { errorTable } from '../errors';
 import type { ClusterBackupError } from '../errors';
+import type { Notice } from '../sheet';
 
 /** Viewing the contents of a backup or a cluster. */
 export const contentsErrors = errorTable('contents', {
@@ -9,6 +10,11 @@ export const contentsErrors = errorTable('contents', {
   tooLarge: {
     category: 'refused',
     next: 'Extract it by hand. The documentation of the archive format explains how.',
+  },
+  /** The backup is intact, but contains something that this version does not know. The message says what. */
+  notUnderstood: {
+    category: 'refused',
+    next: 'You can still verify the backup, and restore all of it. To see its objects, update Cluster Backup, or restore the backup into a test cluster.',
   },
   /** The index next to the backups was changed by another program. */
   badNotes: {
@@ -21,6 +27,20 @@ export const contentsErrors = errorTable('contents', {
     next: 'Free up space on that disk, or set CLUSTER_BACKUP_HOME to a folder on another disk.',
   },
 });
+
+/** @param reason as in `SnapshotReport.notUnderstood` */
+export function notUnderstoodError(reason: string): ClusterBackupError {
+  return contentsErrors.notUnderstood({
+    message: `The backup is intact, but this version of Cluster Backup can't show or compare its objects. ${reason}`,
+  });
+}
+
+/** The same for a sheet, if there is a reason. */
+export function notUnderstoodNotice(reason: string | undefined): Notice | undefined {
+  if (reason === undefined) return undefined;
+  const { message: title, next } = notUnderstoodError(reason);
+  return { tone: 'info', badge: 'Note', title, next };
+}
 
 /** @param path as the user gave it */
 export function pathNotFoundError(path: string): ClusterBackupError {

@@ -25,6 +25,11 @@ export interface SnapshotReport {
   facts: Record<string, string | number | boolean | string[]>;
   /** Plain, unencrypted bytes that were read. */
   contentBytes: number;
+  /**
+   * What this version does not understand in the snapshot, as a sentence. That is no damage, but its objects can't be
+   * listed, and `counts` is empty.
+   */
+  notUnderstood?: string;
 }
 
 /**
@@ -33,7 +38,7 @@ export interface SnapshotReport {
  */
 export interface SnapshotChecker {
   push(chunk: Uint8Array): Promise<void>;
-  /** Resolves only if the snapshot is intact: the archive is complete, checksums match, and every record is decoded. */
+  /** Resolves only if the snapshot is intact: the archive is complete, and its checksums match. */
   finish(): Promise<SnapshotReport>;
   /** What could be read so far; for a damaged file. */
   partial(): SnapshotReport | Promise<SnapshotReport>;

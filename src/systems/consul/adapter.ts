@@ -59,10 +59,12 @@ class ConsulAdapter implements WholeAdapter, ItemisedAdapter {
     return toInventory(await countClusterObjects(client, status, signal), status.index);
   };
 
-  readonly planRestore: WholeAdapter['planRestore'] = async ({ content }, context) => {
+  readonly planRestore: WholeAdapter['planRestore'] = async (request, context) => {
+    const { content, manifest, choices } = request;
     const target = await readTargetState(await this.#defaultClient(), content, context);
     this.#servicesWithoutAgent = servicesWithoutAgent(content, target.live);
-    const items = restorePlanItems(content, target);
+    const madeBy = manifest?.system.version;
+    const items = restorePlanItems(content, target, { madeBy, accept: choices.accept });
     return { items, asksForSecret: tokenForCheck(items) };
   };
 

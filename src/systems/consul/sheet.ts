@@ -7,6 +7,7 @@ import type {
   SnapshotReport,
 } from '../../core/ports';
 import type { Notice, Row, Sheet, Table } from '../../core/sheet';
+import { notUnderstoodNotice } from '../../core/contents/errors';
 import { counted, countText } from '../../text/figures';
 import {
   damagedNotice,
@@ -27,16 +28,20 @@ export function describeSnapshot(checker: RecordChecker, read: ReadBackup): Desc
   const found = { report: read.report, meta: checker.meta, keys: checker.keys?.result() };
   const { meta, keys } = found;
   const isSnapshot = read.kind.id === 'consul';
+  const isUnderstood = read.report.notUnderstood === undefined;
   const isOther = read.kind.id in OTHER_FILE_TEXTS;
   const copyHint = isOther ? undefined : COPY_HINT;
   return {
     sheet: sheetOf(read, keys),
-    browsable: isSnapshot,
+    browsable: isSnapshot && isUnderstood,
     notRestorable: isSnapshot ? undefined : 'Only an intact Consul snapshot can be restored.',
     exposes: isOther ? 'what is not encrypted in it.' : 'the keys and the ACL tokens in it.',
     document: keys ? { keys: keysDocument(keys) } : {},
-    // A file may be so damaged that not even its meta.json can be read.
-    vendor: meta ? { text: toInspectPretty(found), json: toInspectJson(found), copyHint } : {},
+    // The totals of a part must not pass for Consul's own output.
+    ...(isUnderstood && {
+      // A file may be so damaged that not even its meta.json can be read.
+      vendor: meta ? { text: toInspectPretty(found), json: toInspectJson(found), copyHint } : {},
+    }),
   };
 }
 
@@ -54,7 +59,10 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
   return {
     title: read.manifest ? `${title} of ${read.manifest.cluster}` : title,
     verdict: verdictNotice(report, read.kind, read.error),
-    notices: [listNotice('warning', 'Notes on this snapshot', remarks)],
+    notices: [
+      notUnderstoodNotice(report.notUnderstood),
+      listNotice('warning', 'Notes on this snapshot', remarks),
+    ],
     figures: [
       figure(counts['KVS'], 'key'),
       figure(counts['Service'], 'service instance'),
@@ -73,7 +81,9 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
       ['Unpacked', identity.size, { as: 'bytes' }],
     ],
     tables: [
-      ...(read.forPage ? sizeTables(report.stats ?? [], keys?.rows) : []),
+      ...(read.forPage && report.notUnderstood === undefined
+        ? sizeTables(report.stats ?? [], keys?.rows)
+        : []),
       serversTable(report),
     ],
   };
@@ -139,6 +149,7 @@ function verdictNotice(
   const decoded = records === 1 ? 'its one record was' : `all ${countText(records)} records were`;
   const checked =
     id === 'consul' ? 'The archive is intact: every checksum matches' : 'It matches its meta.json';
+  if (report.notUnderstood !== undefined) return verifiedNotice(`${checked}.`);
   return verifiedNotice(`${checked}, and ${decoded} decoded.`);
 }
 

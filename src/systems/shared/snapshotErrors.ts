@@ -38,15 +38,15 @@ export const snapshotErrors = errorTable('snapshot', {
     category: 'refused',
     next: 'Do not unpack this file by hand, and find out where it came from.',
   },
-  /** `meta.json` does not have the format that Raft writes. */
+  /** The `meta.json` next to a `state.bin` does not have the format that Raft writes. */
   badMeta: { category: 'refused', next: DAMAGED_ADVICE },
-  /** `SHA256SUMS` is not a list of the two files. */
+  /** `SHA256SUMS` is not a list of the snapshot's files. */
   badSums: { category: 'refused', next: DAMAGED_ADVICE },
   /** A file does not match its checksum. */
   badChecksum: { category: 'refused', next: DAMAGED_ADVICE },
   /** `meta.json` states a size that differs from that of `state.bin`. */
   sizeMismatch: { category: 'refused', next: DAMAGED_ADVICE },
-  /** A record can't be decoded, although the checksums may match. The message says at which byte. */
+  /** A record of a `state.bin` without a checksum can't be decoded. The message says at which byte. */
   badRecord: { category: 'refused', next: DAMAGED_ADVICE },
   /** The snapshot states impossible lengths. */
   tooLarge: {

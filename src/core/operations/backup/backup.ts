@@ -153,7 +153,12 @@ async function writeAndCommit(
       ...(source.notes.length > 0 && { notes: source.notes.map(maskSharePasswords) }),
       ...(source.incomplete?.length && { incomplete: source.incomplete }),
       ...(source.readLive?.length && { readLive: source.readLive }),
-      verification: { at: finished, by: VERSION, result: 'ok' },
+      verification: {
+        at: finished,
+        by: VERSION,
+        result: 'ok',
+        ...defined({ notUnderstood: report.notUnderstood }),
+      },
     });
     await index.save(backup);
     return backup;

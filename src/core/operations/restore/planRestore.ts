@@ -144,7 +144,9 @@ async function readAndCompare(
     content,
     current,
     comparison:
-      systemPlan.changes === undefined ? compareCounts(content, current, deps.definition) : [],
+      systemPlan.changes === undefined && content.notUnderstood === undefined
+        ? compareCounts(content, current, deps.definition)
+        : [],
     items,
     ...defined({
       changes: systemPlan.changes,

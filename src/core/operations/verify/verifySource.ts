@@ -9,6 +9,7 @@ import type {
   SnapshotFormat,
   SnapshotReport,
 } from '../../ports';
+import { defined } from '../../util/defined';
 import { VERSION } from '../../version';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
@@ -78,7 +79,10 @@ export async function verifySource(
     storedSha256: plain.storedSha256(),
     storedBytes: plain.storedBytes(),
   };
-  if (damage === undefined) return { ...base, verification: { at, by: VERSION, result: 'ok' } };
+  if (damage === undefined) {
+    const gap = defined({ notUnderstood: report.notUnderstood });
+    return { ...base, verification: { at, by: VERSION, result: 'ok', ...gap } };
+  }
   const error = toErrorInfo(damage);
   return {
     ...base,

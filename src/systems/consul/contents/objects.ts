@@ -3,7 +3,7 @@ import { textValue } from '../../../core/contents/storedValue';
 import { coreErrors } from '../../../core/errors';
 import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
 import { MASK } from '../../../core/util/redact';
-import { decodeRecord, keyOfPath, keyPath, recordValueText } from './records';
+import { decodeRecord, fieldsOf, keyOfPath, keyPath, recordValueText } from './records';
 import { decodeMsgpack } from './msgpack';
 import type { RecordFields, RecordValue } from './msgpack';
 
@@ -14,7 +14,7 @@ const SECRET_PATH =
 
 /** @param record including the type byte */
 export function keyObject(record: Buffer): WalkedObject {
-  const fields = decodeMsgpack(record, 1).value as RecordFields;
+  const fields = fieldsOf(decodeMsgpack(record, 1).value);
   const path = keyPath(bytesOf(fields['Key']), fields);
   const value = bytesOf(fields['Value']);
   const facts = factsOf(fields, KEY_FACTS);

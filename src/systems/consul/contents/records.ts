@@ -145,7 +145,7 @@ export function scopePrefixOf(record: RecordFields): string {
     .join('');
 }
 
-function fieldsOf(value: RecordValue): RecordFields {
+export function fieldsOf(value: RecordValue): RecordFields {
   const isMap = typeof value === 'object' && value !== null && !Array.isArray(value);
   return isMap && !Buffer.isBuffer(value) ? value : {};
 }

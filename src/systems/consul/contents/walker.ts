@@ -1,3 +1,4 @@
+import { notUnderstoodError } from '../../../core/contents/errors';
 import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
 import { SnapshotReader } from '../snapshot/checker';
 import { KVS } from '../snapshot/recordTypes';
@@ -17,6 +18,7 @@ export function consulWalker(visitor: ObjectVisitor): ObjectWalker {
     push: (chunk) => reader.push(chunk),
     async finish() {
       await reader.finish();
+      if (reader.notUnderstood !== undefined) throw notUnderstoodError(reader.notUnderstood);
       return { exportObject: exportKey };
     },
     destroy: () => reader.destroy(),

@@ -57,6 +57,12 @@ export async function compareRestored(
 ): Promise<RestoreCheck[]> {
   const status = await waitForLeader(client, context);
   assertTokenValid(await readTokenAccess(client, context.signal), client);
+  if (content.notUnderstood !== undefined) {
+    context.log.warn(
+      `The cluster accepted the snapshot and has a leader, but its contents were not compared with the backup. ${content.notUnderstood}`,
+    );
+    return [];
+  }
   context.progress({ phase: 'Counting the contents of the cluster' });
   for (let waited = 0; ; waited += POLL_INTERVAL_MS) {
     const counts = await countClusterObjects(client, status, context.signal);

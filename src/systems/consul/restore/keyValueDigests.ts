@@ -22,8 +22,9 @@ export class KeyValueDigests {
   private readonly digests = new Set<string>();
   private isComplete = false;
 
-  /** Returns undefined if the snapshot is too large or has no keys. */
-  static of({ stats = [], totalSize }: SnapshotReport): KeyValueDigests | undefined {
+  /** Returns undefined if the snapshot is too large, has no keys or is not understood. */
+  static of({ stats = [], totalSize, notUnderstood }: SnapshotReport): KeyValueDigests | undefined {
+    if (notUnderstood !== undefined) return undefined;
     const bytes = stats.find(({ name }) => name === 'KVS')?.sum ?? 0;
     return bytes > 0 && bytes <= MAX_KV_BYTES && totalSize <= MAX_SNAPSHOT_BYTES
       ? new KeyValueDigests()
@@ -63,7 +64,7 @@ export class KeyValueDigests {
         yield chunk;
       }
       await attempt(() => reader.finish());
-      this.isComplete = readable;
+      this.isComplete = readable && reader.notUnderstood === undefined;
     } finally {
       reader.destroy();
     }

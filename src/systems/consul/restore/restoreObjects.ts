@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
+import { notUnderstoodError } from '../../../core/contents/errors';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
@@ -141,6 +142,7 @@ export class ObjectRestore {
     try {
       for await (const chunk of snapshot as AsyncIterable<Uint8Array>) await reader.push(chunk);
       await reader.finish();
+      if (reader.notUnderstood !== undefined) throw notUnderstoodError(reader.notUnderstood);
       return picker.found();
     } finally {
       reader.destroy();

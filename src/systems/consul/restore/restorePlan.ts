@@ -1,14 +1,14 @@
 import type { RestorePlan, RestorePlanItem } from '../../../core/plan';
-import { blocker, info, warning } from '../../../core/planLines';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
 import { snapshotRemarks } from '../snapshot/report';
-import { isEnterpriseType, unsupportedRecordTypes } from '../snapshot/recordTypes';
 import { unlessDenied, type ConsulClient } from '../api/client';
 import { readTokenAccess, type TokenAccess } from '../inventory';
 import { readLiveObjects, conflictItems, type LiveObjects } from './restoreSnapshot';
 import { readSettledStatus, type ConsulStatus } from '../status';
 import { caRootsSchema } from '../api/apiSchemas';
+import { versionItems, type Versions } from './versionItems';
 
 /** The service mesh CA of a running cluster. */
 export interface MeshCa {
@@ -48,17 +48,36 @@ export async function readTargetState(
 export function restorePlanItems(
   content: SnapshotReport,
   { status, token, ca, live }: TargetState,
+  backup: Omit<Versions, 'target'> = {},
 ): RestorePlanItem[] {
-  return [
+  const general = [
     ...healthItems(status),
-    ...recordTypeItems(content, status),
+    ...versionItems(content, { ...backup, target: status.version }),
     ...datacenterItems(content, status),
     ...serverItems(content, status),
+  ];
+  if (content.notUnderstood !== undefined) {
+    return [...general, ...notUnderstoodItems(content.notUnderstood, token)];
+  }
+  return [
+    ...general,
     ...tokenItems(content, token),
     ...meshCaItems(content, ca),
     ...snapshotRemarks(content).map((remark) => ({ severity: 'warning' as const, ...remark })),
     ...conflictItems(content, live),
   ];
+}
+
+/** Replaces the lines that depend on all records of the backup. */
+function notUnderstoodItems(reason: string, { aclEnabled }: TokenAccess): RestorePlanItem[] {
+  return applicableLines(
+    warning(
+      'consul.notUnderstood',
+      "The backup is intact, but this plan can't show what the restore changes",
+      `${reason} Everything is replaced, also the service mesh CA. The contents are not compared afterwards.`,
+    ),
+    aclEnabled && warning(TOKENS_RETURN_CODE, TOKENS_RETURN_TITLE, TOKEN_FOR_CHECK),
+  );
 }
 
 function healthItems(status: ConsulStatus): RestorePlanItem[] {
@@ -82,43 +101,6 @@ function healthItems(status: ConsulStatus): RestorePlanItem[] {
     return [warning(code, title, detail)];
   }
   return [info(code, 'The cluster is stable')];
-}
-
-function recordTypeItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
-  const names = content.stats?.map(({ name }) => name) ?? [];
-  const { version } = status;
-  if (version === undefined) {
-    const title = "The cluster's version is not known";
-    const detail =
-      'The token lacks agent = "read". Consul supports a restore between servers of one version.';
-    return [warning('consul.version', title, detail)];
-  }
-  const unknown = unsupportedRecordTypes(version, names);
-  const enterprise = unknown.filter(isEnterpriseType);
-  const newer = unknown.filter((name) => !isEnterpriseType(name));
-  const items: RestorePlanItem[] = [];
-  if (enterprise.length > 0) {
-    items.push(
-      blocker(
-        'consul.enterprise',
-        'The backup is from Consul Enterprise, the cluster is not',
-        `Consul ${version} does not accept these records: ${enterprise.join(', ')}.`,
-      ),
-    );
-  }
-  if (newer.length > 0) {
-    items.push(
-      blocker(
-        'consul.unknownTypes',
-        `Consul ${version} does not know record types of the backup`,
-        `It would stop at ${newer.join(', ')}. Restore into the Consul version that made the backup.`,
-      ),
-    );
-  }
-  if (items.length > 0) return items;
-  const title = `Consul ${version} can read every record type of the backup`;
-  const detail = 'Consul supports a restore between servers of one version.';
-  return [info('consul.version', title, detail)];
 }
 
 function* datacenterItems(
@@ -192,13 +174,16 @@ function tokenItems(content: SnapshotReport, token: TokenAccess): RestorePlanIte
       TOKENS_RETURN_CODE,
       tokenCount === 0
         ? 'The backup has no ACL tokens. The token in use may stop working'
-        : 'The ACL tokens are replaced by those in the backup. The token in use may stop working',
-      `${detail}To check the restore, you need a token that is in the backup.`,
+        : TOKENS_RETURN_TITLE,
+      detail + TOKEN_FOR_CHECK,
     ),
   ];
 }
 
 const TOKENS_RETURN_CODE = 'consul.tokensReturn';
+const TOKENS_RETURN_TITLE =
+  'The ACL tokens are replaced by those in the backup. The token in use may stop working';
+const TOKEN_FOR_CHECK = 'To check the restore, you need a token that is in the backup.';
 
 /** Asks for a token to check the restore with, if the plan says that the one in use may stop working. */
 export function tokenForCheck(items: readonly RestorePlanItem[]): RestorePlan['asksForSecret'] {

@@ -29,6 +29,11 @@ export class SnapshotReader {
     return this.archive.meta;
   }
 
+  /** As in `SnapshotReport`. Valid after `finish`. */
+  get notUnderstood(): string | undefined {
+    return this.archive.notUnderstood;
+  }
+
   /** The bytes of records read (`walked`), and the bytes of the file consumed (`taken`). */
   get bytes(): { walked: number; taken: number } {
     return { walked: this.archive.walked, taken: this.gunzip.bytesIn };
@@ -61,6 +66,7 @@ export class RaftChecker implements RecordChecker {
   private readonly facts: RecordFacts;
   private readonly reader: SnapshotReader;
   private result: Promise<SnapshotReport> | undefined;
+  private notUnderstood: string | undefined;
 
   /** @param keys adds up the keys */
   constructor(readonly keys?: KeyStats) {
@@ -77,12 +83,15 @@ export class RaftChecker implements RecordChecker {
   }
 
   finish(): Promise<SnapshotReport> {
-    return (this.result ??= this.reader.finish().then(() => this.partial()));
+    return (this.result ??= this.reader.finish().then(() => {
+      this.notUnderstood = this.reader.notUnderstood;
+      return this.partial();
+    }));
   }
 
   partial(): SnapshotReport {
     const { walked, taken } = this.reader.bytes;
-    return buildSnapshotReport(this.meta, this.facts, walked, taken);
+    return buildSnapshotReport(this.meta, this.facts, walked, taken, this.notUnderstood);
   }
 
   destroy(): void {

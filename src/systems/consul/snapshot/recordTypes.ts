@@ -128,25 +128,21 @@ export function isEnterpriseType(name: string): boolean {
   return (recordTypeId(name) ?? 0) >= FIRST_ENTERPRISE_TYPE;
 }
 
-/**
- * Returns the record types that this Consul version can't restore (it stops with "Unrecognized msg type"). Types
- * missing from the table count as unsupported.
- *
- * @param version the target version, e.g. `1.8.7`, or `v1.16.4+ent` for Enterprise
- * @param names the printed names of the record types in the snapshot
- */
-export function unsupportedRecordTypes(version: string, names: Iterable<string>): string[] {
-  const enterprise = /[+-]ent\b/.test(version);
-  return [...names].filter((name) => {
-    const type = byName.get(name);
-    if (type === undefined) return !(enterprise && isEnterpriseType(name));
-    if (type.since !== undefined && compareVersions(version, type.since) < 0) return true;
-    return type.removed !== undefined && compareVersions(version, type.removed) >= 0;
-  });
+/** @param version e.g. `1.8.7`, or `v1.16.4+ent` for Enterprise */
+export function isEnterpriseVersion(version: string): boolean {
+  return /[+-]ent\b/.test(version);
+}
+
+/** Whether this version is known to read a record type. At any other, Consul stops with "Unrecognized msg type". */
+export function readsRecordType(version: string, name: string): boolean {
+  const type = byName.get(name);
+  if (type === undefined) return isEnterpriseVersion(version) && isEnterpriseType(name);
+  if (type.since !== undefined && compareVersions(version, type.since) < 0) return false;
+  return type.removed === undefined || compareVersions(version, type.removed) < 0;
 }
 
 /** Compares major and minor versions only, because patch releases add no record types. */
-function compareVersions(a: string, b: string): number {
+export function compareVersions(a: string, b: string): number {
   const [aMajor = 0, aMinor = 0] = majorAndMinor(a);
   const [bMajor = 0, bMinor = 0] = majorAndMinor(b);
   return aMajor - bMajor || aMinor - bMinor;

@@ -2,18 +2,32 @@ import type { SnapshotReport } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import type { RaftMeta } from './meta';
 import type { RecordFacts } from './recordFacts';
+import { isEnterpriseType } from './recordTypes';
 
 /** A warning about a snapshot that is intact. */
 interface SnapshotRemark {
   /** The code of the corresponding item in the restore plan. */
-  code: 'consul.loginMethods' | 'consul.oldTokens';
+  code: 'consul.loginMethods' | 'consul.oldTokens' | 'consul.unknownRecords';
   title: string;
   detail: string;
 }
 
 /** Returns what a snapshot lacks or what may go wrong with it. Shown for backups, inspections and restores. */
-export function snapshotRemarks({ facts }: Pick<SnapshotReport, 'facts'>): SnapshotRemark[] {
+export function snapshotRemarks({
+  facts,
+  notUnderstood,
+}: Pick<SnapshotReport, 'facts' | 'notUnderstood'>): SnapshotRemark[] {
+  // The facts of a part would be misleading.
+  if (notUnderstood !== undefined) return [];
   const remarks: SnapshotRemark[] = [];
+  const unknown = listFact(facts, 'unknownTypes').filter((name) => !isEnterpriseType(name));
+  if (unknown.length > 0) {
+    remarks.push({
+      code: 'consul.unknownRecords',
+      title: `The snapshot has records that this version of Cluster Backup does not know: ${truncatedListText(unknown)}`,
+      detail: 'They are restored with the snapshot, but are not shown, searched or compared.',
+    });
+  }
   const methods = listFact(facts, 'missingAuthMethods');
   if (methods.length > 0) {
     remarks.push({
@@ -60,6 +74,7 @@ export function buildSnapshotReport(
   facts: RecordFacts,
   walked: number,
   contentBytes: number,
+  notUnderstood: string | undefined,
 ): SnapshotReport {
   return {
     format: 'consul',
@@ -67,7 +82,8 @@ export function buildSnapshotReport(
     servers: meta?.servers ?? [],
     stats: facts.stats(),
     totalSize: walked,
-    counts: facts.totals(),
+    // The counts of a part would look as if objects had been deleted.
+    ...(notUnderstood === undefined ? { counts: facts.totals() } : { counts: {}, notUnderstood }),
     facts: facts.facts(),
     contentBytes,
   };

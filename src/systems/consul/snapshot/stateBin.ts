@@ -3,12 +3,12 @@ import { dirname, join } from 'node:path';
 import type { InspectOptions, SnapshotReport } from '../../../core/ports';
 import { readSmallFile } from '../../../backupFolder/fs/smallFile';
 import { snapshotErrors } from '../../shared/snapshotErrors';
-import { StateReader } from './archive';
 import type { RecordChecker } from './checker';
 import type { KeyStats } from './keyStats';
 import { MAX_META_BYTES, parseMeta, type RaftMeta } from './meta';
 import { RecordFacts } from './recordFacts';
 import { buildSnapshotReport } from './report';
+import { StateReader } from './stateReader';
 
 /**
  * CRC-64 with the reflected ECMA polynomial (CRC-64/XZ), as in Go's hash/crc64. It uses two 32-bit halves, because
@@ -74,7 +74,7 @@ export class StateBinChecker implements RecordChecker {
   private opening: Promise<{ meta: RaftMeta; size: number; state: StateReader }> | undefined;
   private readonly crc = new Crc64();
   private taken = 0;
-  private failure: Error | undefined;
+  private notUnderstood: string | undefined;
 
   constructor(
     private readonly path: string,
@@ -88,25 +88,25 @@ export class StateBinChecker implements RecordChecker {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength);
     this.taken += bytes.length;
     this.crc.update(bytes);
-    try {
-      if (this.failure === undefined) state.push(bytes, 0, bytes.length);
-    } catch (error) {
-      // Reported at the end, because a wrong CRC explains the failure better.
-      this.failure = error as Error;
-    }
+    state.push(bytes, 0, bytes.length);
   }
 
   async finish(): Promise<SnapshotReport> {
     const { meta, size, state } = await this.open();
     this.assertMatches(meta, size);
-    if (this.failure) throw this.failure;
     state.finish();
+    if (state.otherProduct) throw state.otherProduct;
+    // Without a CRC, nothing shows that the bytes are those that Consul wrote.
+    if (state.notUnderstood !== undefined && meta.crc === undefined) {
+      throw snapshotErrors.badRecord({ message: state.notUnderstood });
+    }
+    this.notUnderstood = state.notUnderstood;
     return this.partial();
   }
 
   async partial(): Promise<SnapshotReport> {
     const { meta, state } = await this.open();
-    return buildSnapshotReport(meta, this.facts, state.walked, this.taken);
+    return buildSnapshotReport(meta, this.facts, state.walked, this.taken, this.notUnderstood);
   }
 
   destroy(): void {
@@ -133,7 +133,6 @@ export class StateBinChecker implements RecordChecker {
     if (crc === undefined || crc === this.crc.digest().toString('base64')) return;
     throw snapshotErrors.badChecksum({
       message: 'state.bin does not match the CRC in meta.json.',
-      cause: this.failure,
     });
   }
 }

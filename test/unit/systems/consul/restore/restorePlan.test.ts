@@ -3,6 +3,8 @@ import { compareCounts } from '../../../../../src/systems/consul/restore/checkRe
 import type { TokenAccess } from '../../../../../src/systems/consul/inventory';
 import { restorePlanItems } from '../../../../../src/systems/consul/restore/restorePlan';
 import type { MeshCa } from '../../../../../src/systems/consul/restore/restorePlan';
+import { versionItems } from '../../../../../src/systems/consul/restore/versionItems';
+import type { Versions } from '../../../../../src/systems/consul/restore/versionItems';
 import type { ConsulStatus } from '../../../../../src/systems/consul/status';
 import type { SnapshotReport } from '../../../../../src/core/ports';
 
@@ -43,6 +45,49 @@ const withTypes = (...names: string[]) =>
   report({ stats: names.map((name) => ({ name, count: 1, sum: 1 })) });
 const withFacts = (facts: SnapshotReport['facts']) =>
   report({ facts: { ...report().facts, ...facts } });
+
+describe('the versions in a Consul restore plan', () => {
+  const unread = report({ counts: {}, notUnderstood: 'Record 7 is new.' });
+  const blockers = (content: SnapshotReport, versions: Versions) =>
+    versionItems(content, versions)
+      .filter(({ severity }) => severity === 'blocker')
+      .map(({ code, acceptable }) => acceptable && code);
+
+  for (const [what, content] of [
+    ['an unknown record type', withTypes('KVS', 'Unknown(60)')],
+    ['a snapshot that is not understood', unread],
+  ] as const) {
+    it(`block ${what} only for an older or unknown version, until that is accepted`, () => {
+      assert.deepEqual(blockers(content, { madeBy: '2.4.3', target: '2.4.1' }), []);
+      assert.deepEqual(blockers(content, { madeBy: '2.4.3', target: '2.10.0' }), []);
+      for (const versions of [
+        { madeBy: '2.4.3', target: '2.3.9' },
+        { madeBy: '2.4.3', target: undefined },
+        { target: '2.4.3' },
+      ]) {
+        assert.deepEqual(blockers(content, versions), ['consul.unknownTypes']);
+        assert.deepEqual(blockers(content, { ...versions, accept: ['consul.unknownTypes'] }), []);
+      }
+    });
+  }
+
+  it('trust the version that made the backup more than the table of types', () => {
+    const same = { madeBy: '1.12.0', target: '1.12.0' };
+    assert.deepEqual(blockers(withTypes('ACL', 'Peering', 'Unknown(64)'), same), []);
+    const removed = blockers(withTypes('ACL'), { madeBy: '1.10.0', target: '1.12.0' });
+    assert.deepEqual(removed, ['consul.unknownTypes']);
+    const edition = blockers(withTypes('Unknown(64)'), { ...same, madeBy: '1.12.0+ent' });
+    assert.deepEqual(edition, ['consul.enterprise']);
+  });
+
+  it('claim nothing about tokens or the CA of a snapshot that is not understood', () => {
+    const target = { status: healthy, token: manager, ca, live: {} };
+    assert.deepEqual(
+      restorePlanItems(unread, target, { madeBy: '1.8.7' }).map(({ code }) => code),
+      ['consul.health', 'consul.version', 'consul.notUnderstood', 'consul.tokensReturn'],
+    );
+  });
+});
 
 describe('the Consul part of a restore plan', () => {
   type Given = [SnapshotReport, ConsulStatus, TokenAccess, MeshCa | undefined];

@@ -26,11 +26,6 @@ async function packed(members: readonly TestMember[]): Promise<Buffer> {
   return gzipSync(await tarOf(members));
 }
 
-/** Returns the error code for a snapshot with this state.bin and matching checksums. */
-async function refusalOfState(bytes: Buffer): Promise<string | undefined> {
-  return refusal(await snapOf(bytes));
-}
-
 describe('a damaged snapshot is refused with its own error', () => {
   it('when it is cut anywhere', async () => {
     const whole = await snapOf(state);
@@ -121,14 +116,11 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.equal(await refusal(await packed([])), 'snapshot.missingMember');
   });
 
-  it('when a member is duplicated or unexpected', async () => {
+  it('when a member is duplicated', async () => {
     const members = membersOf(state);
     for (const member of members) {
       assert.equal(await refusal(await packed([...members, member])), 'snapshot.duplicateMember');
     }
-    const extra = { name: 'notes.txt', content: Buffer.from('hello') };
-    assert.equal(await refusal(await packed([...members, extra])), 'snapshot.unexpectedMember');
-    assert.equal(await refusal(await packed([extra, ...members])), 'snapshot.unexpectedMember');
   });
 
   it('when a member’s path leaves the target folder, or it is not a file', async () => {
@@ -198,19 +190,6 @@ describe('a damaged snapshot is refused with its own error', () => {
     );
   });
 
-  it('when meta.json is not what Raft writes', async () => {
-    const bad = ['', '{', '[]', 'null', '"text"', '{"Version":1}', '{"Version":-1}', '\xff\xfe'];
-    const metas: Buffer[] = [
-      ...bad.map((text) => Buffer.from(text, 'latin1')),
-      Buffer.alloc(5000, '['),
-    ];
-    const wrong = { Size: -1 };
-    metas.push(metaJson(metaFor(state, wrong)), metaJson(metaFor(state, { Index: 2n ** 64n })));
-    for (const meta of metas) {
-      assert.equal(await refusal(await packed(membersOf(state, meta))), 'snapshot.badMeta');
-    }
-  });
-
   it('when the size in meta.json is not the actual size', async () => {
     assert.equal(
       await refusal(await snapOf(state, { Size: state.length - 1 })),
@@ -241,48 +220,13 @@ describe('a damaged snapshot is refused with its own error', () => {
     }
   });
 
-  it('when a record is truncated or states an impossible length', async () => {
-    const header = stateBin([]);
-    const bad: Record<string, Buffer> = {
-      'cut in a record': state.subarray(0, -3),
-      'a type byte alone': Buffer.concat([header, Buffer.from([2])]),
-      'a raw of 4 GB': hex(header, '02dbffffffff61'),
-      'a bin of 4 GB': hex(header, '02c6ffffffff61'),
-      'a map of 4 billion': hex(header, '02dfffffffff'),
-      'an array of 4 billion': hex(header, '06ddffffffff01'),
-      'a map one pair too long': hex(header, '0282a14b01'),
-      'an extension of 4 GB': hex(header, '02c9ffffffff01'),
-      'a cut float': hex(header, '02cb00'),
-      'the byte that is never used': hex(header, '02c1'),
-      'a nesting of 100,000': Buffer.concat([
-        header,
-        Buffer.from([2]),
-        Buffer.alloc(1e5, 0x91),
-        Buffer.from([1]),
-      ]),
-      'a key record without key': Buffer.concat([header, Buffer.from([2]), encode({ Value: 'x' })]),
-      'a key record that is none': Buffer.concat([header, Buffer.alloc(1e6, 2)]),
-      'a million zeros': Buffer.concat([header, Buffer.alloc(1e6)]),
-      'no header': state.subarray(12),
-      'nothing at all': Buffer.alloc(0),
-    };
-    for (const [what, bytes] of Object.entries(bad)) {
-      const { code, message } = await read(await snapOf(bytes));
-      assert.equal(code, 'snapshot.badRecord', what);
-      // Reported at once, not at the end of the input.
-      if (/ of 4 /.test(what)) assert.match(message ?? '', /states \d+ bytes where only/, what);
-    }
-  });
-
-  it('when it is nested deeper than anything Consul writes', async () => {
-    const nested = (levels: number) =>
-      Buffer.concat([stateBin([]), Buffer.from([50]), Buffer.alloc(levels, 0x91), Buffer.of(1)]);
-    assert.equal(await refusalOfState(nested(64)), undefined);
-    for (const levels of [65, 1_000_000]) {
-      const { code, message } = await read(await snapOf(nested(levels)));
-      assert.equal(code, 'snapshot.badRecord');
-      assert.match(message ?? '', /nested/);
-    }
+  it('when a new member does not match its checksum, or there are very many', async () => {
+    const summed = [...membersOf(state).slice(0, 2), { name: 'new', content: Buffer.from('a') }];
+    const sums = { name: 'SHA256SUMS', content: sumsFor(summed) };
+    const changed = summed.with(2, { name: 'new', content: Buffer.from('b') });
+    assert.equal(await refusal(await packed([...changed, sums])), 'snapshot.badChecksum');
+    const many = Array.from({ length: 98 }, (_, at) => ({ name: `${at}`, content: state }));
+    assert.equal(await refusal(await packed([...membersOf(state), ...many])), 'snapshot.tooLarge');
   });
 
   it('when it was written by another product', async () => {
@@ -323,7 +267,3 @@ describe('a damaged snapshot is refused with its own error', () => {
     assert.ok((damaged.partial.counts.KVS ?? 0) > 500);
   });
 });
-
-function hex(header: Buffer, text: string): Buffer {
-  return Buffer.concat([header, Buffer.from(text, 'hex')]);
-}

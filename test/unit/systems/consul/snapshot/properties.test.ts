@@ -99,7 +99,7 @@ describe('the checker with random snapshots', () => {
         }
         const { report, code } = await read(await snapOf(bytes));
         if (report) assert.ok(report.totalSize <= bytes.length);
-        else assert.match(code ?? '', /^snapshot\.(badRecord|otherProduct)$/);
+        else assert.equal(code, 'snapshot.otherProduct');
       }),
       // Example: a header that swallows the records after it.
       { numRuns: 150, examples: [[[{ at: 11, drop: 0, put: Uint8Array.of(130) }]]] },

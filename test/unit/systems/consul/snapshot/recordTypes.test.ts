@@ -4,8 +4,11 @@ import {
   recordTypeByName,
   recordTypeId,
   recordTypeName,
-  unsupportedRecordTypes,
+  readsRecordType,
 } from '../../../../../src/systems/consul/snapshot/recordTypes';
+
+const unsupportedRecordTypes = (version: string, names: string[]) =>
+  names.filter((name) => !readsRecordType(version, name));
 
 describe('record types', () => {
   it('have the names Consul prints, and Unknown(n) where it has none', () => {

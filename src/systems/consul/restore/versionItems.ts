@@ -1,0 +1,85 @@
+import type { RestorePlanItem } from '../../../core/plan';
+import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import type { SnapshotReport } from '../../../core/ports';
+import {
+  compareVersions,
+  isEnterpriseType,
+  isEnterpriseVersion,
+  readsRecordType,
+  recordTypeByName,
+} from '../snapshot/recordTypes';
+
+/** What decides whether a cluster can read a snapshot, besides the snapshot. */
+export interface Versions {
+  /** The version of the cluster, if the token may see it. */
+  target: string | undefined;
+  /** The version that made the backup. An imported snapshot does not state it. */
+  madeBy?: string | undefined;
+  /** The codes of the blockers that the user has accepted. */
+  accept?: readonly string[] | undefined;
+}
+
+const SAME_VERSION = 'Consul supports a restore between servers of one version.';
+const RISK = 'A server that fails to read a snapshot stops, and may not start again.';
+
+/**
+ * Returns the lines on whether the cluster can read the snapshot. Our table of record types ages, so it never blocks the
+ * version that made the backup, and the user can overrule it.
+ */
+export function versionItems(content: SnapshotReport, versions: Versions): RestorePlanItem[] {
+  const { target, madeBy, accept = [] } = versions;
+  const names = content.stats?.map(({ name }) => name) ?? [];
+  const doubted = names.filter((name) => isDoubted(name, versions));
+  const enterprise = doubted.filter(isEnterpriseType);
+  const others = doubted.filter((name) => !isEnterpriseType(name));
+  const reasons = [
+    others.length > 0 && `The backup has records of the types ${others.join(', ')}.`,
+    !isSameOrNewer(versions) && content.notUnderstood,
+  ].filter((reason) => typeof reason === 'string');
+  const acceptable = (code: string, title: string, detail: string) =>
+    (accept.includes(code) ? warning : blocker)(code, title, detail, { acceptable: true });
+  const lines = applicableLines(
+    target === undefined &&
+      warning(
+        'consul.version',
+        "The cluster's version is not known",
+        `The token lacks agent = "read". ${SAME_VERSION}`,
+      ),
+    enterprise.length > 0 &&
+      acceptable(
+        'consul.enterprise',
+        'The backup is from Consul Enterprise, the cluster is not',
+        `Only Consul Enterprise accepts these records: ${enterprise.join(', ')}. ${RISK}`,
+      ),
+    reasons.length > 0 &&
+      acceptable(
+        'consul.unknownTypes',
+        `${target === undefined ? 'The cluster' : `Consul ${target}`} may not be able to read the backup`,
+        `${reasons.join(' ')} ${RISK} Restore into the Consul version that made the backup${madeBy === undefined ? '' : `, ${madeBy}`}. ` +
+          'If the cluster runs that version, accept this blocker.',
+      ),
+  );
+  if (lines.length > 0 || target === undefined) return lines;
+  const isKnown =
+    content.notUnderstood === undefined && names.every((name) => readsRecordType(target, name));
+  const title = isKnown
+    ? `Consul ${target} can read every record type of the backup`
+    : `The backup was made by Consul ${madeBy ?? target}, and the cluster runs ${target}`;
+  return [info('consul.version', title, SAME_VERSION)];
+}
+
+/** Whether there is a reason to think that the cluster can't read this record type. */
+function isDoubted(name: string, versions: Versions): boolean {
+  const { target, madeBy = '' } = versions;
+  const type = recordTypeByName(name);
+  if (target === undefined) return type === undefined && !isEnterpriseType(name);
+  if (readsRecordType(target, name)) return false;
+  if (!isSameOrNewer(versions)) return true;
+  // If the version that wrote these records does not show its edition, then that of the cluster may not either.
+  if (isEnterpriseType(name)) return isEnterpriseVersion(madeBy);
+  return type?.removed !== undefined && compareVersions(target, madeBy) > 0;
+}
+
+function isSameOrNewer({ target, madeBy }: Versions): boolean {
+  return target !== undefined && madeBy !== undefined && compareVersions(target, madeBy) >= 0;
+}

@@ -1,0 +1,77 @@
+import { hasCode, toErrorInfo } from '../../../core/errors';
+import { snapshotErrors } from '../../shared/snapshotErrors';
+import { STATE_HEAD_BYTES, detectStateProduct } from './format';
+import type { RecordSink } from './recordTypes';
+import { RecordWalker } from './recordWalker';
+
+const PRODUCTS = { nomad: 'a Nomad', vault: 'a Vault or OpenBao' } as const;
+
+/**
+ * Reads the records of a streamed state.bin, up to the first one that it does not understand. Only a checksum can tell
+ * whether that is damage.
+ */
+export class StateReader {
+  /** Why the records were not read to their end. */
+  notUnderstood: string | undefined;
+  /** Set if another product wrote the records. */
+  otherProduct: Error | undefined;
+  private readonly walker: RecordWalker;
+  private head: Buffer | undefined = Buffer.alloc(0);
+
+  /** @param size bytes of the whole state.bin */
+  constructor(
+    sink: RecordSink,
+    private readonly size: number,
+  ) {
+    this.walker = new RecordWalker(sink, size);
+  }
+
+  /** Bytes up to the end of the last complete record. */
+  get walked(): number {
+    return this.walker.walked;
+  }
+
+  /** Reads `buffer[start, end)`. */
+  push(buffer: Buffer, start: number, end: number): void {
+    if (this.head === undefined) {
+      this.walk(() => this.walker.push(buffer, start, end));
+      return;
+    }
+    const wanted = Math.min(STATE_HEAD_BYTES, this.size);
+    const take = Math.min(end, start + wanted - this.head.length);
+    this.head = Buffer.concat([this.head, buffer.subarray(start, take)]);
+    if (this.head.length < wanted) return;
+    this.readHead(this.head);
+    this.push(buffer, take, end);
+  }
+
+  /** Ends the input. */
+  finish(): void {
+    if (this.head !== undefined) this.readHead(this.head);
+    this.walk(() => this.walker.finish());
+  }
+
+  private readHead(head: Buffer): void {
+    this.head = undefined;
+    const product = detectStateProduct(head);
+    if (product === 'consul') {
+      this.push(head, 0, head.length);
+      return;
+    }
+    this.notUnderstood = 'state.bin does not begin with a known header.';
+    if (product === 'unknown') return;
+    this.otherProduct = snapshotErrors.otherProduct({
+      message: `This is ${PRODUCTS[product]} snapshot; its records are not Consul's.`,
+    });
+  }
+
+  private walk(step: () => void): void {
+    if (this.notUnderstood !== undefined) return;
+    try {
+      step();
+    } catch (error) {
+      if (!hasCode(error, 'snapshot.badRecord')) throw error;
+      this.notUnderstood = toErrorInfo(error).message;
+    }
+  }
+}
