@@ -7,7 +7,6 @@ import { configErrors } from '../core/config/configErrors';
 import { coreErrors } from '../core/errors';
 import type { HostedRef } from '../core/model';
 import type { ClusterDependencies } from '../core/operations/clusterDependencies';
-import { locationText } from '../core/copies/copyAddress';
 import type { StoredSource } from '../core/operations/storedSource';
 import type {
   AdapterFolders,
@@ -22,7 +21,6 @@ import { readManifestOfFile } from '../backupFolder/manifestReader';
 import { STDIN, stdinSource } from './stdinSource';
 import { withPreviousPassphrases } from './previousPassphrases';
 import type { ResolvedCluster } from './config/resolvedCluster';
-import { findCopy, isMissingOrDamaged, openFolderOrCopies } from './openFolderOrCopies';
 import { openEncryptedTempFile } from './state/encryptedTempFile';
 import { backupFolderOptions } from './backupFolderOptions';
 import { autoDetectingFormat } from '../systems/formatDetection';
@@ -111,52 +109,6 @@ async function formatOfSystem({ title, format }: SystemDefinition): Promise<Snap
       });
     },
   };
-}
-
-/**
- * Opens the stored bytes that a reference points to.
- *
- * @throws `core.unknownBackup`, `config.unreadable`, `core.unsupported` for a backup on the platform
- */
-export async function openSource(ref: SourceRef, log: Log): Promise<StoredSource> {
-  if (ref.kind === 'file') return openFileSource(ref.path);
-  if (ref.kind === 'hosted') {
-    throw coreErrors.unsupported({
-      message: `The backup ${ref.id} is stored on the platform and can't be read from here.`,
-      next: 'Restore it on the platform, or download it to the backup folder if the platform allows it.',
-    });
-  }
-  const backupFolder = await openFolderOrCopies(ref.backupFolder, log);
-  const backup = await backupFolder.get(ref.id);
-  if (backup === undefined) {
-    throw coreErrors.unknownBackup({
-      message: `There is no backup ${ref.id} in the backup folder ${ref.backupFolder}.`,
-    });
-  }
-  const { file, bytes } = backup.manifest;
-  const copy = isMissingOrDamaged(backup) ? await findCopy(backup, log) : undefined;
-  if (copy === undefined)
-    return { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
-  log.warn(
-    `${file} is missing or damaged in the backup folder. Using its copy at ${locationText(copy.at)}.`,
-  );
-  return {
-    name: file,
-    size: bytes,
-    backup,
-    open: copy.open,
-    copy: copy.at,
-  };
-}
-
-/** As `openSource`, but a file in a backup folder is treated as that backup even if it is opened by its path. */
-export async function openSourceWithManifest(ref: SourceRef, log: Log): Promise<StoredSource> {
-  const stored = await openSource(ref, log);
-  if (ref.kind !== 'file') return stored;
-  const manifest = await readManifestOfFile(ref.path);
-  return manifest === undefined
-    ? stored
-    : { ...stored, backup: { manifest, path: ref.path, state: 'present' } };
 }
 
 /** Opens any file as a source. */

@@ -1,9 +1,9 @@
-import type { Readable } from 'node:stream';
+import { isUsableFile } from '../core/backups/backup';
 import { copyFolders } from '../core/copies/copyNames';
 import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile } from '../core/model';
-import { isRemote, joinAddress, locationText } from '../core/copies/copyAddress';
+import { isRemote, locationText } from '../core/copies/copyAddress';
 import type { CopyStore, Log, BackupFolder } from '../core/ports';
 import { openCopiesAsBackupFolder, listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
 import { openCopies } from '../backupFolder/copies/openCopies';
@@ -11,7 +11,7 @@ import { openBackupFolder } from '../backupFolder/backupFolder';
 import { openKnownBackupFolders } from './state/knownBackupFolders';
 import { userFolders } from './environment/userFolders';
 import { backupFolderOptions } from './backupFolderOptions';
-import { readCopyContents, withCopyTimeouts } from '../backupFolder/copies/timeouts';
+import { withCopyTimeouts } from '../backupFolder/copies/timeouts';
 
 /** Opens a location of copies, with this user's list of known backup folders. */
 export function openCopyLocation(to: string): Promise<CopyStore> {
@@ -22,55 +22,6 @@ export function openCopyLocation(to: string): Promise<CopyStore> {
 export async function openFolderOrCopies(location: string, log: Log): Promise<BackupFolder> {
   if (!isRemote(location)) return openBackupFolder(backupFolderOptions(location, log));
   return openCopiesAsBackupFolder(await openCopyLocation(location), location, log);
-}
-
-/** Whether a backup's file in the backup folder is known to be missing or damaged. */
-export function isMissingOrDamaged({ state, manifest }: BackupFile): boolean {
-  return state === 'missing' || manifest.verification?.result === 'damaged';
-}
-
-/** A copy to read a backup from, and its location. */
-export interface FoundCopy {
-  at: string;
-  open: () => Promise<Readable>;
-}
-
-/**
- * Finds a copy of a backup whose file is missing or damaged. A copy with an unreadable manifest counts too, because its
- * bytes are compared with the checksum in the backup folder.
- *
- * @returns undefined if no copy exists or can be reached; the reason is logged
- */
-export async function findCopy(backup: BackupFile, log: Log): Promise<FoundCopy | undefined> {
-  const { signal } = new AbortController();
-  const { id, cluster, file, bytes, sha256, copies = [] } = backup.manifest;
-  const folders = copyFolders(cluster, [backup]);
-  for (const { at } of copies) {
-    try {
-      const store = await openCopyLocation(at);
-      const listed = await listCopies(withCopyTimeouts(store, locationText(at)), {
-        address: at,
-        folders,
-        file,
-        signal,
-      });
-      const found =
-        listed.copies.find(({ backup: copy }) => {
-          const { id: copyId, sha256: checksums } = copy.manifest;
-          return copyId === id && checksums.stored === sha256.stored && !isMissingOrDamaged(copy);
-        }) ?? listed.unreadable.find((copy) => copy.bytes === bytes);
-      if (found !== undefined) {
-        const { name } = found;
-        return { at, open: () => readCopyContents(store, { name, bytes }, joinAddress(at, name)) };
-      }
-      store.close();
-      log.warn(`The copy of ${file} at ${locationText(at)} no longer exists, or is damaged.`);
-    } catch (error) {
-      const { message, code } = toErrorInfo(error);
-      log.warn(`The copy of ${file} can't be used: ${message} [${code}]`);
-    }
-  }
-  return undefined;
 }
 
 /**
@@ -95,7 +46,7 @@ export async function copyStatusAt(
     const { id, file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
     const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    if (copies.some((copy) => copy.backup.manifest.id === id && !isMissingOrDamaged(copy.backup)))
+    if (copies.some((copy) => copy.backup.manifest.id === id && isUsableFile(copy.backup)))
       return 'present';
     return unreadable[0]?.error ?? 'missing';
   } finally {

@@ -1,18 +1,18 @@
-import { isRemote } from '../core/copies/copyAddress';
 import { throwIfCancelled } from '../core/errors';
 import type { HostedRef } from '../core/model';
 import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
 import type { BackupOptions } from '../core/operations/backup/backup';
 import { hostedAction } from '../core/operations/clusterDependencies';
-import { recordCopy } from '../core/operations/copy/copyRecords';
-import type { CopyRecord } from '../core/operations/copy/copyRecords';
-import type { RestoreOptions } from '../core/operations/restore/itemisedRestore';
+import type { ClusterDependencies } from '../core/operations/clusterDependencies';
+import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { planRestore } from '../core/operations/restore/planRestore';
 import type { PlanOptions } from '../core/operations/restore/planRestore';
 import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
 import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
-import { verifyBackup } from '../core/operations/verify/verifyBackup';
-import { verifySource } from '../core/operations/verify/verifySource';
+import type { StoredSource } from '../core/operations/storedSource';
+import { reportDamageBehind } from '../core/operations/verify/recordDamage';
+import { isDamageCode } from '../core/operations/verify/verifySource';
+import { defined } from '../core/util/defined';
 import { isHostedPlan } from '../core/plan';
 import type { AnyPlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hostedPolicy';
@@ -23,16 +23,12 @@ import { createClusterOperations } from './operations/clusterOperations';
 import { createContentsOperations } from './operations/contentsOperations';
 import { createIndexOperations } from './operations/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
-import { verifyAndIndex } from './index/verifyAndIndex';
+import { readSource } from './reading/readSource';
+import { createVerifyOperation } from './operations/verifyOperation';
 import { createCopyOperations } from './operations/copyOperations';
 import { inspectOperations } from './operations/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
-import {
-  loadEncryptor,
-  formatOfSource,
-  openSource,
-  withClusterDependencies,
-} from './createClusterDependencies';
+import { loadEncryptor, withClusterDependencies } from './createClusterDependencies';
 import type { SourceRef } from './createClusterDependencies';
 import { createPassphraseOperations } from './operations/passphraseOperations';
 import { planWithDifferences } from './operations/planWithDifferences';
@@ -68,7 +64,6 @@ interface RestoreSource {
 
 type PlanParams = RestoreSource & Omit<PlanOptions, 'known'> & { known?: AnyPlan | undefined };
 type RestoreParams = ActivityParams & RestoreSource & RestoreOptions;
-type VerifyParams = ActivityParams & { source: SourceRef; decryption: DecryptionSecrets };
 type DownloadParams = Pick<RestoreSource, 'decryption'> & {
   id: string;
   label?: string | undefined;
@@ -129,45 +124,7 @@ export function createOperations(options: OperationsOptions) {
       hostedAction(deps, 'remove').plan(deps.adapter.connections, p.ref, c),
     ),
 
-    async verify({ activityId, source, decryption }: VerifyParams, context: RunContext) {
-      const stored = await openSource(source, context.log);
-      const format = await formatOfSource(stored);
-      const deps = threaded({ encryptor: await loadEncryptor(), decryption, format });
-      const { backup, copy } = stored;
-      if (source.kind !== 'backup' || backup === undefined || isRemote(source.backupFolder)) {
-        return verifySource(stored, deps, context);
-      }
-      if (copy !== undefined) {
-        // Only the copy is verified, so the recorded result for the backup folder's own file stays.
-        const found = await verifySource(stored, deps, context);
-        const backupFolder = openBackupFolder(
-          backupFolderOptions(source.backupFolder, context.log),
-        );
-        if (found.error === undefined) {
-          const checked = (
-            now: string,
-            { unreadable: _, ...before }: Partial<CopyRecord> = {},
-          ) => ({
-            ...before,
-            checked: now,
-          });
-          await recordCopy(backupFolder, source.id, copy, checked, context);
-        }
-        return found;
-      }
-      return record(
-        { kind: 'verify', id: activityId, cluster: backup.manifest.cluster, subject: stored.name },
-        context,
-        (c) => {
-          const backupFolder = openBackupFolder(backupFolderOptions(source.backupFolder, c.log));
-          return verifyAndIndex(backup, { ...deps, backupFolder }, c.log, (indexing) =>
-            verifyBackup({ ...stored, backup }, indexing, c),
-          );
-        },
-        () => backup.manifest.id,
-        ({ error }) => error,
-      );
-    },
+    verify: createVerifyOperation(runtime),
 
     /** Plans the restore of a backup in the backup folder, of a file, or of a backup on the platform. */
     async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
@@ -179,10 +136,18 @@ export function createOperations(options: OperationsOptions) {
         );
       }
       const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
-      const stored = await openSource(source, context.log);
-      return withClusterDependencies(cluster, options, context.log, (deps) =>
-        planWithDifferences(stored, threaded(deps, decryption), plan, context),
-      );
+      const namedId = source.kind === 'backup' ? source.id : undefined;
+      const read = async (stored: StoredSource) => {
+        const made = await withClusterDependencies(cluster, options, context.log, (deps) =>
+          planWithDifferences(stored, threaded(deps, decryption), plan, context),
+        );
+        const isNamedFile = stored.copy === undefined && stored.backup?.manifest.id === namedId;
+        const isDamaged = made.items.some(({ code }) => isDamageCode(code));
+        return isNamedFile || isDamaged
+          ? made
+          : { ...made, ...defined({ readFrom: stored.backup?.path }) };
+      };
+      return readSource(source, context, read, { only: plan.known?.readFrom });
     },
 
     /**
@@ -221,27 +186,34 @@ export function createOperations(options: OperationsOptions) {
 
     async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {
       const { plan } = restoreOptions;
-      const from = isHostedPlan(plan) ? plan.backup : await openSource(source, context.log);
-      const isInLocalBackupFolder =
-        'open' in from && source.kind === 'backup' && !isRemote(source.backupFolder);
       const isRehearsal = isHostedPlan(plan) && plan.rehearsedIn !== undefined;
-      const run = asActivity(
-        (deps, _, c) => {
-          const backupFolder = isInLocalBackupFolder
-            ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
-            : deps.backupFolder;
-          return withRestoreRecorded(
-            isInLocalBackupFolder ? from.backup : undefined,
-            backupFolder,
-            c,
-            () => restore(from, threaded(deps, decryption), restoreOptions, c),
+      const run = (
+        subject: string,
+        work: (deps: ClusterDependencies, c: RunContext) => Promise<RestoreResult>,
+      ) =>
+        asActivity(
+          (deps, _, c) => work(threaded(deps, decryption), c),
+          () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject }),
+          // The activity log links only to backups in a backup folder.
+          ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
+        )(restoreOptions, context);
+      if (isHostedPlan(plan))
+        return run(plan.backup.name, (deps, c) => restore(plan.backup, deps, restoreOptions, c));
+      const read = (stored: StoredSource) =>
+        run(stored.name, (deps, c) => {
+          const backupFolder =
+            source.kind === 'backup' && stored.inFolder !== undefined
+              ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
+              : deps.backupFolder;
+          return withRestoreRecorded(stored.inFolder, backupFolder, c, () =>
+            restore(stored, deps, restoreOptions, c).catch(async (error: unknown) => {
+              await reportDamageBehind(error, stored, c);
+              throw error;
+            }),
           );
-        },
-        () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject: from.name }),
-        // The activity log links only to backups in a backup folder.
-        ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
-      );
-      return run(restoreOptions, context);
+        });
+      // Another file needs another plan, so a restore never starts again by itself.
+      return readSource(source, context, read, { only: plan.readFrom, hasOutput: () => true });
     },
   };
 }

@@ -1,9 +1,8 @@
 import { isClusterBackupError, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Verification } from '../core/model';
-import { openPlain } from '../core/operations/storedSource';
 import type { PlainSource, StoredSource } from '../core/operations/storedSource';
-import { assertMatchesManifest } from '../core/operations/verify/verifySource';
+import { assertMatchesManifest, openPlainOrDamaged } from '../core/operations/verify/verifySource';
 import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
 import { VERSION } from '../core/version';
 import { loadEncryptor } from './createClusterDependencies';
@@ -29,7 +28,13 @@ export async function readToEnd(
 ): Promise<ReadToEndResult> {
   const hasManifest = stored.backup !== undefined;
   const encryptor = await loadEncryptor();
-  const plain = await openPlain(stored, encryptor, decryption, context, 'Reading', hasManifest);
+  const plain = await openPlainOrDamaged(
+    stored,
+    { encryptor, decryption },
+    context,
+    'Reading',
+    hasManifest,
+  );
   let error: ErrorInfo | undefined;
   try {
     for await (const chunk of plain.stream as AsyncIterable<Uint8Array>) {
@@ -51,6 +56,7 @@ export async function readToEnd(
   const { encryption } = plain;
   const by = { at: context.clock.now().toISOString(), by: VERSION };
   if (error === undefined) return { encryption, verification: { ...by, result: 'ok' } };
+  await stored.onDamage?.(error);
   const { code, message } = error;
   return { encryption, verification: { ...by, result: 'damaged', code, message }, error };
 }

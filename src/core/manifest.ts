@@ -116,6 +116,10 @@ export const manifestSchema = z.object({
         verified: z.enum(['checksum', 'readBack']).optional().catch(undefined),
         /** Since when and why the copy can't be read. It exists, but may or may not be intact. */
         unreadable: z.object({ at: isoTime, code: z.string(), message: z.string() }).optional(),
+        /** A reader found the copy with this ID damaged. It stays until the copy is made again or passes verification. */
+        damaged: z
+          .object({ id: backupId, at: isoTime, code: z.string(), message: maskedText })
+          .optional(),
       }),
     )
     .optional(),

@@ -141,6 +141,8 @@ interface PlannedRestore {
 export interface RestorePlan extends PlannedRestore {
   /** The backup's id, or undefined when a file was chosen. */
   backupId?: string;
+  /** The path or address of the copy or other file that was read instead of the backup's own. The restore reads it too. */
+  readFrom?: string;
   /** When the content was taken. */
   contentTime?: string;
   /** Seconds. */

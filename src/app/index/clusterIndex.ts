@@ -7,11 +7,12 @@ import type { Listing } from '../../core/index/listing';
 import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
-import type { StoredSource } from '../../core/operations/storedSource';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { counted } from '../../text/figures';
-import { formatOfSource, loadEncryptor, openSource } from '../createClusterDependencies';
+import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
 import { openFolderOrCopies } from '../openFolderOrCopies';
+import { readSource } from '../reading/readSource';
 import { readToEnd } from '../readToEnd';
 
 /** While many backups are read, the index is saved this often, so that a crash loses little. */
@@ -80,11 +81,8 @@ export class ClusterIndex {
         if (!isOne) context.progress({ phase: `Reading ${file}`, done, total: missing.length });
         const reading = isOne ? context : { ...context, progress: () => undefined };
         try {
-          const stored = await openSource(
-            { kind: 'backup', backupFolder: location.backupFolder, id },
-            context.log,
-          );
-          await this.add(backup, await readListing(stored, location.decryption, reading));
+          const source = { kind: 'backup', backupFolder: location.backupFolder, id } as const;
+          await this.add(backup, await readListing(source, location.decryption, reading));
         } catch (error) {
           throwIfCancelled(context.signal);
           unread.push({ id, error: toErrorInfo(error) });
@@ -120,14 +118,16 @@ export class ClusterIndex {
  *
  * @throws its damage, `core.unsupported`, and the errors of `readToEnd`
  */
-export async function readListing(
-  stored: StoredSource,
+export function readListing(
+  source: SourceRef,
   decryption: DecryptionSecrets,
   context: RunContext,
 ): Promise<Listing> {
-  const lister = new Lister(await formatOfSource(stored));
-  const reading = readToEnd(stored, decryption, lister, context);
-  const { error } = await reading.finally(() => lister.destroy());
-  if (error !== undefined) throw fromErrorInfo(error);
-  return lister.listing();
+  return readSource(source, context, async (stored) => {
+    const lister = new Lister(await formatOfSource(stored));
+    const reading = readToEnd(stored, decryption, lister, context);
+    const { error } = await reading.finally(() => lister.destroy());
+    if (error !== undefined) throw fromErrorInfo(error);
+    return lister.listing();
+  });
 }

@@ -13,12 +13,10 @@ import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { isPlainName, MANIFEST_SUFFIX } from '../../backupFolder/names';
 import { rm, open, rename } from '../../backupFolder/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
-import {
-  loadEncryptor,
-  openFileSource,
-  formatOfSource,
-  openSource,
-} from '../createClusterDependencies';
+import { loadEncryptor, openFileSource, formatOfSource } from '../createClusterDependencies';
+import type { BackupRef } from '../createClusterDependencies';
+import { findBackupFiles } from '../reading/backupFiles';
+import { readFiles } from '../reading/readSource';
 import type { Runtime, ActivityParams } from './runtime';
 import { isBackupWithGenericEnding, backupFolderOptions } from '../backupFolderOptions';
 import { throwIfCancelled } from '../../core/errors';
@@ -134,15 +132,12 @@ export function createBackupFolderOperations({ record }: Runtime) {
 
     /** Copies a backup's file out of the backup folder, as it is stored. */
     async exportBackup(
-      params: BackupFolderParams & { id: string; to: string },
+      { activityId, to, ...ref }: ActivityParams & Omit<BackupRef, 'kind'> & { to: string },
       context: RunContext,
     ) {
-      const { activityId, backupFolder: folder, id, to } = params;
-      const stored = await openSource({ kind: 'backup', backupFolder: folder, id }, context.log);
-      const { backup } = stored;
-      if (backup === undefined) return;
-      const { cluster, file: subject } = backup.manifest;
-      const run = (c: RunContext) => exportVerified({ ...stored, backup }, to, c);
+      const files = await findBackupFiles({ ...ref, kind: 'backup' }, context);
+      const { cluster, file: subject, id } = (await files.any()).backup.manifest;
+      const run = (c: RunContext) => readFiles(files, c, (stored) => exportVerified(stored, to, c));
       await record({ kind: 'export', id: activityId, cluster, subject }, context, run, () => id);
     },
   };

@@ -11,8 +11,9 @@ import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { isCompleteBackup } from '../../core/retention/guards';
 import type { ResolvedCluster } from '../config/resolvedCluster';
-import { openSource, withClusterDependencies } from '../createClusterDependencies';
+import { withClusterDependencies } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
+import { findBackupFiles } from '../reading/backupFiles';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
 import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
@@ -55,9 +56,9 @@ export function createIndexOperations({ options }: Runtime) {
         continue;
       }
       const { source, decryption } = side;
-      const stored = await openSource(source, context.log);
+      const files = source.kind === 'backup' ? await findBackupFiles(source, context) : undefined;
       const backupFolder = source.kind === 'backup' ? source.backupFolder : undefined;
-      const { id, cluster } = stored.backup?.manifest ?? {};
+      const { id, cluster } = (await files?.any())?.backup.manifest ?? {};
       if (backupFolder !== undefined && cluster !== undefined) {
         own ??= {
           backupFolder,
@@ -67,11 +68,11 @@ export function createIndexOperations({ options }: Runtime) {
       const index = own?.backupFolder === backupFolder ? own?.index : undefined;
       const backup = index?.backups.find(({ manifest }) => manifest.id === id);
       if (index === undefined || backup === undefined) {
-        other(await readListing(stored, decryption, context));
+        other(await readListing(source, decryption, context));
         continue;
       }
       if (!index.table.has(backup.manifest.id)) {
-        await index.add(backup, await readListing(stored, decryption, context));
+        await index.add(backup, await readListing(source, decryption, context));
       }
       await index.save();
       ids.push(backup.manifest.id);

@@ -1,9 +1,13 @@
 import { basename } from 'node:path';
+import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { defined } from '../../core/util/defined';
-import { coreErrors, isClusterBackupError } from '../../core/errors';
-import { openPlain } from '../../core/operations/storedSource';
+import { coreErrors, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
-import { assertMatchesManifest } from '../../core/operations/verify/verifySource';
+import {
+  assertMatchesManifest,
+  isDamageCode,
+  openPlainOrDamaged,
+} from '../../core/operations/verify/verifySource';
 import type {
   DecryptionSecrets,
   Description,
@@ -17,8 +21,9 @@ import type {
 import { FileKindChecker } from '../../systems/formatDetection';
 import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
 import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
-import { loadEncryptor, openSourceWithManifest } from '../createClusterDependencies';
+import { loadEncryptor } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
+import { readSource } from '../reading/readSource';
 import { readToEnd } from '../readToEnd';
 
 interface ReadRequest {
@@ -33,19 +38,46 @@ interface InspectRequest extends ReadRequest {
   editorFormat?: string;
 }
 
+interface TextRequest extends ReadRequest {
+  id?: string | undefined;
+  as: TextForm;
+}
+
 /** Operations that read a backup once. They throw `core.needsPassphrase`, `core.needsKey` and `openpgp.wrongPassphrase`. */
-export const inspectOperations = { inspect, backupText };
+export const inspectOperations = {
+  inspect: (request: InspectRequest, context: RunContext) =>
+    readWithManifest(request.source, context, (stored) => inspect(stored, request, context)),
+  backupText: (request: TextRequest, context: RunContext) =>
+    readWithManifest(request.source, context, (stored) => backupText(stored, request, context)),
+};
 export type InspectOperations = typeof inspectOperations;
+
+/** As `readSource`, but a file that is opened by its path is also compared with the manifest next to it. */
+function readWithManifest<T>(
+  source: SourceRef,
+  context: RunContext,
+  read: (stored: StoredSource) => Promise<T>,
+): Promise<T> {
+  return readSource(source, context, async (stored) => {
+    if (source.kind !== 'file') return read(stored);
+    const { path } = source;
+    const manifest = await readManifestOfFile(path);
+    return read(manifest ? { ...stored, backup: { manifest, path, state: 'present' } } : stored);
+  });
+}
 
 function assumedFormat({ backup, name }: StoredSource, fallback = defaultFormatId) {
   return formatById(backup?.manifest.format ?? formatOfFile(name) ?? fallback);
 }
 
 /** Describes a backup; damage is part of the result. @throws `core.unsupported` if keys are requested and it has none */
-async function inspect(request: InspectRequest, context: RunContext): Promise<InspectedFile> {
+async function inspect(
+  stored: StoredSource,
+  request: InspectRequest,
+  context: RunContext,
+): Promise<InspectedFile> {
   const { source, decryption, keys, editorFormat } = request;
   const forPage = editorFormat !== undefined;
-  const stored = await openSourceWithManifest(source, context.log);
   const { name, backup } = stored;
   const plainPath = source.kind === 'file' ? source.path : undefined;
   const path = plainPath ?? backup?.path ?? name;
@@ -93,16 +125,17 @@ function describeCounts(format: SnapshotFormat, { report, error }: ReadBackup): 
  * @throws the damage, if it comes before the texts
  */
 async function backupText(
-  { source, decryption, id, as }: ReadRequest & { id?: string | undefined; as: TextForm },
+  stored: StoredSource,
+  { decryption, id, as }: TextRequest,
   context: RunContext,
 ): Promise<{ text?: string; created?: string }> {
-  const stored = await openSourceWithManifest(source, context.log);
   const { name } = stored;
   const reader = new FileKindChecker(await assumedFormat(stored), name, (format, kind) => {
     if (format.texts !== undefined) return format.checker({ kind });
     throw coreErrors.unsupported({ message: `${name} has no texts to show (${format.title}).` });
   });
-  const plain = await openPlain(stored, await loadEncryptor(), decryption, context, 'Reading');
+  const deps = { encryptor: await loadEncryptor(), decryption };
+  const plain = await openPlainOrDamaged(stored, deps, context, 'Reading');
   const textsSoFar = () => reader.chosen && reader.format.texts?.(reader.chosen);
   let isReadToEnd = false;
   try {
@@ -115,6 +148,8 @@ async function backupText(
       isReadToEnd = true;
     }
   } catch (error) {
+    if (isClusterBackupError(error) && isDamageCode(error.code))
+      await stored.onDamage?.(toErrorInfo(error));
     // The texts before the damage are still shown.
     if (!isClusterBackupError(error) || textsSoFar() === undefined) throw error;
   } finally {

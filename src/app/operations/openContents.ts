@@ -8,10 +8,11 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import { formatOfSource, openSource } from '../createClusterDependencies';
+import { formatOfSource } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
 import { createPlainBytesReader } from '../decryptedBytes';
 import type { OperationsOptions } from '../messages/workerMessages';
+import { readSource } from '../reading/readSource';
 import { readToEnd } from '../readToEnd';
 import { createTempFileSet } from '../state/encryptedTempFile';
 
@@ -51,12 +52,13 @@ export function openBackupContents(
   context: RunContext,
   { damaged = false, files }: ReadOptions = {},
 ) {
-  return withTempFiles(folders, async (openTempFile) => {
-    const stored = await openSource(source, context.log);
-    const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
-    const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
-    const { error } = await readToEnd(stored, decryption, reader, context);
-    if (error !== undefined && !damaged) throw fromErrorInfo(error);
-    return { stored, reader, contents: await reader.contents() };
-  });
+  return withTempFiles(folders, (openTempFile) =>
+    readSource(source, context, async (stored) => {
+      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+      const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
+      const { error } = await readToEnd(stored, decryption, reader, context);
+      if (error !== undefined && !damaged) throw fromErrorInfo(error);
+      return { stored, reader, contents: await reader.contents() };
+    }),
+  );
 }

@@ -17,6 +17,7 @@ import {
   scheduledVerification,
 } from '../../core/operations/scheduledRuns';
 import type { VerificationRun, ScheduledRun, RecordRun } from '../../core/operations/scheduledRuns';
+import { folderSource } from '../../core/operations/storedSource';
 import { throttleSource } from '../../core/operations/streams';
 import { verifyUnattended } from '../../core/operations/verify/verifyBackup';
 import type { CheckResult } from '../../core/operations/verify/verifyBackup';
@@ -27,7 +28,6 @@ import { openBackupFolder } from '../../backupFolder/backupFolder';
 import {
   loadEncryptor,
   formatOfSource,
-  openSource,
   withClusterDependencies,
 } from '../createClusterDependencies';
 import type { ResolvedCluster } from '../config/resolvedCluster';
@@ -154,8 +154,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      */
     async scheduledCheck({ activityId, decryption, rate, ...p }: CheckParams, context: RunContext) {
       const check = async (backup: BackupFile, c: RunContext) => {
-        const ref = { kind: 'backup', backupFolder: p.backupFolder, id: p.id } as const;
-        const unthrottled = { ...(await openSource(ref, c.log)), backup };
+        // Never a copy, because the result is that of this file.
+        const unthrottled = folderSource(backupFolderOf(p, c), backup);
         const activity = {
           kind: 'verify' as const,
           id: activityId,

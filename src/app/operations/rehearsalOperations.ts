@@ -5,7 +5,6 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { compareContents } from '../../core/contents/compare';
 import { readLiveContents } from '../../core/contents/liveContents';
 import { ContentsReader } from '../../core/contents/contentsReader';
-import { isRemote } from '../../core/copies/copyAddress';
 import { defined } from '../../core/util/defined';
 import {
   coreErrors,
@@ -33,15 +32,15 @@ import { isActiveChange } from '../../core/restoreChoices';
 import { VERSION } from '../../core/version';
 import { systemById } from '../../systems/registry';
 import { truncatedListText } from '../../text/figures';
-import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { rm } from '../../backupFolder/fs/retryingFs';
-import { formatOfSource, openSource, withClusterDependencies } from '../createClusterDependencies';
+import { formatOfSource, withClusterDependencies } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
 import { createPlainBytesReader } from '../decryptedBytes';
 import { readToEnd } from '../readToEnd';
 import type { Runtime, ActivityParams } from './runtime';
 import { createTempFileSet } from '../state/encryptedTempFile';
-import { backupFolderOptions } from '../backupFolderOptions';
+import { findBackupFiles } from '../reading/backupFiles';
+import { readFiles } from '../reading/readSource';
 
 /** Replaces the values of secrets, in base64. A rehearsal's engine never gets the real ones. */
 const PLACEHOLDER_SECRET = Buffer.from('rehearsal').toString('base64');
@@ -187,10 +186,10 @@ export function createRehearsalOperations({
      */
     async rehearse(params: RehearseParams, context: RunContext) {
       const { activityId, source, decryption, cluster: config, scheduled } = params;
-      const stored = await openSource(source, context.log);
-      const { backup } = stored;
+      const files = source.kind === 'backup' ? await findBackupFiles(source, context) : undefined;
+      const { backup, inFolder } = (await files?.any()) ?? {};
       const definition = backup && systemById(backup.manifest.system.kind);
-      if (backup === undefined || definition === undefined) {
+      if (files === undefined || backup === undefined || definition === undefined) {
         throw coreErrors.unsupported({
           message: 'Only backups in a backup folder can be rehearsed.',
           next: 'Choose a backup from "cluster-backup list".',
@@ -201,13 +200,15 @@ export function createRehearsalOperations({
         const elapsedSeconds = startStopwatch();
         const found = { at: c.clock.now().toISOString(), by: VERSION };
         try {
-          const all = await restoreIntoTemporarySystem(
-            stored,
-            source,
-            decryption,
-            definition,
-            rehearsalHostOf(config),
-            c,
+          const all = await readFiles(files, c, (stored) =>
+            restoreIntoTemporarySystem(
+              stored,
+              source,
+              decryption,
+              definition,
+              rehearsalHostOf(config),
+              c,
+            ),
           );
           const { notes, restored } = all;
           const message = notes.join(' ') || undefined;
@@ -225,16 +226,14 @@ export function createRehearsalOperations({
           return { ...found, result: 'damaged', seconds: elapsedSeconds(), code, message };
         }
       };
-      const subject = stored.name;
-      const { cluster } = backup.manifest;
+      const { cluster, file: subject } = backup.manifest;
       return record(
         { kind: 'rehearse', id: activityId, cluster, subject, scheduled },
         context,
         async (c) => {
           const rehearsal = await runRehearsal(c);
-          if (source.kind === 'backup' && !isRemote(source.backupFolder)) {
-            const backupFolder = openBackupFolder(backupFolderOptions(source.backupFolder, c.log));
-            const saving = backupFolder.update(source.id, (manifest) => ({
+          if (inFolder !== undefined) {
+            const saving = files.backupFolder.update(inFolder.manifest.id, (manifest) => ({
               ...manifest,
               drill: rehearsal,
             }));

@@ -11,7 +11,6 @@ import { isCompleteBackup } from '../../core/retention/guards';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { systemById } from '../../systems/registry';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { openSource } from '../createClusterDependencies';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
 import { backupFolderOptions } from '../backupFolderOptions';
 import { openBackupContents } from './openContents';
@@ -95,8 +94,7 @@ export function createSearchOperations({ options }: Runtime) {
       objects: (matchesPath) => index.table.objects(matchesPath),
       async addToIndex(id) {
         const { ref, reading } = start(id);
-        const stored = await openSource(ref, context.log);
-        await addToIndex(id, await readListing(stored, decryption, reading));
+        await addToIndex(id, await readListing(ref, decryption, reading));
       },
       async read(id, files, use) {
         const { ref, reading } = start(id);

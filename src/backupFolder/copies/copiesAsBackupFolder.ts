@@ -20,6 +20,7 @@ import type {
 import { backupFolderError, backupFolderErrors } from '../errors';
 import { mapLimited } from '../fs/files';
 import { parseManifest } from '../manifestFile';
+import type { StoredManifest } from '../manifestFile';
 import { backupFileOf } from '../manifestReader';
 import { MANIFEST_SUFFIX } from '../names';
 import { copyErrors } from './errors';
@@ -79,7 +80,8 @@ export async function listCopies(
     const bytes = sizes.get(name);
     throwIfCancelled(either);
     try {
-      const manifest = await readCopyManifest(store, file, joinAddress(address, file.name), either);
+      const path = joinAddress(address, file.name);
+      const { manifest } = await readCopyManifest(store, file, path, either);
       copies.push({ name, backup: backupOf(manifest, joinAddress(address, name), bytes) });
     } catch (error) {
       const { detail: _, ...info } = toErrorInfo(error);
@@ -100,7 +102,7 @@ async function readCopyManifest(
   { name, bytes }: CopiedFile,
   path: string,
   signal: AbortSignal,
-): Promise<Manifest> {
+): Promise<StoredManifest> {
   const assertManifestSize = (size: number): void => {
     if (size <= MAX_MANIFEST_BYTES) return;
     const message = `The manifest ${path} has more than ${MAX_MANIFEST_BYTES} bytes, which is too large.`;
@@ -132,8 +134,19 @@ async function readCopyManifest(
   // If the address is one cluster's folder, the file names don't contain the cluster's name.
   const { cluster } = read.raw;
   return name.includes('/') || typeof cluster !== 'string'
-    ? read.manifest
-    : { ...read.manifest, cluster };
+    ? read
+    : { ...read, manifest: { ...read.manifest, cluster } };
+}
+
+/** Replaces members of a copy's manifest, and keeps all others, also those that this version does not know. */
+export async function updateCopyManifest(
+  store: CopyStore,
+  { address, name, signal }: { address: string; name: string; signal: AbortSignal },
+  members: Partial<Manifest>,
+): Promise<void> {
+  const file = { name: name + MANIFEST_SUFFIX, bytes: 0 };
+  const { raw } = await readCopyManifest(store, file, joinAddress(address, file.name), signal);
+  await store.write(file.name, `${JSON.stringify({ ...raw, ...members }, null, 2)}\n`, signal);
 }
 
 function backupOf(manifest: Manifest, path: string, bytes: number | undefined): BackupFile {

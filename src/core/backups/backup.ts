@@ -44,6 +44,27 @@ export function isUsableFile({ state, manifest }: BackupFile): boolean {
   return state === 'present' && manifest.verification?.result !== 'damaged';
 }
 
+/**
+ * Returns a file that was listed at a location as a copy. Its damage may be recorded only in the backup folder, because
+ * a location can be read-only.
+ */
+export function asCopyAt(
+  location: string,
+  file: BackupFile,
+  inFolder: readonly BackupFile[],
+): BackupFile {
+  const { manifest } = file;
+  const isOfThisCopy = ({ at, damaged }: NonNullable<Manifest['copies']>[number]) =>
+    at === location && damaged?.id === manifest.id;
+  const damaged = inFolder
+    .find((one) => one.manifest.copies?.some(isOfThisCopy))
+    ?.manifest.copies?.find(isOfThisCopy)?.damaged;
+  if (damaged === undefined) return { ...file, location };
+  const { at, code, message } = damaged;
+  const verification = { at, by: '', result: 'damaged', code, message } as const;
+  return { ...file, location, manifest: { ...manifest, verification } };
+}
+
 /** Returns a backup's files in the backup folder. */
 export function filesInFolder({ files }: StoredBackup): BackupFile[] {
   return files.filter(({ location }) => location === undefined);

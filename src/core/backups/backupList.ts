@@ -4,7 +4,7 @@ import type { BackupFile, HostedBackup, HostedListing } from '../model';
 import { hostedPolicyBackup } from '../policy/hostedPolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
-import { backupsOf, factsOfBackup, newerFirst } from './backup';
+import { asCopyAt, backupsOf, factsOfBackup, newerFirst } from './backup';
 import type { Backup, PlatformBackup } from './backup';
 import { newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
@@ -111,7 +111,7 @@ export async function listClusterBackups(
         sources.listLocation(location, { inFolder, isNeeded }),
       );
       addProblems('copy', listed?.problems ?? []);
-      return (listed?.files ?? []).map((file) => ({ ...file, location }));
+      return (listed?.files ?? []).map((file) => asCopyAt(location, file, inFolder));
     }),
   );
   return listWith(copies.flat());

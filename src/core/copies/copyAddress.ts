@@ -157,6 +157,12 @@ export function joinAddress(address: string, name: string): string {
   return withOptions(`${top}${ROOT.exec(top)?.[0] === top ? '' : '/'}${name}`, options);
 }
 
+/** Reverses `joinAddress`: returns the name of a file at a location. */
+export function nameInAddress(address: string, path: string): string {
+  const [top] = splitOptions(joinAddress(address, ''));
+  return splitOptions(path)[0].slice(top.length);
+}
+
 /** Splits `CLUSTER/FILE` off the end of an address. Returns undefined if it does not end that way. */
 export function splitAddress(
   text: string,

@@ -1,8 +1,9 @@
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isCancellation, throwIfCancelled } from '../errors';
+import type { ErrorInfo } from '../errors';
 import type { BackupFile, Manifest } from '../model';
-import type { DecryptionSecrets, Encryptor, RunContext } from '../ports';
+import type { BackupFolder, DecryptionSecrets, Encryptor, RunContext } from '../ports';
 
 /** Stored bytes to be read: a backup of a backup folder, or any file. */
 export interface StoredSource {
@@ -10,12 +11,26 @@ export interface StoredSource {
   name: string;
   /** Bytes as stored. */
   size: number;
+  /** The file that is read, with its own manifest. */
   backup?: BackupFile;
+  /** The file in the backup folder whose manifest records the backup's restores, rehearsals and copies. */
+  inFolder?: BackupFile | undefined;
   /** The manifest next to a file that is named by its path, e.g. a copy in a folder. */
   manifest?: Manifest | undefined;
-  /** The address of the copy that is read, because the backup's own file is missing or damaged. */
+  /** The address of the location, if a copy is read. */
   copy?: string;
   open(): Promise<Readable>;
+  /** Called by a reader that finds these bytes damaged. */
+  onDamage?: ((damage: ErrorInfo) => Promise<void>) | undefined;
+}
+
+/** Returns exactly this file of a backup folder as a source. */
+export function folderSource(
+  backupFolder: Pick<BackupFolder, 'read'>,
+  backup: BackupFile,
+): StoredSource & { backup: BackupFile } {
+  const { file: name, bytes: size } = backup.manifest;
+  return { name, size, backup, open: () => backupFolder.read(backup) };
 }
 
 /** The plain bytes of a stored source, with the checksum and size of the stored bytes. */

@@ -36,7 +36,7 @@ export interface PolicyBackup {
   bytes: number;
   /** The time (milliseconds since 1970) and result of the last rehearsal. */
   rehearsed?: { at: number; isGood: boolean };
-  /** The addresses of the locations that have a copy. */
+  /** The addresses of the locations that have a copy which is not known to be damaged. */
   copies?: readonly string[];
   /** The address of the first listed location that has an intact copy. */
   intactCopy?: string;
@@ -72,7 +72,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(manifest.drill !== undefined && {
       rehearsed: { at: Date.parse(manifest.drill.at), isGood: manifest.drill.result === 'ok' },
     }),
-    ...defined({ copies: manifest.copies?.map(({ at }) => at) }),
+    ...defined({ copies: manifest.copies?.flatMap(({ at, damaged }) => (damaged ? [] : at)) }),
     alike: JSON.stringify([format, mode, scope, encryption.kind, incomplete]),
   };
 }

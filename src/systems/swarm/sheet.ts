@@ -156,11 +156,12 @@ function buildVerdict(found: ArchiveFindings, files: number, error: ReadBackup['
       return damagedNotice(error, 'nothing.', 'Not a swarm backup, or damaged at the beginning');
     }
     const folders = new Set(manifest.volumes.map(({ folder }) => folder));
-    const intact = contents.filter(({ whole, folder }) => whole && folders.has(folder)).length;
+    const complete = contents.filter(({ whole, folder }) => whole && folders.has(folder)).length;
     const volumes = manifest.volumes.length;
     const read = ['its manifest', counted(definitions.length, 'definition')];
-    if (volumes > 0) read.push(`${intact} of ${counted(volumes, 'volume')} intact`);
-    return damagedNotice(error, `${read.join(', ')}.`);
+    if (volumes > 0) read.push(`${complete} of ${counted(volumes, 'volume')}`);
+    // The checksums are at the end of the archive, and are compared only up to the first difference.
+    return damagedNotice(error, `${read.join(', ')}. Their contents may be wrong.`);
   }
   const intactText = `every checksum matches, over ${counted(files, 'file')} of its volumes and every definition.`;
   const lacking = leftOutObjects(found).filter(({ reason }) => reason === 'notKept');

@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import * as vscode from 'vscode';
-import { isInFolder } from '../../app/clusterEntry';
+import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
 import { applicableEntries } from '../../core/sheet';
 import { locationText } from '../../core/copies/copyAddress';
 import { backupName } from '../tree/backupItem';
@@ -138,8 +138,7 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
   });
   if (target === undefined) return;
   await runOperation(services, `Export ${backup.manifest.file}`, 'exportBackup', {
-    backupFolder: backup.location ?? entry.config.backupFolder,
-    id: backup.manifest.id,
+    ...backupSourceOf(entry, backup.manifest.id),
     to: target.fsPath,
   });
   const encryptionNote =

@@ -3,7 +3,9 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
+import { readSource } from '../../../app/reading/readSource';
 import { throwIfCancelled } from '../../../core/errors';
+import type { StoredSource } from '../../../core/operations/storedSource';
 import { assertMatchesManifest } from '../../../core/operations/verify/verifySource';
 import { backupFolderError } from '../../../backupFolder/errors';
 import { findBackup } from '../../lookup/folderBackups';
@@ -13,7 +15,7 @@ import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { openContents } from '../../lookup/openContents';
-import { sourceDocument, withDecryptionOptions } from '../../lookup/source';
+import { backupSource, sourceDocument, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 
 /** The target that means standard output. */
@@ -61,7 +63,10 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       }
       await (
         await cli.operations()
-      ).exportBackup({ backupFolder: found.backupFolder, id, to }, cli.context);
+      ).exportBackup(
+        { ...backupSource(found).ref, backupFolder: found.backupFolder, id, to },
+        cli.context,
+      );
       cli.out.document({ backup: backupDocument(found), exported: to });
       cli.out.text(`${to}\n`);
     }),
@@ -71,19 +76,19 @@ export function exportCommand(program: Command, withCli: WithCli): void {
 const isExistingFolder = (path: string) => existsSync(path) && statSync(path).isDirectory();
 
 /** Streams the stored bytes and verifies them on the way. The reader learns of damage from the exit code. */
-async function exportToStdout(cli: Cli, { backupFolder, backup }: FoundBackup): Promise<void> {
-  const stored = await (
-    await cli.services.openFolderOrCopies(backupFolder, cli.context.log)
-  ).read(backup);
-  const hash = createHash('sha256');
+async function exportToStdout(cli: Cli, found: FoundBackup): Promise<void> {
   let bytes = 0;
-  for await (const chunk of stored as AsyncIterable<Uint8Array>) {
-    throwIfCancelled(cli.context.signal);
-    hash.update(chunk);
-    bytes += chunk.length;
-    await writeChunk(cli.terminal.stdout, chunk);
-  }
-  assertMatchesManifest({ name: backup.manifest.file, backup }, hash.digest('hex'), bytes);
+  const write = async (stored: StoredSource) => {
+    const hash = createHash('sha256');
+    for await (const chunk of (await stored.open()) as AsyncIterable<Uint8Array>) {
+      throwIfCancelled(cli.context.signal);
+      hash.update(chunk);
+      bytes += chunk.length;
+      await writeChunk(cli.terminal.stdout, chunk);
+    }
+    assertMatchesManifest(stored, hash.digest('hex'), bytes);
+  };
+  await readSource(backupSource(found).ref, cli.context, write, { hasOutput: () => bytes > 0 });
 }
 
 /** Node does not report a full disk behind standard output unless the write has a callback. */

@@ -1,5 +1,13 @@
 import { createHash } from 'node:crypto';
-import { errorTable, isClusterBackupError, throwIfCancelled, toErrorInfo } from '../../errors';
+import { Readable } from 'node:stream';
+import {
+  errorTable,
+  fromErrorInfo,
+  hasCode,
+  isClusterBackupError,
+  throwIfCancelled,
+  toErrorInfo,
+} from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Verification } from '../../model';
 import type {
@@ -12,7 +20,7 @@ import type {
 import { defined } from '../../util/defined';
 import { VERSION } from '../../version';
 import { openPlain } from '../storedSource';
-import type { StoredSource } from '../storedSource';
+import type { PlainSource, StoredSource } from '../storedSource';
 
 /** A file in the backup folder has changed since it was written. */
 export const verifyErrors = errorTable('verify', {
@@ -50,7 +58,7 @@ export async function verifySource(
   deps: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
   context: RunContext,
 ): Promise<VerifyResult> {
-  const plain = await openPlain(source, deps.encryptor, deps.decryption, context, 'Verifying');
+  const plain = await openPlainOrDamaged(source, deps, context, 'Verifying');
   const checker = deps.format.checker();
   let damage: unknown;
   let report: SnapshotReport;
@@ -84,11 +92,43 @@ export async function verifySource(
     return { ...base, verification: { at, by: VERSION, result: 'ok', ...gap } };
   }
   const error = toErrorInfo(damage);
+  await source.onDamage?.(error);
   return {
     ...base,
     error,
     verification: { at, by: VERSION, result: 'damaged', code: error.code, message: error.message },
   };
+}
+
+/**
+ * As `openPlain`, but a damaged file gives a stream that fails with the damage. A changed bit before the encrypted data
+ * looks like a wrong passphrase or key, and only the checksum shows the difference.
+ */
+export async function openPlainOrDamaged(
+  source: StoredSource,
+  { encryptor, decryption }: { encryptor: Encryptor; decryption: DecryptionSecrets },
+  context: RunContext,
+  phase: string,
+  shouldHash = true,
+): Promise<PlainSource> {
+  try {
+    return await openPlain(source, encryptor, decryption, context, phase, shouldHash);
+  } catch (error) {
+    const encryption = source.backup?.manifest.encryption;
+    if (encryption === undefined) throw error;
+    const { kind, keyIds = [] } = encryption;
+    const lacksKey = kind === 'openpgp' && (decryption.privateKeys ?? []).length === 0;
+    const isSuspect =
+      hasCode(error, /^openpgp\.(wrongPassphrase|unsupported)$/) ||
+      (hasCode(error, 'core.needsKey') && !lacksKey) ||
+      (hasCode(error, 'core.needsPassphrase') && kind === 'none');
+    const damage = isDamage(error)
+      ? toErrorInfo(error)
+      : isSuspect && (await findStoredDamage(source, 'Verifying the checksum', context));
+    if (!damage) throw error;
+    const stream: Readable = new Readable({ read: () => stream.destroy(fromErrorInfo(damage)) });
+    return { encryption: { kind, keyIds }, stream, storedSha256: () => '', storedBytes: () => 0 };
+  }
 }
 
 /**

@@ -4,7 +4,6 @@ import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openSource } from '../../../../src/app/createClusterDependencies';
 import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
@@ -245,7 +244,7 @@ describe('Docker Swarm: a restore with faults', function () {
     let bytes: Buffer;
 
     before(async () => {
-      ({ path: file } = (await openSource(backup, site.log)).backup ?? { path: '' });
+      ({ path: file } = (await site.open(backup)).backup ?? { path: '' });
       bytes = await readFile(file);
     });
     afterEach(() => writeFile(file, bytes));

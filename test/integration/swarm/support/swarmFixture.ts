@@ -2,8 +2,9 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { swarmConnectionSchema } from '../../../../src/systems/swarm/definition';
-import { openSource, withClusterDependencies } from '../../../../src/app/createClusterDependencies';
+import { withClusterDependencies } from '../../../../src/app/createClusterDependencies';
 import type { SourceRef } from '../../../../src/app/createClusterDependencies';
+import { readSource } from '../../../../src/app/reading/readSource';
 import type { ResolvedCluster } from '../../../../src/app/config/resolvedCluster';
 import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../src/core/model';
 import { backUp } from '../../../../src/core/operations/backup/backup';
@@ -11,6 +12,7 @@ import { planRestore } from '../../../../src/core/operations/restore/planRestore
 import { resumeInterrupted } from '../../../../src/core/operations/interruptedRuns';
 import { restore } from '../../../../src/core/operations/restore/restore';
 import type { RestoreResult } from '../../../../src/core/operations/restore/itemisedRestore';
+import type { StoredSource } from '../../../../src/core/operations/storedSource';
 import type { RestorePlan } from '../../../../src/core/plan';
 import type { Log, RunContext } from '../../../../src/core/ports';
 import type { RunningEngine } from '../../../programs/docker/engine';
@@ -93,10 +95,17 @@ export class SwarmFixture {
     });
   }
 
+  /** Returns a backup's first file. Its damage is not recorded, so that a test can repair it. */
+  open(ref: SourceRef): Promise<StoredSource> {
+    return readSource(ref, this.context({}), ({ onDamage: _, ...stored }) =>
+      Promise.resolve(stored),
+    );
+  }
+
   plan(ref: SourceRef, engine: EngineHosts, given: RestoreTestOptions = {}): Promise<RestorePlan> {
     return this.with(engine, async (deps) =>
       planRestore(
-        await openSource(ref, this.log),
+        await this.open(ref),
         deps,
         {
           safetyBackup: given.safetyBackup ?? false,
@@ -116,12 +125,7 @@ export class SwarmFixture {
     given: RestoreTestOptions = {},
   ): Promise<RestoreResult> {
     return this.with(engine, async (deps) =>
-      restore(
-        await openSource(ref, this.log),
-        deps,
-        { plan, payloads: given.payloads },
-        this.context(given),
-      ),
+      restore(await this.open(ref), deps, { plan, payloads: given.payloads }, this.context(given)),
     );
   }
 

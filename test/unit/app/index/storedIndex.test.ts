@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openSource } from '../../../../src/app/createClusterDependencies';
 import { openClusterIndex, readListing } from '../../../../src/app/index/clusterIndex';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { coreContext } from '../../core/mocks';
@@ -23,8 +22,8 @@ describe('an index file of version 2, as it was released', () => {
       const index = await openClusterIndex({ backupFolder, cluster, decryption: {} }, context);
       assert.ok(index.backups.length > 0);
       for (const { id } of index.backups.map(({ manifest }) => manifest)) {
-        const stored = await openSource({ kind: 'backup', backupFolder, id }, context.log);
-        const table = index.table.withTemporary('now', await readListing(stored, {}, context));
+        const source = { kind: 'backup', backupFolder, id } as const;
+        const table = index.table.withTemporary('now', await readListing(source, {}, context));
         const compared = await table.compare(id, 'now', context.signal);
         assert.deepEqual(compared, { differences: [], notCompared: 0 });
         const { entries } = table.tree(id).list('', { limit: Infinity });

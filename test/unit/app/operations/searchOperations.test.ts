@@ -37,7 +37,7 @@ describe('Searching all backups', () => {
 
   /**
    * Also counts how often each backup's file is opened, and fails if that is more than once. The notes' look at the first
-   * bytes, for their key, does not count.
+   * bytes, for their key, does not count, nor the checksum that tells a wrong passphrase from damage.
    */
   async function search(
     clusters: (string | (Partial<SearchedCluster> & { cluster: string }))[],
@@ -53,7 +53,7 @@ describe('Searching all backups', () => {
     Error.stackTraceLimit = 30;
     const opened = () =>
       spy.mock.calls
-        .filter(({ stack }) => stack.stack?.includes('readBackupSecret') !== true)
+        .filter(({ stack }) => !/readBackupSecret|findStoredDamage/.test(stack.stack ?? ''))
         .map((call) => String(call.arguments[0]))
         .filter((path) => /\.(snap|tar|gpg)$/.test(path));
     const found: HistoryMatch[] = [];

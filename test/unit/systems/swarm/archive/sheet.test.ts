@@ -57,7 +57,10 @@ describe('The page of a swarm backup', () => {
 
     const { verdict } = (await descriptionOf(swarmFormat, (await all).subarray(0, -1536))).sheet;
     assert.deepEqual(verdict?.facts, [
-      ['What can still be read', 'its manifest, 0 definitions, 1 of 1 volume intact.'],
+      [
+        'What can still be read',
+        'its manifest, 0 definitions, 1 of 1 volume. Their contents may be wrong.',
+      ],
     ]);
   });
 });

@@ -1,0 +1,168 @@
+import { asCopyAt, backupsOf, idsOf, isUsableFile } from '../../core/backups/backup';
+import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddress';
+import { copyName } from '../../core/copies/copyNames';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { BackupFile } from '../../core/model';
+import { recordDamage, verificationOfDamage } from '../../core/operations/verify/recordDamage';
+import { folderSource } from '../../core/operations/storedSource';
+import type { StoredSource } from '../../core/operations/storedSource';
+import type { BackupFolder, RunContext } from '../../core/ports';
+import type { BackupRef } from '../createClusterDependencies';
+import { listLocation } from '../listLocation';
+import { openFolderOrCopies } from '../openFolderOrCopies';
+import { openCopy, recordCopyResult } from './copyFile';
+
+export type ReadingContext = Pick<RunContext, 'signal' | 'clock' | 'log'>;
+
+/** One file of a backup. `backup` has the file's own manifest. */
+export type BackupSource = StoredSource & { backup: BackupFile };
+
+/** The files that a reference leads to. */
+export interface BackupFiles {
+  backupFolder: BackupFolder;
+  /** The file that the reference names, in any state. Undefined if the backup exists only at other locations. */
+  named: BackupSource | undefined;
+  /**
+   * Yields the files that are not known to be missing or damaged: those in the backup folder, then the copies. The
+   * locations are listed only when a copy is needed.
+   */
+  usable(): AsyncGenerator<BackupSource>;
+  /**
+   * Returns the file to try if none is usable: it may have been repaired, and otherwise shows what is wrong.
+   *
+   * @throws `core.unknownBackup`, or why the backup folder can't be read
+   */
+  lastResort(): BackupSource;
+  /** Returns a file whose manifest describes the backup. It throws as `lastResort` does. */
+  any(): Promise<BackupSource>;
+}
+
+/** Finds the files of the state that a reference points to. */
+export async function findBackupFiles(
+  ref: BackupRef,
+  context: ReadingContext,
+): Promise<BackupFiles> {
+  const backupFolder = await openFolderOrCopies(ref.backupFolder, context.log);
+  let folderError: unknown;
+  const own = await listOwnFiles(ref, backupFolder).catch((error: unknown) => {
+    folderError = error;
+    return { named: undefined, all: () => Promise.resolve([]) };
+  });
+  const { named } = own;
+  const cluster = named?.manifest.cluster ?? ref.cluster;
+  const filesOfState = (files: readonly BackupFile[]): BackupFile[] =>
+    backupsOf(files).find(({ ids }) => ids.includes(ref.id))?.files ?? [];
+  let known = named === undefined ? [] : [named];
+  let copies: Promise<BackupFile[][]> | undefined;
+
+  function sourceOf(file: BackupFile): BackupSource {
+    const { location, manifest } = file;
+    if (location === undefined) {
+      const onDamage = (damage: ErrorInfo) => recordDamage(backupFolder, file, damage, context);
+      return { ...folderSource(backupFolder, file), inFolder: file, onDamage };
+    }
+    const inFolder = known.filter((one) => one.location === undefined);
+    const recordedIn = inFolder.find((one) => one.manifest.id === manifest.id) ?? inFolder[0];
+    const copy = { ...file, location };
+    const source = {
+      name: manifest.file,
+      size: manifest.bytes,
+      // A copy may still be in the folder with the cluster's previous name.
+      backup: { ...file, manifest: { ...manifest, cluster: cluster ?? manifest.cluster } },
+      copy: location,
+      inFolder: recordedIn,
+      open: () => openCopy(copy),
+    };
+    const onDamage = (damage: ErrorInfo) =>
+      recordCopyResult(
+        source,
+        verificationOfDamage(damage, context.clock.now()),
+        backupFolder,
+        context,
+      );
+    return { ...source, onDamage };
+  }
+
+  async function* usable(): AsyncGenerator<BackupSource> {
+    const seen = new Set<string>();
+    function* unseen(files: readonly BackupFile[]) {
+      for (const file of files.filter(isUsableFile)) {
+        if (seen.has(file.path)) continue;
+        seen.add(file.path);
+        yield sourceOf(file);
+      }
+    }
+    if (named !== undefined) yield* unseen([named]);
+    const all = await own.all();
+    known = filesOfState(all);
+    yield* unseen(known);
+    if (cluster === undefined) return;
+    const recorded = known.flatMap(({ manifest }) => manifest.copies?.map(({ at }) => at) ?? []);
+    const locations = new Set([...recorded, ...(ref.locations ?? [])]);
+    locations.delete(ref.backupFolder);
+    copies ??= Promise.all(Array.from(locations, (at) => listCopiesAt(at, cluster, all, context)));
+    known = filesOfState([...all, ...(await copies).flat()]);
+    yield* unseen(known);
+  }
+
+  function lastResort(): BackupSource {
+    const file = known.find(({ state }) => state === 'present') ?? known[0];
+    if (file !== undefined) return sourceOf(file);
+    if (folderError instanceof Error) throw folderError;
+    throw coreErrors.unknownBackup({
+      message: `There is no backup ${ref.id} in the backup folder ${ref.backupFolder}.`,
+    });
+  }
+
+  async function any(): Promise<BackupSource> {
+    if (named !== undefined) return sourceOf(named);
+    for await (const source of usable()) return source;
+    return lastResort();
+  }
+
+  return { backupFolder, named: named && sourceOf(named), usable, lastResort, any };
+}
+
+/** Finds the file with the reference's ID. The other files of its cluster are listed only on demand. */
+async function listOwnFiles(
+  { backupFolder: address, id, cluster }: BackupRef,
+  backupFolder: BackupFolder,
+): Promise<{ named: BackupFile | undefined; all: () => Promise<BackupFile[]> }> {
+  const isLocation = isRemote(address);
+  const found = isLocation ? undefined : await backupFolder.get(id);
+  if (found) return { named: found, all: () => backupFolder.list(found.manifest.cluster) };
+  const listed = isLocation
+    ? (await backupFolder.list()).map((file) => ({ ...file, location: address }))
+    : await backupFolder.list(cluster);
+  const named =
+    listed.find(({ manifest }) => manifest.id === id) ??
+    listed.find((file) => idsOf(file).includes(id));
+  const name = named?.manifest.cluster ?? cluster;
+  const all = listed.filter(({ manifest }) => manifest.cluster === name);
+  return { named, all: () => Promise.resolve(all) };
+}
+
+/** A copy with an unreadable manifest counts too, because it can be compared with the manifest in the backup folder. */
+async function listCopiesAt(
+  location: string,
+  cluster: string,
+  inFolder: readonly BackupFile[],
+  { signal, log }: ReadingContext,
+): Promise<BackupFile[]> {
+  try {
+    const request = { cluster, inFolder, isNeeded: true };
+    const { files, problems } = await listLocation(location, request, signal);
+    const unreadable = new Set(problems.map(({ path }) => path));
+    const assumed = inFolder.flatMap(({ manifest: { verification: _, ...manifest } }) => {
+      const path = joinAddress(location, `${cluster}/${copyName(manifest)}`);
+      return unreadable.has(path) ? { manifest, path, state: 'present' as const } : [];
+    });
+    return [...files, ...assumed].map((file) => asCopyAt(location, file, inFolder));
+  } catch (error) {
+    throwIfCancelled(signal);
+    const { message, code } = toErrorInfo(error);
+    log.warn(`The copies at ${locationText(location)} can't be used: ${message} [${code}]`);
+    return [];
+  }
+}
