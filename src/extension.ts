@@ -70,7 +70,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   );
   const hostedPolicyBackups = new HostedPolicyBackups({ store, client, secrets, log });
   const runs = new ScheduledRuns(activityLog);
-  const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups);
+  const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups, hosted);
   const changes = new ChangesStore(client, context.globalState, log, async (entry) =>
     (await import('./vscode/secrets/decryption')).configuredDecryption(services, entry),
   );

@@ -11,6 +11,7 @@ export const commands = {
   recoverCluster: 'clusterBackup.cluster.recover',
   editRetention: 'clusterBackup.retention.edit',
   pruneCluster: 'clusterBackup.cluster.prune',
+  acknowledgeLoss: 'clusterBackup.cluster.acknowledge',
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
   startSchedules: 'clusterBackup.schedules.start',

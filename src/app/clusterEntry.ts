@@ -1,3 +1,4 @@
+import type { JudgedCluster } from '../core/backups/verdict';
 import type { StoredBackup } from '../core/backups/backup';
 import type { BackupList } from '../core/backups/backupList';
 import type { BackupRef } from './createClusterDependencies';
@@ -18,6 +19,10 @@ export interface ClusterEntry extends BackupList<StoredBackup> {
   key: string;
   config: ClusterConfig;
   definition: SystemDefinition;
+  /** What the verdict needs of the configuration. */
+  judged: JudgedCluster;
+  /** Backups on the platform count for the verdict. */
+  dependsOnPlatform: boolean;
   health: Health;
   /** The backup folder was read, or has failed. Before that, an empty list says nothing. */
   listed: boolean;
@@ -32,6 +37,13 @@ export interface ListedBackup {
   backup: StoredBackup;
 }
 
+/** What needs the code of all cluster types, which the editor loads late. */
+interface ClusterTypes {
+  systems: readonly SystemDefinition[];
+  judgedCluster: (config: ClusterConfig) => JudgedCluster;
+  dependsOnPlatform: (config: ClusterConfig) => boolean;
+}
+
 /**
  * Returns the entry for a cluster's current configuration, or undefined if its cluster type is unknown.
  *
@@ -39,7 +51,7 @@ export interface ListedBackup {
  */
 export function createClusterEntry(
   config: ClusterConfig,
-  systems: readonly SystemDefinition[],
+  { systems, judgedCluster, dependsOnPlatform }: ClusterTypes,
   before: readonly ClusterEntry[],
 ): ClusterEntry | undefined {
   const definition = systems.find((s) => s.id === config.system);
@@ -51,6 +63,8 @@ export function createClusterEntry(
     key,
     config,
     definition,
+    judged: judgedCluster(config),
+    dependsOnPlatform: dependsOnPlatform(config),
     health: same ? old.health : { state: 'unknown' },
     ...listingOf(old?.config.backupFolder === config.backupFolder ? old : undefined),
     warnings: definition.warnings(config.connection),

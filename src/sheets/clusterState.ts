@@ -1,47 +1,52 @@
-import { backupFolderErrorOf } from '../app/clusterEntry';
-import { defined } from '../core/util/defined';
+import type { ClusterEntry } from '../app/clusterEntry';
+import type { Verdict } from '../core/backups/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
 import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus';
 import { applicableEntries } from '../core/sheet';
+import type { Tone } from '../core/sheet';
+import { defined } from '../core/util/defined';
 import { localTimeText, shortTimeText } from '../text/localTime';
-import { backupFolderErrorLabel } from './backupFolder';
-import type { ClusterEntry } from '../app/clusterEntry';
+import { verdictLabel, verdictTone } from './verdict';
 
 /** A problem of a cluster that needs the user's attention. */
 export interface ClusterProblem extends PolicyStatusLine {
-  /** A few words for a row: "backup missed". */
+  /** A few words for a row: "backup overdue". */
   label: string;
+  /** It is a reason of the verdict. */
+  isReason?: true;
 }
 
 /** The status of a cluster and its backups, for its row and the status bar. */
-export interface ClusterState extends Pick<PolicyStatus, 'newest' | 'next'> {
-  /** `none`: there is no policy, and nothing is wrong. */
-  severity: PolicyStatus['state'];
-  /** Worst first. */
+export interface ClusterState extends Pick<PolicyStatus, 'next'> {
+  /** Absent until the backups are listed. */
+  verdict?: Verdict;
+  /** The reasons of the verdict, then the other problems, worst first. */
   lines: ClusterProblem[];
 }
 
-const SEVERITY_RANKS = { bad: 0, warning: 1, good: 2, none: 3 };
-
-/** The fields of a store entry that the state is computed from. */
-export type ClusterStateInput = Pick<ClusterEntry, 'health' | 'unknown'>;
-
-/** The labels for the problems of a single backup. */
-export const BACKUP_PROBLEM_LABELS: Record<string, string> = {
-  damaged: 'backup damaged',
-  missing: 'backup file missing',
-  incomplete: 'backup incomplete',
+/** Worst first. Each has its own shape, because colour alone is not enough. */
+const VERDICT_ICONS = {
+  notRestorable: 'error',
+  unknown: 'question',
+  atRisk: 'warning',
+  unchecked: 'circle-large-outline',
+  restorable: 'pass-filled',
 };
 
-const PROBLEM_LABELS: Record<string, string> = {
-  noBackup: 'no backup yet',
-  missed: 'backup missed',
-  ...BACKUP_PROBLEM_LABELS,
-  checkOverdue: 'verification overdue',
-  unverified: 'newest not verified',
-  pruneStopped: 'pruning stopped',
+const SEVERITY_RANKS = { bad: 0, warning: 1, none: 2 };
+
+/** The problems of a policy that do not always change the verdict. For all others, the verdict has its own reason. */
+const POLICY_LABELS: Readonly<Record<string, string>> = {
   failed: 'last run failed',
+  missed: 'backup missed',
+  damaged: 'backup damaged',
+  missing: 'backup file missing',
+  unverified: 'newest not verified',
+  checkOverdue: 'verification overdue',
+  rehearsalFailed: 'rehearsal failed',
+  rehearsalOverdue: 'rehearsal overdue',
+  pruneStopped: 'pruning stopped',
 };
 
 /** Schedules that nothing seems to run. */
@@ -50,35 +55,36 @@ export interface IdleSchedules {
   since?: Date;
 }
 
-/**
- * @param policyStatus undefined if it is not known yet
- * @param idle undefined if the schedules are running, or there are none
- */
+/** What is known about a cluster's backups. */
+export interface Findings {
+  verdict?: Verdict | undefined;
+  policyStatus?: Pick<PolicyStatus, 'lines' | 'next'> | undefined;
+  /** Absent if the schedules are running, or there are none. */
+  idle?: IdleSchedules | undefined;
+}
+
 export function clusterState(
-  { health, unknown }: ClusterStateInput,
-  policyStatus: PolicyStatus | undefined,
-  idle?: IdleSchedules,
+  { health }: Pick<ClusterEntry, 'health'>,
+  findings: Findings,
 ): ClusterState {
-  const backupFolderError = backupFolderErrorOf({ unknown });
-  const problem = unknown.find(({ what }) => what === 'manifest')?.error;
+  const { policyStatus, idle } = findings;
+  const verdict = findings.verdict && {
+    ...findings.verdict,
+    reasons: findings.verdict.reasons.map(withLocalTimes),
+  };
+  const severity = verdict?.state === 'notRestorable' ? 'bad' : 'warning';
+  const reasons = (verdict?.reasons ?? []).map((reason): ClusterProblem => ({
+    ...reason,
+    severity,
+    isReason: true,
+  }));
   const error = health.state === 'unreachable' ? health.error : undefined;
   const status = health.state === 'known' ? health.status : undefined;
   const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
   // The cause comes before its effects.
-  const lines = applicableEntries([
+  const others = applicableEntries([
     idle && idleSchedulesProblem(idle),
-    backupFolderError &&
-      problemFromError(
-        'bad',
-        'backupFolder',
-        backupFolderErrorLabel(backupFolderError),
-        backupFolderError,
-      ),
-    // If a manifest can't be read, a backup may exist.
-    ...(policyStatus?.lines ?? [])
-      .filter(({ code }) => code !== 'noBackup' || !problem)
-      .map(toClusterProblem),
-    problem && problemFromError('warning', 'manifest', 'manifest not readable', problem),
+    ...(policyStatus?.lines ?? []).map((line) => policyProblem(line, reasons)),
     error && problemFromError('warning', 'unreachable', label, error),
     status?.health === 'noLeader' &&
       problemFromError('warning', 'noLeader', 'no leader', {
@@ -86,9 +92,27 @@ export function clusterState(
         next: 'Bring its servers back online. Until then, no backup can be made.',
       }),
   ]).sort((a, b) => SEVERITY_RANKS[a.severity] - SEVERITY_RANKS[b.severity]);
-  const { state = 'none', newest, next } = policyStatus ?? {};
-  const severity = lines[0]?.severity ?? (state === 'none' ? state : 'good');
-  return { severity, lines, ...defined({ newest, next }) };
+  return { lines: [...reasons, ...others], ...defined({ verdict, next: policyStatus?.next }) };
+}
+
+/** Returns how every view shows a cluster's verdict. */
+export function verdictDisplay(
+  { verdict }: Pick<ClusterState, 'verdict'>,
+  now: Date,
+): { label: string; tone: Tone; icon: string } {
+  if (verdict === undefined)
+    return { label: 'Not checked', tone: 'info', icon: VERDICT_ICONS.unchecked };
+  return {
+    label: verdictLabel(verdict, now),
+    tone: verdictTone(verdict),
+    icon: VERDICT_ICONS[verdict.state],
+  };
+}
+
+/** Returns the labels of the problems that the verdict's label does not name. */
+export function otherProblemLabels({ lines }: Pick<ClusterState, 'lines'>): string[] {
+  const labels = [...new Set(lines.map(({ label }) => label))];
+  return lines[0]?.isReason ? labels.slice(1) : labels;
 }
 
 /** Whether a run has failed. A run that the user cancelled has not. */
@@ -96,11 +120,17 @@ export function hasFailed({ state }: Pick<Activity, 'state'>): boolean {
   return state === 'failed' || state === 'refused' || state === 'interrupted';
 }
 
-/** Sorts the worst state first. Equal states keep the order of the configuration. */
+/** Sorts by the verdict, then by the other problems. Equal states keep the order of the configuration. */
 export function sortWorstFirst<T extends { state: ClusterState }>(all: readonly T[]): T[] {
-  return [...all].sort(
-    (a, b) => SEVERITY_RANKS[a.state.severity] - SEVERITY_RANKS[b.state.severity],
-  );
+  const byVerdict = ({ state }: T) =>
+    Object.keys(VERDICT_ICONS).indexOf(state.verdict?.state ?? 'unchecked');
+  const byProblem = ({ state }: T) => SEVERITY_RANKS[state.lines[0]?.severity ?? 'none'];
+  return [...all].sort((a, b) => byVerdict(a) - byVerdict(b) || byProblem(a) - byProblem(b));
+}
+
+/** Returns the cluster that needs attention first: the worst one that has a problem. */
+export function mostUrgent<T extends { state: ClusterState }>(all: readonly T[]): T | undefined {
+  return sortWorstFirst(all).find(({ state }) => state.lines.length > 0);
 }
 
 /** Formats the time of the next scheduled backup. */
@@ -127,10 +157,20 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
   );
 }
 
-/** Converts the core's UTC times in the text to the user's time zone. */
-function toClusterProblem(line: PolicyStatusLine): ClusterProblem {
-  const text = line.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText);
-  return { ...line, text, label: PROBLEM_LABELS[line.code] ?? line.text };
+/** Returns undefined if the verdict reports the problem. */
+function policyProblem(
+  line: PolicyStatusLine,
+  reasons: readonly ClusterProblem[],
+): ClusterProblem | undefined {
+  const label = POLICY_LABELS[line.code];
+  const code = line.code === 'missed' ? 'overdue' : line.code;
+  const isReason = reasons.some((one) => one.code === code && (one.id ?? line.id) === line.id);
+  return label === undefined || isReason ? undefined : { ...withLocalTimes(line), label };
+}
+
+/** Converts the core's UTC times to the user's time zone. */
+function withLocalTimes<T extends { text: string }>(problem: T): T {
+  return { ...problem, text: problem.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText) };
 }
 
 function problemFromError(

@@ -284,8 +284,3 @@ export function hostedProblems({ name, error, parts = [] }: HostedBackup): strin
     ...parts.map((part) => part.error && `${part.name} of ${name} failed: ${part.error}`),
   ]);
 }
-
-/** Returns the creation time of the newest backup that can be restored. */
-export function newestRestorableTime(backups: readonly HostedBackup[]): string | undefined {
-  return backups.find(({ restore, created }) => restore === true && created !== undefined)?.created;
-}

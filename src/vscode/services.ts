@@ -25,7 +25,7 @@ export interface Services {
   contents: ContentsStore;
   /** Backups on the platforms. */
   hosted: HostedStore;
-  /** The policy status of each cluster. */
+  /** The verdict and the policy status of each cluster. */
   policyStatus: PolicyStatusStore;
   changes: ChangesStore;
   /** The latest scheduled runs. */

@@ -66,7 +66,7 @@ describe('A new user with a Consul cluster', function () {
     assert.match(told, /datacenter dc1/);
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"prod"/);
-    const row = await workbench.row(VIEW, /^prod.*no backup yet · healthy/);
+    const row = await workbench.row(VIEW, /^prod.*No backup · healthy/);
     await waitFor(
       'the new row to be selected',
       async () => (await row.getAttribute('class'))?.includes('selected') || undefined,
@@ -108,7 +108,7 @@ describe('A new user with a Consul cluster', function () {
     await workbench.pressUntil('Delete', workbench.dialog());
     assert.match(await workbench.dialogText(), /Delete 2 backups\?/);
     await workbench.answerDialog('Delete 2 Backups');
-    await workbench.row(VIEW, /^prod.*no backup yet/);
+    await workbench.row(VIEW, /^prod.*No backup/);
     assert.ok(!(await workbench.hasRow(VIEW, time)));
   });
 

@@ -52,7 +52,7 @@ describe('A person with a policy', function () {
   });
 
   const status = () => workbench.page.locator('.statusbar-item[id$="clusterBackup.state"]');
-  const statusIs = async (text: string, kind?: 'warning') => {
+  const statusIs = async (text: string, kind?: 'error') => {
     const worn = kind === undefined ? ':not(.warning-kind, .error-kind)' : `.${kind}-kind`;
     // Waits for both conditions together, because the state lasts only a moment.
     await status().and(workbench.page.locator(worn)).filter({ hasText: text }).waitFor();
@@ -72,9 +72,9 @@ describe('A person with a policy', function () {
   const page = () => workbench.customEditorFrame();
   const key = (name: string) => workbench.page.keyboard.press(name);
 
-  it('sees that a cluster has no policy, and selects a preset with the keyboard', async () => {
-    await workbench.row(VIEW, /^prod.*no backup yet · healthy/);
-    await statusIs('Backups: no policy');
+  it('sees that a cluster has no backup, and selects a preset with the keyboard', async () => {
+    await workbench.row(VIEW, /^prod.*No backup · healthy/);
+    await statusIs('prod: No backup', 'error');
     const nothing = page().getByText('No automatic backups yet.');
     await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy…', nothing);
     await page().getByText('none will be made').waitFor();
@@ -127,7 +127,7 @@ describe('A person with a policy', function () {
       assert.ok(after.includes(remark), after);
     }
     assert.match(after, /"interval": "1d",\s*"count": 10/);
-    await statusIs('Schedules aren’t running', 'warning');
+    await workbench.row(VIEW, /^Schedules off/);
     // The change is undone in the file.
     await writeFile(join(workbench.workspace, CONFIG), before);
     await page().getByText('No automatic backups yet.').waitFor();
@@ -151,7 +151,7 @@ describe('A person with a policy', function () {
     try {
       await workbench.row('Activity', /^Back up prod.*done/);
       await workbench.row(VIEW, SCHEDULED);
-      await statusIs('Backups: all good');
+      await statusIs('prod: Restorable · just now');
       const some = async () => (await backups()).length > 2 || undefined;
       await waitFor('several backups', some, { timeoutMs: 60_000 });
     } finally {

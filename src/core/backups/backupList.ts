@@ -1,6 +1,6 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import type { BackupFile, HostedBackup, HostedListing } from '../model';
+import type { BackupFile, HostedListing } from '../model';
 import { hostedPolicyBackup } from '../policy/hostedPolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
@@ -95,7 +95,7 @@ export async function listClusterBackups(
       ...(backup.copyOnly &&
         backup.ids.some((id) => vanishedIds.has(id)) && { copyOnly: 'vanished' }),
     }));
-    const backups = [...stored, ...(platform?.backups ?? []).map(toPlatformBackup)];
+    const backups = [...stored, ...(platform ? platformBackupsOf(platform) : [])];
     return { backups: backups.sort(newerFirst), vanished, unknown };
   };
 
@@ -130,8 +130,8 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
   return { files, problems, waiting, vanished: await backupFolder.vanished(cluster, files) };
 }
 
-function toPlatformBackup(onPlatform: HostedBackup): PlatformBackup {
-  return { ...hostedPolicyBackup(onPlatform), onPlatform };
+export function platformBackupsOf({ backups }: HostedListing): PlatformBackup[] {
+  return backups.map((onPlatform) => ({ ...hostedPolicyBackup(onPlatform), onPlatform }));
 }
 
 /** Whether a copy could change which backup is the newest restorable one. */

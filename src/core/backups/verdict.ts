@@ -35,6 +35,8 @@ export interface VerdictReason {
     | 'undated'
     | 'overdue'
     | 'notCopied';
+  /** The backup whose file is damaged, missing or not verified. */
+  id?: string;
   /** A few words for a row. */
   label: string;
   /** Times are in ISO 8601. */
@@ -136,12 +138,14 @@ function lostFileReason(backup: PolicyBackup, next: string): VerdictReason | und
   return backup.missing
     ? {
         code: 'missing',
+        id: backup.id,
         label: 'backup file missing',
         text: `The file of ${nameOf(backup)} is missing.`,
         next,
       }
     : {
         code: 'damaged',
+        id: backup.id,
         label: 'backup damaged',
         text: `The file of ${nameOf(backup)} is damaged.`,
         next,
@@ -151,6 +155,7 @@ function lostFileReason(backup: PolicyBackup, next: string): VerdictReason | und
 function unverifiedReason(backup: PolicyBackup): VerdictReason {
   return {
     code: 'unverified',
+    id: backup.id,
     label: 'backup not verified',
     text: `It is not known whether ${nameOf(backup)} is intact.`,
     next: backup.hosted

@@ -32,7 +32,7 @@ import { shortTimeText } from '../ui/text';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { backupName, hasFile } from '../tree/backupItem';
-import { backupPick, chooseBackup } from './choose';
+import { backupPicks, chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';
 import { openBackup } from './manageBackup';
 import { restoreBackup } from './restoreBackup';
@@ -127,10 +127,10 @@ export async function compareBackup(
     detail: 'The cluster as it is now',
     other: undefined,
   };
-  const others = entry.backups.filter((one) => hasFile(one) && one.id !== id);
+  const others = backupPicks(entry, (one) => hasFile(one) && one.id !== id);
   const items = [
     ...(entry.definition.capabilities.inside?.live !== undefined ? [now] : []),
-    ...others.map((other) => ({ ...backupPick(other), other })),
+    ...others.map((pick) => ({ ...pick, other: pick.backup })),
   ];
   if (items.length === 0 && second?.backup === undefined) {
     throw editorErrors.noItems({

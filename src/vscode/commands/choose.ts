@@ -1,3 +1,5 @@
+import { applicableEntries } from '../../core/sheet';
+import { newestRestorable } from '../../core/backups/restorable';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { ContentsItem, HostedBackup } from '../../core/model';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
@@ -7,8 +9,9 @@ import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
-import { backupRow } from '../tree/backupItem';
-import { healthDisplay } from '../../sheets/cluster';
+import { NEWEST_RESTORABLE, backupRow } from '../tree/backupItem';
+import { healthText } from '../../sheets/cluster';
+import { verdictDisplay } from '../../sheets/clusterState';
 import { hostedRow } from '../../sheets/hosted';
 import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
@@ -47,11 +50,11 @@ export async function chooseCluster(
   }
   assertNotEmpty(entries, 'No configured cluster supports this.');
   const items = entries.map((entry) => {
-    const health = healthDisplay(entry);
+    const { icon, label } = verdictDisplay(services.policyStatus.of(entry), new Date());
     return {
-      icon: health.icon.replace('~spin', ''),
+      icon,
       label: entry.config.name,
-      description: `${entry.definition.title} · ${health.word}`,
+      description: `${label} · ${healthText(entry)} · ${entry.definition.title}`,
       detail: entry.definition.secretBinding(entry.config.connection),
       entry,
     };
@@ -69,7 +72,7 @@ export async function chooseBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  backupFilter: (backup: StoredBackup) => boolean = () => true,
+  backupFilter?: (backup: StoredBackup) => boolean,
   clusterFilter?: (entry: ClusterEntry) => boolean,
 ): Promise<ListedBackup | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
@@ -83,9 +86,7 @@ export async function chooseBackup(
     if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
     throw editorErrors.noBackups({ message: `Cluster "${entry.config.name}" has no backups.` });
   }
-  const items = entry.backups
-    .filter(backupFilter)
-    .map((backup) => ({ ...backupPick(backup), backup }));
+  const items = backupPicks(entry, backupFilter);
   assertNotEmpty(
     items,
     `None of the backups of cluster "${entry.config.name}" can be used for this.`,
@@ -160,8 +161,8 @@ export async function chooseAnyBackup(
   if (!hasHostedBackups(entry, filter)) return chooseBackup(services, { entry }, placeHolder);
   if (entry.backups.length === 0) return chooseHosted(services, { entry }, placeHolder, filter);
   type Pick = PickItem & { chosen?: ChosenBackup };
-  const stored = entry.backups.map((backup): Pick => ({
-    ...backupPick(backup),
+  const stored = backupPicks(entry).map(({ backup, ...pick }): Pick => ({
+    ...pick,
     chosen: { entry, backup },
   }));
   const hostedItems = loadHostedPicks(services, entry, filter).then(
@@ -222,10 +223,20 @@ async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: 
   });
 }
 
-/** Returns the quick pick item for a backup. */
-export function backupPick(backup: StoredBackup): PickItem {
-  const { sheet, label, facts, time } = backupRow(backup, new Date());
-  const { icon, title } = sheet.verdict;
-  const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
-  return { icon, label, description: time ?? '', detail: detail.join(' · ') };
+/** Returns the quick pick items for a cluster's backups, and marks the newest restorable one. */
+export function backupPicks(
+  { backups, config }: ClusterEntry,
+  filter: (backup: StoredBackup) => boolean = () => true,
+): (PickItem & { backup: StoredBackup })[] {
+  const now = new Date();
+  const newest = newestRestorable(backups, config, now);
+  return backups.filter(filter).map((backup) => {
+    const { sheet, label, facts, time } = backupRow(backup, now);
+    const { icon, title } = sheet.verdict;
+    const description = applicableEntries([time, backup === newest && NEWEST_RESTORABLE]).join(
+      ' · ',
+    );
+    const detail = title === 'Verified' ? [...facts, 'verified'] : facts;
+    return { icon, label, description, detail: detail.join(' · '), backup };
+  });
 }

@@ -1,6 +1,9 @@
 import * as vscode from 'vscode';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import type { ClusterEntry } from '../store/clusterStore';
+import { timeText } from '../ui/text';
+import { counted, truncatedListText } from '../../text/figures';
 import { backupsInFolder } from '../../app/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -80,6 +83,33 @@ export async function startSchedules({ ui }: Services): Promise<void> {
     });
 }
 
+/** *Acknowledge Vanished Backups…*: accepts their loss, so that the verdict no longer reports it. */
+export async function acknowledgeLoss(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const hasLoss = ({ vanished }: ClusterEntry) => vanished.length > 0;
+  const entry = await chooseCluster(services, argument, 'Select a cluster', hasLoss);
+  if (entry === undefined) return;
+  const { vanished, config } = entry;
+  const { name, backupFolder } = config;
+  if (vanished.length === 0) {
+    void services.ui.info(`No backup of ${name} has vanished.`);
+    return;
+  }
+  const times = vanished.map(({ created }) => timeText(new Date(created).toISOString()));
+  const isConfirmed = await services.ui.confirm({
+    message: `Accept the loss of ${counted(vanished.length, 'backup')} of cluster "${name}"?`,
+    detail: `Vanished from ${backupFolder}: ${truncatedListText(times)}. If you can put the files back, select Cancel. Otherwise the loss is no longer reported. No backup file or copy is deleted.`,
+    accept: 'Acknowledge',
+  });
+  if (!isConfirmed) return;
+  const ids = vanished.map(({ id }) => id);
+  await services.store.refreshAfter(
+    services.client.call('acknowledgeVanished', { backupFolder, cluster: name, ids }),
+  );
+}
+
 /** Reloads the configuration, the backup folders and the health of each cluster. Also retries after an error. */
 export async function refreshClusters(
   services: Services,
@@ -91,6 +121,8 @@ export async function refreshClusters(
   } else {
     await services.store.reload();
   }
+  const entries = argument?.entry === undefined ? services.store.entries : [argument.entry];
+  for (const entry of entries) if (entry.dependsOnPlatform) void services.hosted.refresh(entry);
 }
 
 /** Asks for every stored secret of a cluster, including those that are already set, so that they can be changed. */

@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
 import { commands, views } from '../../ids';
-import { SCHEDULES_NOT_RUNNING, sortWorstFirst } from '../../sheets/clusterState';
+import { SCHEDULES_NOT_RUNNING, mostUrgent, sortWorstFirst } from '../../sheets/clusterState';
 import { policyPanels } from '../panels/policyPanel';
 import { showRecovery } from '../panels/recoveryPanel';
 import { retentionPanels } from '../panels/retentionPanel';
@@ -12,25 +12,24 @@ import type { ClusterArgument } from './choose';
 
 /**
  * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
- * selects the cluster with the worst status or, if all are fine, one without a policy.
+ * selects the cluster with the worst status.
  */
 export async function revealProblem(services: Services, argument?: ClusterArgument): Promise<void> {
   const { store, policyStatus, reveal, ui } = services;
   await vscode.commands.executeCommand(`${views.clusters}.focus`);
   const all = store.entries.map((entry) => ({ entry, state: policyStatus.of(entry) }));
-  const [worst] = sortWorstFirst(all);
-  const hasProblem = worst !== undefined && worst.state.lines.length > 0;
+  const urgent = mostUrgent(all);
   const [problem] = store.problems;
-  if (argument?.entry === undefined && !hasProblem && problem !== undefined) {
+  if (argument?.entry === undefined && urgent === undefined && problem !== undefined) {
     await vscode.commands.executeCommand(commands.openConfig, { kind: 'problem', problem });
     return;
   }
-  const withoutPolicy = all.find(({ state }) => state.severity === 'none');
-  const entry = argument?.entry ?? (hasProblem ? worst : (withoutPolicy ?? worst))?.entry;
+  const entry = argument?.entry ?? (urgent ?? sortWorstFirst(all)[0])?.entry;
   if (entry === undefined) return;
-  const [line] = policyStatus.of(entry).lines;
-  await reveal(entry, line?.id);
-  if (line?.code !== SCHEDULES_NOT_RUNNING) return;
+  const { lines } = policyStatus.of(entry);
+  await reveal(entry, lines[0]?.id);
+  const line = lines.find(({ code }) => code === SCHEDULES_NOT_RUNNING);
+  if (line === undefined) return;
   void ui.warn(`${entry.config.name}: ${line.text} ${line.next}`, RUN_HERE).then((answer) => {
     if (answer !== undefined) void vscode.commands.executeCommand(commands.startSchedules);
   });

@@ -86,6 +86,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.pruneCluster]: clusterCommand(async (s, a) =>
     (await import('./pruneCluster')).pruneCluster(s, a),
   ),
+  [commands.acknowledgeLoss]: clusterCommand(async (s, a) =>
+    (await loadManageCluster()).acknowledgeLoss(s, a),
+  ),
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
       ? (await import('../tree/explainProblem')).explainProblem(s, a)

@@ -24,7 +24,7 @@ import { isSafetyBackupEnabled } from '../settings';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { askSecretValue } from './askQuestion';
-import { backupPick, chooseCluster, chooseHosted } from './choose';
+import { backupPicks, chooseCluster, chooseHosted } from './choose';
 import type { BackupArgument } from './choose';
 
 const SELECT_TARGET = 'Select a cluster to restore into';
@@ -273,10 +273,7 @@ async function chooseSource(
     label: 'Choose File…',
     detail: 'Any snapshot file, including one outside the backup folder',
   };
-  const items = [
-    ...entry.backups.filter(hasFile).map((backup) => ({ ...backupPick(backup), backup })),
-    file,
-  ];
+  const items = [...backupPicks(entry, hasFile), file];
   const picked = await services.ui.pick(items, {
     title: `Restore ${entry.config.name}`,
     placeHolder: 'Select a backup to restore (newest first)',

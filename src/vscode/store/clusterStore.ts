@@ -150,7 +150,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     );
     const { clusters, problems } = this.#config;
     const entries = clusters
-      .map((config) => createClusterEntry(config, parts.systems, this.#entries))
+      .map((config) => createClusterEntry(config, parts, this.#entries))
       .filter((entry) => entry !== undefined);
     this.#entries = entries;
     this.#closeBackupFolders(entries);

@@ -7,3 +7,4 @@ export { resolveCluster } from '../../app/config/resolvedCluster';
 export { backupFolderOptions } from '../../app/backupFolderOptions';
 export { openBackupFolder } from '../../backupFolder/backupFolder';
 export { backupsOfCluster } from '../../app/clusterBackups';
+export { dependsOnPlatform, judgedCluster } from '../../app/verdictSources';

@@ -2,46 +2,47 @@ import * as vscode from 'vscode';
 import { backupFolderErrorOf, backupsInFolder } from '../../app/clusterEntry';
 import type { Activity } from '../../core/operations/activity';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { policyKey } from '../../core/policy/effectivePolicy';
 import { policyStatusOf } from '../../core/policy/policyStatus';
-import type { LastRun, PolicyStatus } from '../../core/policy/policyStatus';
+import type { LastRun } from '../../core/policy/policyStatus';
 import { backupDueOf } from '../../core/schedule/backupDue';
 import { decideRetention } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { clusterState, hasFailed } from '../../sheets/clusterState';
-import type { ClusterState, IdleSchedules } from '../../sheets/clusterState';
+import type { ClusterState, Findings, IdleSchedules } from '../../sheets/clusterState';
 import { prunesOnPlatform } from '../pruning';
 import { areSchedulesEnabled } from '../settings';
 import type { ClusterEntry, ClusterStore } from './clusterStore';
 import type { HostedPolicyBackups } from './hostedPolicyBackups';
 import type { ScheduledRuns } from '../schedules/scheduledRuns';
+import { currentVerdict, needsListing } from './currentVerdict';
+import type { HostedStore } from './onDemandStore';
 import { Observable } from './observable';
 
 /** How long a computed status is valid. A backup can become missed without any file changing. */
 const TICK_MS = 60_000;
 
-/** A cluster's computed status and its inputs, so that the same inputs are evaluated only once a minute. */
-interface CachedStatus {
-  backups: readonly PolicyBackup[];
+/** What was computed for a cluster, with its inputs, so that the same inputs are evaluated only once a minute. */
+interface CachedFindings extends Findings {
   inputs: readonly unknown[];
-  standing: PolicyStatus;
-  idle: IdleSchedules | undefined;
+  /** Those that the policy applies to, if they are known. */
+  backups: readonly PolicyBackup[] | undefined;
   decisions?: ReadonlyMap<string, RetentionDecision>;
 }
 
 /**
- * The current policy status of each cluster. Fires with the entry whose status changed, or undefined if the list of
+ * The current verdict and policy status of each cluster. Fires with the entry whose status changed, or undefined if the list of
  * clusters changed.
  */
 export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
-  readonly #cache = new WeakMap<ClusterEntry, CachedStatus>();
+  readonly #cache = new WeakMap<ClusterEntry, CachedFindings>();
   /** By the cluster's key: the state at the last event. */
   readonly #reported = new Map<string, string>();
 
   constructor(
-    private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange'>,
+    private readonly store: Pick<ClusterStore, 'entries' | 'onDidChange' | 'onDidCheck'>,
     private readonly runs: Pick<ScheduledRuns, 'lastFinished' | 'isRunning' | 'onDidChange'>,
     private readonly hosted: Pick<HostedPolicyBackups, 'of' | 'onDidChange'>,
+    private readonly platforms: Pick<HostedStore, 'of' | 'refresh' | 'onDidChange'>,
   ) {
     super();
     this.subscriptions.push(
@@ -50,14 +51,17 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
       ),
       runs.onDidChange(() => this.tick()),
       hosted.onDidChange((entry) => this.#fireIfChanged(entry)),
+      store.onDidCheck(
+        (entry) => needsListing(entry, platforms.of(entry), new Date()) && platforms.refresh(entry),
+      ),
+      platforms.onDidChange((entry) => this.#fireIfChanged(entry)),
       vscode.workspace.onDidChangeConfiguration(() => this.tick()),
     );
     this.everyMinute(() => this.tick());
   }
 
   of(entry: ClusterEntry): ClusterState {
-    const cached = this.#computeStatus(entry);
-    return clusterState(entry, cached?.standing, cached?.idle);
+    return clusterState(entry, this.#findingsOf(entry));
   }
 
   /**
@@ -66,8 +70,8 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
   decisionOf(entry: ClusterEntry, id: string): RetentionDecision | undefined {
     const { policy } = entry.config;
     if (policy === undefined || prunesOnPlatform(entry)) return undefined;
-    const cached = this.#computeStatus(entry);
-    if (cached === undefined) return undefined;
+    const cached = this.#findingsOf(entry);
+    if (cached.backups === undefined) return undefined;
     cached.decisions ??= new Map(
       decideRetention(policy, cached.backups, new Date()).decisions.map((one) => [one.id, one]),
     );
@@ -86,9 +90,10 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     this.changed.fire(undefined);
   }
 
-  #fireIfChanged(entry: ClusterEntry): void {
-    // The configuration was reloaded, and this entry was replaced.
-    if (!this.store.entries.includes(entry)) return;
+  #fireIfChanged({ key }: ClusterEntry): void {
+    // The configuration may have been reloaded while a platform was asked.
+    const entry = this.store.entries.find((one) => one.key === key);
+    if (entry === undefined) return;
     const text = this.#serializeState(entry);
     if (this.#reported.get(entry.key) === text) return;
     this.#reported.set(entry.key, text);
@@ -99,33 +104,45 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     return JSON.stringify(this.of(entry));
   }
 
-  #computeStatus(entry: ClusterEntry): CachedStatus | undefined {
-    const { policy, backupFolder, name } = entry.config;
-    const isHosted = prunesOnPlatform(entry);
-    const isListed = entry.listed && backupFolderErrorOf(entry) === undefined;
-    const source = isHosted ? this.hosted.of(entry) : isListed ? entry.backups : undefined;
-    if (source === undefined) return undefined;
+  #findingsOf(entry: ClusterEntry): CachedFindings {
+    const { policy, name } = entry.config;
     const now = new Date();
+    const listing = this.platforms.of(entry);
+    const hosted = this.hosted.of(entry);
     const run = policy && this.runs.lastFinished(name);
     const running = this.runs.isRunning(name);
     const runsInEditor = areSchedulesEnabled();
     const minute = Math.floor(now.getTime() / TICK_MS);
-    const inputs = [source, policy, minute, run?.id, running, runsInEditor];
-    let cached = this.#cache.get(entry);
-    if (cached?.inputs.every((input, at) => input === inputs[at]) !== true) {
-      const backups = isHosted ? (this.hosted.of(entry) ?? []) : backupsInFolder(entry);
+    const inputs = [
+      entry.backups,
+      listing.backups,
+      listing.error,
+      hosted,
+      minute,
+      run?.id,
+      running,
+      runsInEditor,
+    ];
+    const cached = this.#cache.get(entry);
+    if (cached?.inputs.every((input, at) => input === inputs[at])) return cached;
+
+    const isListed = entry.listed && backupFolderErrorOf(entry) === undefined;
+    const inFolder = isListed ? backupsInFolder(entry) : undefined;
+    const backups = prunesOnPlatform(entry) ? hosted : inFolder;
+    const findings: CachedFindings = {
+      inputs,
+      backups,
+      verdict: currentVerdict(entry, listing, now),
+    };
+    if (policy !== undefined && backups !== undefined) {
       const last = toLastRun(run, running, backups);
-      const key = policyKey({ backupFolder, name });
-      const standing = policyStatusOf(policy, key, backups, now, last);
+      const { key } = entry.judged;
+      findings.policyStatus = policyStatusOf(policy, key, backups, now, last);
       const hasRunner = runsInEditor || running || last.failure !== undefined;
-      const idle =
-        hasRunner || policy === undefined
-          ? undefined
-          : detectIdleSchedules(policy, key, backups, now);
-      cached = { backups, inputs, standing, idle };
-      this.#cache.set(entry, cached);
+      if (!hasRunner) findings.idle = detectIdleSchedules(policy, key, backups, now);
     }
-    return cached;
+    this.#cache.set(entry, findings);
+    return findings;
   }
 }
 

@@ -60,15 +60,21 @@ export function backupRow(backup: StoredBackup, now: Date, context?: BackupConte
   };
 }
 
-/**
- * @param decision the policy's decision, if there is a policy
- * @param changes the changes since the previous backup, if known
- */
+/** Marks the backup that a cluster's verdict rests on. */
+export const NEWEST_RESTORABLE = 'newest restorable';
+
+interface RowContext {
+  /** The policy's decision, if there is a policy. */
+  decision?: RetentionDecision | undefined;
+  /** The changes since the previous backup, if known. */
+  changes?: Differences | undefined;
+  isNewestRestorable?: boolean;
+}
+
 export function backupItem(
   node: BackupNode,
   now: Date,
-  decision?: RetentionDecision,
-  changes?: Differences,
+  { decision, changes, isNewestRestorable }: RowContext = {},
 ): vscode.TreeItem {
   const { backup, entry } = node;
   const {
@@ -81,6 +87,7 @@ export function backupItem(
   const overdue = isInFolder && verify !== undefined && isVerificationOverdue(verify, backup, now);
   const policy = { ...decision, checkOverdue: overdue };
   const { sheet, problem, facts, label, time } = backupRow(backup, now, { policy, changes });
+  if (isNewestRestorable) facts.unshift(NEWEST_RESTORABLE);
   if (time !== undefined) facts.push(time);
   const state = backupState(file);
   const verified = state === 'verified';
@@ -101,6 +108,7 @@ export function backupItem(
 
   // The last icon that applies is the most important.
   let { tone, icon } = sheet.verdict;
+  if (isNewestRestorable && !problem) icon = 'pass-filled';
   if (verified && encrypted) icon = 'lock';
   if (!isInFolder && !problem) icon = 'cloud';
   if (pin && isInFolder && !problem) icon = 'pinned';

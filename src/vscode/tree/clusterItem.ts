@@ -1,6 +1,5 @@
 import * as vscode from 'vscode';
-import type { HostedBackup } from '../../core/model';
-import { clusterSheet, healthDisplay } from '../../sheets/cluster';
+import { clusterSheet, healthText } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterState } from '../../sheets/clusterState';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
@@ -8,22 +7,21 @@ import { sheetTreeItem } from '../ui/renderSheet';
 import { contextValue } from './nodes';
 import type { ClusterNode } from './nodes';
 
-/** The row of a cluster, with the flags of its menu. Parameters as in `clusterSheet`. */
+/** The row of a cluster, with the flags of its menu. */
 export function clusterItem(
   { entry }: ClusterNode,
   now: Date,
-  hosted?: readonly HostedBackup[],
-  state?: ClusterState,
+  state: ClusterState,
 ): vscode.TreeItem {
-  const { word } = healthDisplay(entry);
-  return sheetTreeItem(clusterSheet(entry, now, hosted, state), now, {
+  const word = healthText(entry);
+  return sheetTreeItem(clusterSheet(entry, state, now), now, {
     id: `cluster:${entry.key}`,
     collapsibleState: vscode.TreeItemCollapsibleState.Expanded,
     contextValue: contextValue('cluster', {
       reachable: entry.health.state === 'known',
       locked: word === 'needs a secret',
       leaderless: word === 'no leader',
-      unscheduled: state?.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
+      unscheduled: state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
       recoverable: PALETTE_CAPABILITIES.recover(entry),
       retention: PALETTE_CAPABILITIES.retention(entry),
       prunes: PALETTE_CAPABILITIES.prune(entry),

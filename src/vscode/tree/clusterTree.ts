@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
-import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import {
   backupCountText,
   isBackupCountUnknown,
@@ -15,13 +14,14 @@ import type { ChangesStore } from '../store/changesStore';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import type { PolicyStatusStore } from '../store/policyStatusStore';
-import { backupItem } from './backupItem';
+import { NEWEST_RESTORABLE, backupItem } from './backupItem';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
 import { hostedGroupNode } from './hostedNodes';
 import { PAGE_SIZE, contextValue, noteNode, paginate } from './nodes';
 import type { BackupNode, ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
-import { BACK_UP, clusterProblemNodes, configProblemNodes } from './problemNodes';
+import { clusterProblemNodes, configProblemNodes } from './problemNodes';
+import { BACK_UP } from './remedies';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
@@ -46,11 +46,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       store.onDidChange((entry) => this.changed.fire(entry && this.#clusters.get(entry.key))),
       policyStatus.onDidChange((entry) => entry && redraw(entry)),
       contents.onDidChange((entry) => redraw(entry, 'group')),
-      hosted.onDidChange((entry) => {
-        // Without backups in a backup folder, the cluster's row shows the newest backup on the platform.
-        const isInRow = isHostedByDefault(entry.definition);
-        redraw(entry, isInRow ? undefined : 'hostedGroup');
-      }),
+      hosted.onDidChange((entry) => redraw(entry, 'hostedGroup')),
     );
     if (changes) this.subscriptions.push(changes.onDidChange((entry) => redraw(entry, 'backups')));
   }
@@ -58,20 +54,20 @@ export class ClusterTree extends Observable<Node | undefined> {
   getTreeItem(node: Node): vscode.TreeItem {
     const now = new Date();
     const { policyStatus } = this;
-    if (node.kind === 'cluster') {
-      return clusterItem(
-        node,
-        now,
-        this.hosted.of(node.entry).backups,
-        policyStatus.of(node.entry),
-      );
-    }
+    if (node.kind === 'cluster') return clusterItem(node, now, policyStatus.of(node.entry));
+    const isNewestRestorable = ({ id }: { id: string }) =>
+      node.entry !== undefined && policyStatus.of(node.entry).verdict?.backup?.id === id;
     if (node.kind === 'backup') {
-      const decision = policyStatus.decisionOf(node.entry, node.backup.id);
-      return backupItem(node, now, decision, this.changes?.of(node.entry, node.backup));
+      return backupItem(node, now, {
+        decision: policyStatus.decisionOf(node.entry, node.backup.id),
+        changes: this.changes?.of(node.entry, node.backup),
+        isNewestRestorable: isNewestRestorable(node.backup),
+      });
     }
+    const sheet = node.sheet(now);
+    if (node.hosted && isNewestRestorable(node.hosted)) sheet.words = [NEWEST_RESTORABLE];
     const { kind, id, menu = kind, command, children } = node;
-    return sheetTreeItem(node.sheet(now), now, {
+    return sheetTreeItem(sheet, now, {
       ...defined({ id }),
       ...(command && { command: { command, title: 'Open', arguments: [node] } }),
       contextValue: menu,
@@ -155,16 +151,13 @@ function backupFolderNode(entry: ClusterEntry, title: string, backups: () => Nod
     entry,
     menu: contextValue('backups', { restores: restoresFromBackupFolder(entry.definition) }),
     sheet(now) {
-      const newest = entry.backups.find(({ undated }) => !undated)?.created;
-      const backupFolderLabels = [
-        backupCountText(entry),
-        newest !== undefined && `newest ${ageText(newest, now)}`,
-      ];
+      const newest = entry.backups.find(({ undated }) => !undated);
+      const words = [backupCountText(entry), newest && `newest ${ageText(newest.created, now)}`];
       return {
         title,
         icon: 'archive',
         screenReaderTitle: `${title} of ${entry.config.name}`,
-        words: backupFolderLabels,
+        words,
       };
     },
     children: () => (entry.backups.length > 0 ? backups() : [emptyNode(entry)]),
@@ -179,8 +172,8 @@ function hasEmptyBackupFolder(entry: ClusterEntry): boolean {
 function emptyNode(entry: ClusterEntry): SheetNode {
   const row = noteNode(entry.key, 'empty', emptyText(entry));
   if (!hasEmptyBackupFolder(entry) || !restoresFromBackupFolder(entry.definition)) return row;
-  const { command, hint } = BACK_UP;
-  return { ...row, entry, command, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
+  const { command, hint, menu } = BACK_UP;
+  return { ...row, entry, command, menu, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
 }
 
 function emptyText(entry: ClusterEntry): string {

@@ -1,8 +1,10 @@
+import { hostedPolicyBackup } from '../../core/policy/hostedPolicy';
+import { newestRestorable } from '../../core/backups/restorable';
 import type { ErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../../core/model';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
-import { hostedRow, newestRestorableTime, hostedPartRow } from '../../sheets/hosted';
+import { hostedRow, hostedPartRow } from '../../sheets/hosted';
 import { ageText } from '../../text/figures';
 import { HostedRetentionCache } from '../pruning';
 import type { HostedListingState, HostedStore } from '../store/onDemandStore';
@@ -69,8 +71,10 @@ function listingNodes(entry: ClusterEntry, id: string, listing: HostedListingSta
   const nodesOf = (some: HostedBackup[]) => some.map((one) => backupNode(entry, one, listing));
   const heading = (title: string): SheetNode => {
     const groupBackups = backups.filter(({ group }) => group === title);
-    const newest = newestRestorableTime(groupBackups);
-    const age = newest ? `newest restorable ${ageText(newest)}` : 'none can be restored';
+    const offered = groupBackups.filter((one) => one.restore === true).map(hostedPolicyBackup);
+    const newest = newestRestorable(offered, {}, new Date());
+    const made = newest?.undated ? 'of unknown age' : newest && ageText(newest.created);
+    const age = made ? `newest restorable ${made}` : 'none can be restored';
     const words = applicableEntries([String(groupBackups.length), restore && age]);
     const subtitle = `${noun}: ${words.join(', ')}`;
     return {

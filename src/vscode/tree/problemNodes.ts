@@ -1,9 +1,7 @@
+import { basename } from 'node:path';
 import type { UnknownPart } from '../../core/backups/backupList';
-import { locationText } from '../../core/copies/copyAddress';
 import { applicableEntries } from '../../core/sheet';
-import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { commands } from '../../ids';
-import type { CommandId } from '../../ids';
 import { clusterWarnings, isCredentialError } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
@@ -12,30 +10,7 @@ import { capitalised } from '../../text/figures';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
-
-/** The command that solves a problem, and the words that announce it. */
-interface Remedy {
-  command: CommandId;
-  hint: string;
-}
-
-export const BACK_UP: Remedy = { command: commands.createBackup, hint: 'click to back up' };
-const VERIFY: Remedy = { command: commands.verifyBackup, hint: 'click to verify' };
-const REHEARSE: Remedy = { command: commands.rehearseRestore, hint: 'click to rehearse' };
-
-/** By the problem's code. A problem of a single backup is shown in that backup's row. */
-const REMEDIES: Readonly<Record<string, Remedy & { title?: string }>> = {
-  failed: BACK_UP,
-  missed: BACK_UP,
-  noBackup: { ...BACK_UP, title: 'No usable backup' },
-  unverified: VERIFY,
-  checkOverdue: VERIFY,
-  rehearsalFailed: { ...REHEARSE, title: 'Rehearsal failed' },
-  rehearsalOverdue: { ...REHEARSE, title: 'Rehearsal overdue' },
-  notCopied: { command: commands.copyBackups, hint: 'click to copy', title: 'Not copied' },
-  pruneStopped: { command: commands.pruneCluster, hint: 'click to see why' },
-  noLeader: { command: commands.recoverCluster, hint: 'click to recover' },
-};
+import { REMEDIES } from './remedies';
 
 /** Returns the rows above all clusters: the mistakes in the configuration files. */
 export function configProblemNodes({
@@ -61,16 +36,23 @@ export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState
   return applicableEntries([
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
-    ...entry.unknown.map((part) => errorNode(entry, unknownPartTitle(part), part.error)),
+    ...entry.unknown.map((part) => unknownPartNode(entry, part)),
     ...remedyNodes(entry, lines),
     ...clusterWarnings(entry).map(warning),
   ]);
 }
 
-function unknownPartTitle({ what, where, error }: UnknownPart): string {
-  if (what === 'backupFolder') return capitalised(backupFolderErrorLabel(error));
-  if (what === 'location') return `Copies not known: ${locationText(where)}`;
-  return what === 'copy' ? 'Manifest of a copy not readable' : 'Manifest not readable';
+function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPart): SheetNode {
+  // The store imports it within seconds.
+  if (what === 'import') return noteNode(entry.key, 'info', `Not imported yet: ${basename(where)}`);
+  const titles = {
+    backupFolder: capitalised(backupFolderErrorLabel(error)),
+    manifest: 'Manifest not readable',
+    location: 'Copies not known',
+    copy: 'Copy not readable',
+    platform: 'Platform not reachable',
+  };
+  return errorNode(entry, titles[what], error, `${entry.key}:${where}`);
 }
 
 function connectionErrorTitle({ definition }: ClusterEntry, code: string): string {
@@ -78,28 +60,35 @@ function connectionErrorTitle({ definition }: ClusterEntry, code: string): strin
   return isCredentialError(code, definition) ? 'Access denied' : 'Not reachable';
 }
 
-/** Returns one row for each remedy, named after the worst problem that it solves. */
+/** Returns a row for each kind of problem that a command solves. */
 function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): SheetNode[] {
-  const rows = new Map<CommandId, SheetNode>();
-  for (const { code, label, severity, text, next, id } of problems) {
+  const rows = new Map<string, SheetNode>();
+  for (const problem of problems) {
+    const { code, label, severity, text, next, id } = problem;
     const remedy = REMEDIES[code];
-    if (remedy === undefined || rows.has(remedy.command) || !needsRow(entry, code)) continue;
-    const { command, hint, title = capitalised(label) } = remedy;
+    if (remedy === undefined || rows.has(code) || !needsRow(entry, problem)) continue;
+    const { command, hint, menu } = remedy;
     const backup = entry.backups.find((one) => one.id === id);
-    rows.set(command, {
+    const verdict = { tone: severity, title: text, next };
+    rows.set(code, {
       kind: 'warning',
       id: `remedy:${entry.key}:${code}`,
       entry,
       ...(backup && { backup }),
       command,
-      sheet: () => ({ title, verdict: { tone: severity, title: text, next }, words: [hint] }),
+      menu,
+      sheet: () => ({ title: capitalised(label), verdict, words: [hint] }),
     });
   }
   return [...rows.values()];
 }
 
-function needsRow({ backups, definition }: ClusterEntry, code: string): boolean {
-  if (code === 'noLeader') return definition.capabilities.recovery !== undefined;
+function needsRow(entry: ClusterEntry, { code, isReason }: ClusterProblem): boolean {
+  if (code === 'noLeader') return entry.definition.capabilities.recovery !== undefined;
+  // Only the platform can finish its backup.
+  if (code === 'unverified') return !entry.dependsOnPlatform;
+  // The row of an older backup shows its own problem.
+  if (code === 'damaged' || code === 'missing') return isReason === true;
   // An empty backup folder has its own row.
-  return code !== 'noBackup' || backups.length > 0 || isHostedByDefault(definition);
+  return code !== 'noBackup' || entry.backups.length > 0 || entry.dependsOnPlatform;
 }

@@ -1,16 +1,17 @@
 import * as vscode from 'vscode';
 import { basename } from 'node:path';
 import { commands } from '../../ids';
-import { policyKey } from '../../core/policy/effectivePolicy';
+import { VERDICT_TITLES } from '../../core/backups/verdictReport';
 import { hasFailed } from '../../sheets/clusterState';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
+import { REMEDIES } from '../tree/remedies';
 import { CONFIG_FILE } from '../../app/environment/userFolders';
 import type { ConfigProblem } from '../../core/config/parse';
 
-/** The delay before a missed backup is reported, so that an agent can catch up after the machine wakes. */
+/** The delay before an overdue backup is reported, so that an agent can catch up after the machine wakes. */
 const MISSED_DELAY_MS = 2 * 60_000;
 /** More problems than this are combined into one notification. */
 const MAX_SEPARATE = 2;
@@ -28,7 +29,7 @@ interface ProblemNotification {
 type Action = [title: string, command: string, argument?: object];
 
 /**
- * Notifies the user of failed scheduled runs, and of damaged or missed backups. Each problem is shown once, in the
+ * Notifies the user of failed scheduled runs, and of damaged, vanished or overdue backups. Each problem is shown once, in the
  * focused window. Nothing is shown when it is resolved.
  */
 export class ProblemNotifier extends Observable {
@@ -82,29 +83,39 @@ export class ProblemNotifier extends Observable {
   #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
     const { policyStatus, runs } = this.services;
     const { name } = entry.config;
-    const { lines, newest } = policyStatus.of(entry);
-    const cluster = policyKey(entry.config);
+    const { lines, verdict } = policyStatus.of(entry);
+    const cluster = entry.judged.key;
     const hasFailure = lines.some(({ code }) => code === 'failed');
     const activity = runs.lastFinished(name);
-    return lines.flatMap(({ code, severity, text, next, id }): ProblemNotification | [] => {
+    return lines.flatMap((line): ProblemNotification | [] => {
+      const { code, severity, label, text, id } = line;
       const key = {
-        // A failure already explains why the backup was missed.
-        missed: !hasFailure && `${cluster}:${newest ?? 0}`,
-        damaged: id,
+        // A failure already explains why the backup is overdue.
+        overdue: !hasFailure && `missed:${cluster}:${verdict?.backup?.created ?? 0}`,
+        damaged: `damaged:${id ?? ''}`,
+        vanished: `vanished:${cluster}:${entry.vanished[0]?.id ?? ''}`,
         // A failed run is retried many times, so notify only once until a run succeeds.
         failed:
-          activity && hasFailed(activity) && `${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
+          activity &&
+          hasFailed(activity) &&
+          `failed:${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
       }[code];
-      const actions: Action[] =
-        code === 'failed'
-          ? [
-              [TRY_AGAIN, commands.createBackup, { entry }],
-              ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
-            ]
-          : [['Show Cluster', commands.showState, { entry }]];
-      return key
-        ? { key: `${code}:${key}`, severity, text: `${name}: ${text} ${next}`, actions }
-        : [];
+      if (!key) return [];
+      if (code === 'failed') {
+        const actions: Action[] = [
+          [TRY_AGAIN, commands.createBackup, { entry }],
+          ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
+        ];
+        return { key, severity, text: `${name}: ${text} ${line.next}`, actions };
+      }
+      const show: Action = ['Show Cluster', commands.showState, { entry }];
+      const remedy = REMEDIES[code];
+      if (!line.isReason || verdict === undefined || remedy === undefined) {
+        return { key, severity, text: `${name}: ${text}`, actions: [show] };
+      }
+      const state = VERDICT_TITLES[verdict.state];
+      const actions: Action[] = [[remedy.title, remedy.command, { entry }], show];
+      return { key, severity, text: `${name}: ${state} · ${label}.`, actions };
     });
   }
 

@@ -12,7 +12,7 @@ const BACKGROUNDS: Record<string, string> = {
   bad: 'statusBarItem.errorBackground',
 };
 
-/** The status bar item, which shows the worst status of all clusters. It is hidden if there is nothing to show. */
+/** The status bar item, which shows the worst verdict of all clusters. It is hidden if there is nothing to show. */
 export class StatusBar extends Observable {
   readonly item = vscode.window.createStatusBarItem(
     'clusterBackup.state',
@@ -50,8 +50,8 @@ export class StatusBar extends Observable {
       this.item.hide();
       return;
     }
-    const { severity, icon, text, spoken: screenReaderText } = content;
-    const background = BACKGROUNDS[severity];
+    const { tone, icon, text, spoken: screenReaderText } = content;
+    const background = BACKGROUNDS[tone];
     this.item.text = `$(${icon}) ${editorText(text)}`;
     this.item.tooltip = tooltip(content.tooltip, [commands.startSchedules]);
     this.item.accessibilityInformation = { label: screenReaderText, role: 'button' };

@@ -1,19 +1,26 @@
-import { applicableEntries } from '../../core/sheet';
+import { VERDICT_TITLES } from '../../core/backups/verdictReport';
+import { TONE_ICONS, applicableEntries } from '../../core/sheet';
+import type { Tone } from '../../core/sheet';
 import { commands } from '../../ids';
-import { SCHEDULES_NOT_RUNNING, nextBackupText, sortWorstFirst } from '../../sheets/clusterState';
+import {
+  SCHEDULES_NOT_RUNNING,
+  mostUrgent,
+  nextBackupText,
+  otherProblemLabels,
+  sortWorstFirst,
+  verdictDisplay,
+} from '../../sheets/clusterState';
 import type { ClusterState } from '../../sheets/clusterState';
 import { ageText, counted } from '../../text/figures';
 import { commandLink, iconMarkdown, markdown, markdownTable } from './text';
 
 type Clusters = readonly { name: string; state: ClusterState }[];
 
-const ICONS = { good: 'pass', none: 'archive', warning: 'warning', bad: 'error' };
-
 /** The tooltip shows up to this many clusters; the view shows all. */
 const MAX_TOOLTIP_ROWS = 12;
 
 const hasStoppedSchedules = ({ state }: Clusters[number]) =>
-  state.lines[0]?.code === SCHEDULES_NOT_RUNNING;
+  state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
 
 /**
  * Returns the content of the status bar item, or undefined if there is nothing to show.
@@ -23,50 +30,63 @@ const hasStoppedSchedules = ({ state }: Clusters[number]) =>
 export function statusBarContent(clusters: Clusters, problems: number, now: Date) {
   if (clusters.length + problems === 0) return undefined;
   const sorted = sortWorstFirst(clusters);
-  const worst = sorted[0]?.state.severity ?? 'none';
-  const severity = problems > 0 && worst !== 'bad' ? 'warning' : worst;
-  const text = statusHeadline(sorted, problems);
+  const { tone, icon = TONE_ICONS[tone], text } = headline(sorted, problems, now);
   const problem = problems > 0 && `${counted(problems, 'problem')} in the configuration`;
   const rows = sorted.slice(0, MAX_TOOLTIP_ROWS).map(({ name, state }) => {
-    const newest = state.newest === undefined ? '' : ageText(state.newest, now);
+    const { label, icon } = verdictDisplay(state, now);
+    const words = [label, ...otherProblemLabels(state)].join(', ');
+    const backup = state.verdict?.backup;
+    const newest = backup === undefined || backup.undated ? '' : ageText(backup.created, now);
     const next = state.next === undefined ? '' : nextBackupText(state.next, now);
-    const words = stateSummary(state);
     return {
-      cells: [markdown`${iconMarkdown(ICONS[state.severity])} ${name}`, words, newest, next],
-      spoken: `${name}: ${words}${newest && `, newest good backup ${newest}`}${next && `, next ${next}`}`,
+      cells: [markdown`${iconMarkdown(icon)} ${name}`, words, newest, next],
+      spoken: `${name}: ${words}${newest && `, newest restorable backup ${newest}`}${next && `, next ${next}`}`,
     };
   });
   const cells = rows.map((row) => row.cells);
   const tooltip = applicableEntries([
     markdown`**${text}**`,
     problem !== false && markdown`$(warning) ${problem}`,
-    rows.length > 0 && markdownTable(cells, ['Cluster', 'State', 'Newest', 'Next']),
+    rows.length > 0 && markdownTable(cells, ['Cluster', 'State', 'Newest restorable', 'Next']),
     sorted.length > MAX_TOOLTIP_ROWS &&
       markdown`and ${String(sorted.length - MAX_TOOLTIP_ROWS)} more`,
     sorted.some(hasStoppedSchedules) &&
       commandLink('Run Schedules in This Editor', commands.startSchedules),
   ]);
   const spoken = applicableEntries([text, problem, ...rows.map((row) => row.spoken)]).join('. ');
-  return { severity, icon: ICONS[severity], text, tooltip, spoken };
+  return { tone, icon, text, tooltip, spoken };
 }
 
-/** Summarizes the state of a cluster in a few words. */
-export function stateSummary({ severity, lines }: ClusterState): string {
-  const words = [...new Set(lines.map((line) => line.label))].join(', ');
-  return words || (severity === 'good' ? 'all good' : 'no policy');
-}
-
-function statusHeadline(clusters: Clusters, problems: number): string {
-  const withProblems = clusters.filter(({ state }) => state.lines.length > 0);
-  const [only] = withProblems;
-  if (only !== undefined && withProblems.every(hasStoppedSchedules))
-    return 'Schedules aren’t running';
-  if (withProblems.length > 1) return `${withProblems.length} clusters need attention`;
-  if (only !== undefined) return `${only.name}: ${only.state.lines[0]?.label ?? ''}`;
-  if (problems > 0) return 'Backups: configuration problem';
-  const withoutPolicy = clusters.filter(({ state }) => state.severity === 'none').length;
-  if (withoutPolicy === clusters.length) return 'Backups: no policy';
-  return withoutPolicy === 0
-    ? 'Backups: all good'
-    : `Backups: good, ${withoutPolicy} without a policy`;
+/**
+ * Returns the worst verdict. While all clusters are restorable, another problem takes its place.
+ *
+ * @param sorted worst first
+ */
+function headline(
+  sorted: Clusters,
+  problems: number,
+  now: Date,
+): { tone: Tone; icon?: string; text: string } {
+  const urgent = mostUrgent(sorted);
+  const line = urgent?.state.lines[0];
+  if (urgent !== undefined && line !== undefined) {
+    const others = sorted.filter(({ state }) => state.lines.length > 0).length - 1;
+    const { label, tone, icon } = line.isReason
+      ? verdictDisplay(urgent.state, now)
+      : { label: line.label, tone: line.severity, icon: TONE_ICONS[line.severity] };
+    return {
+      tone,
+      icon,
+      text: `${urgent.name}: ${label}${others > 0 ? ` (+${others} more)` : ''}`,
+    };
+  }
+  const [worst] = sorted;
+  if (worst === undefined || problems > 0)
+    return { tone: 'warning', text: 'Backups: configuration problem' };
+  const { label, tone, icon } = verdictDisplay(worst.state, now);
+  const areAllRestorable = sorted.length > 1 && worst.state.verdict !== undefined;
+  const text = areAllRestorable
+    ? `${sorted.length} clusters: ${VERDICT_TITLES.restorable}`
+    : `${worst.name}: ${label}`;
+  return { tone, icon, text };
 }

@@ -1,17 +1,26 @@
 import assert from 'node:assert/strict';
+import type { Health } from '../../../src/app/clusterEntry';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { ClusterStatus } from '../../../src/core/model';
-import type { PolicyStatus, PolicyStatusLine } from '../../../src/core/policy/policyStatus';
-import { clusterState, hasFailed, sortWorstFirst } from '../../../src/sheets/clusterState';
-import type { ClusterState, ClusterStateInput } from '../../../src/sheets/clusterState';
+import type { PolicyStatusLine } from '../../../src/core/policy/policyStatus';
+import {
+  clusterState,
+  hasFailed,
+  otherProblemLabels,
+  sortWorstFirst,
+  verdictDisplay,
+} from '../../../src/sheets/clusterState';
+import type { ClusterState, Findings } from '../../../src/sheets/clusterState';
+import { sampleVerdict } from '../../support/editor/verdicts';
 
 const AT = new Date('2026-05-03T10:00:00Z');
+const MADE = AT.getTime() - 38 * 60_000;
 const problem = toErrorInfo(coreErrors.unexpected({ message: 'The disk said no.' }));
 
-const well: ClusterStateInput = { health: { state: 'unknown' }, unknown: [] };
-const unread = (what: 'manifest' | 'backupFolder') => ({ what, where: '/backups', error: problem });
+const stateOf = (findings: Findings, health: Health = { state: 'unknown' }) =>
+  clusterState({ health }, findings);
 
-function answered(status: Partial<ClusterStatus>): ClusterStateInput['health'] {
+function answered(status: Partial<ClusterStatus>): Health {
   const whole: ClusterStatus = { health: 'healthy', servers: [], warnings: [], ...status };
   return { state: 'known', status: whole, at: AT };
 }
@@ -20,30 +29,39 @@ function line(code: string, severity: PolicyStatusLine['severity'] = 'bad'): Pol
   return { severity, code, text: `Why ${code}.`, next: 'Do it.' };
 }
 
-function standing(lines: PolicyStatusLine[], state: PolicyStatus['state'] = 'good'): PolicyStatus {
-  return { state: lines[0]?.severity ?? state, lines };
-}
-
-const wordsOf = ({ severity, lines }: ClusterState) => [severity, lines.map(({ label }) => label)];
+const wordsOf = ({ lines }: ClusterState) =>
+  lines.map(({ severity, label }) => `${severity}: ${label}`);
 
 describe('The state of a cluster', () => {
-  it('is good if its policy is met, and none without a policy', () => {
-    assert.deepEqual(clusterState(well, standing([])), { severity: 'good', lines: [] });
-    assert.equal(clusterState(well, standing([], 'none')).severity, 'none');
-    assert.equal(clusterState(well, undefined).severity, 'none');
-    const healthy = { ...well, health: answered({}) };
-    assert.equal(clusterState(healthy, standing([])).severity, 'good');
+  it('shows each verdict by its own words and shape, and is green only if it is restorable', () => {
+    const verdicts = [
+      undefined,
+      sampleVerdict('restorable', MADE),
+      sampleVerdict('atRisk', MADE, 'overdue'),
+      sampleVerdict('notRestorable', MADE, 'noBackup'),
+      sampleVerdict('unknown', MADE, 'unreadable'),
+    ];
+    assert.deepEqual(
+      verdicts.map((verdict) =>
+        Object.values(verdictDisplay(stateOf({ verdict }, answered({})), AT)),
+      ),
+      [
+        ['Not checked', 'info', 'circle-large-outline'],
+        ['Restorable · 38 min', 'good', 'pass-filled'],
+        ['At risk · backup overdue', 'warning', 'warning'],
+        ['No backup', 'bad', 'error'],
+        ['Unknown · folder not mounted', 'warning', 'question'],
+      ],
+    );
   });
 
-  it('includes the times of the newest and the next backup if they are known', () => {
-    const state = clusterState(well, { ...standing([]), newest: 1, next: 2 });
-    assert.deepEqual([state.newest, state.next], [1, 2]);
-    assert.ok(!('newest' in clusterState(well, standing([]))));
+  it('includes the time of the next backup if it is known', () => {
+    assert.deepEqual(stateOf({ policyStatus: { lines: [], next: 2 } }), { lines: [], next: 2 });
+    assert.deepEqual(stateOf({}), { lines: [] });
   });
 
-  it('has a short label for each policy problem, and uses the text of an unknown one', () => {
+  it('has a short label for each problem of the policy that the verdict does not report', () => {
     const words = Object.entries({
-      noBackup: 'no backup yet',
       missed: 'backup missed',
       damaged: 'backup damaged',
       missing: 'backup file missing',
@@ -51,112 +69,96 @@ describe('The state of a cluster', () => {
       unverified: 'newest not verified',
       pruneStopped: 'pruning stopped',
       failed: 'last run failed',
-      unheardOf: 'Why unheardOf.',
     });
-    for (const [code, said] of words) {
-      const state = clusterState(well, standing([{ ...line(code), id: 'a1' }]));
-      assert.deepEqual(state.lines, [{ ...line(code), id: 'a1', label: said }]);
-      assert.equal(state.severity, 'bad');
+    for (const [code, label] of words) {
+      const state = stateOf({ policyStatus: { lines: [{ ...line(code), id: 'a1' }] } });
+      assert.deepEqual(state.lines, [{ ...line(code), id: 'a1', label }]);
     }
   });
 
-  it('is bad if its backup folder cannot be read', () => {
-    const { severity, lines } = clusterState(
-      { ...well, unknown: [unread('backupFolder')] },
-      undefined,
+  it('reports a problem of both the verdict and the policy once, in local time', () => {
+    const lines = [
+      line('missed'),
+      line('noBackup'),
+      ...['newest', 'older'].map((id) => ({ ...line('damaged'), id })),
+    ];
+    const state = stateOf({
+      verdict: sampleVerdict('atRisk', MADE, 'damaged', 'overdue'),
+      policyStatus: { lines },
+    });
+    assert.deepEqual(
+      state.lines.map(({ code, id }) => [code, id]),
+      [
+        ['damaged', 'newest'],
+        ['overdue', undefined],
+        ['damaged', 'older'],
+      ],
     );
-    assert.equal(severity, 'bad');
-    const { message: text, next } = problem;
-    assert.deepEqual(lines, [
-      { severity: 'bad', code: 'backupFolder', label: 'backup folder not readable', text, next },
-    ]);
-  });
-
-  it('warns once about unreadable manifests', () => {
-    const state = clusterState(
-      { ...well, unknown: [unread('manifest'), unread('manifest')] },
-      standing([]),
-    );
-    assert.deepEqual(wordsOf(state), ['warning', ['manifest not readable']]);
-    assert.equal(state.lines[0]?.text, problem.message);
-    const hidden = clusterState(
-      { ...well, unknown: [unread('manifest')] },
-      standing([line('noBackup')]),
-    );
-    assert.deepEqual(wordsOf(hidden), ['warning', ['manifest not readable']]);
+    assert.deepEqual(otherProblemLabels(state), ['backup overdue']);
+    assert.match(state.verdict?.reasons[0]?.text ?? '', /^Since 2026-05-0\d \d\d:/);
   });
 
   it('warns about an unreachable cluster, and distinguishes a missing secret', () => {
-    const failing = (code: string): ClusterStateInput => ({
-      ...well,
-      health: { state: 'unreachable', error: { ...problem, code }, at: AT },
-    });
-    assert.deepEqual(wordsOf(clusterState(failing('http.refused'), standing([]))), [
-      'warning',
-      ['not reachable'],
-    ]);
-    assert.deepEqual(wordsOf(clusterState(failing('config.secretMissing'), standing([]))), [
-      'warning',
-      ['needs a secret'],
-    ]);
+    const failing = (code: string) =>
+      wordsOf(stateOf({}, { state: 'unreachable', error: { ...problem, code }, at: AT }));
+    assert.deepEqual(failing('http.refused'), ['warning: not reachable']);
+    assert.deepEqual(failing('config.secretMissing'), ['warning: needs a secret']);
   });
 
   it('warns about a cluster without a leader, with the reason if it is known', () => {
-    const of = (reason?: string) =>
-      clusterState(
-        {
-          ...well,
-          health: answered({ health: 'noLeader', ...(reason === undefined ? {} : { reason }) }),
-        },
-        undefined,
-      );
-    assert.deepEqual(wordsOf(of()), ['warning', ['no leader']]);
+    const of = (status: Partial<ClusterStatus> = {}) =>
+      stateOf({}, answered({ health: 'noLeader', ...status }));
+    assert.deepEqual(wordsOf(of()), ['warning: no leader']);
     assert.equal(of().lines[0]?.text, 'The cluster has no leader.');
-    assert.equal(of('2 of 3 servers are gone.').lines[0]?.text, '2 of 3 servers are gone.');
+    assert.equal(
+      of({ reason: '2 of 3 servers are gone.' }).lines[0]?.text,
+      '2 of 3 servers are gone.',
+    );
     // It still takes snapshots.
-    const degraded = { ...well, health: answered({ health: 'degraded' }) };
-    assert.deepEqual(clusterState(degraded, undefined).lines, []);
+    assert.deepEqual(of({ health: 'degraded' }).lines, []);
   });
 
-  it('says first that its schedules are not running, and is bad once a backup is missed', () => {
-    const missed = standing([line('missed')]);
-    const never = clusterState(well, standing([line('noBackup', 'warning')], 'good'), {});
-    assert.deepEqual(wordsOf(never), ['warning', ['schedules off', 'no backup yet']]);
-    const since = clusterState(well, missed, { since: AT });
-    assert.deepEqual(wordsOf(since), ['bad', ['schedules off', 'backup missed']]);
+  it('says that its schedules are not running, which is bad once a backup is missed', () => {
+    assert.deepEqual(wordsOf(stateOf({ idle: {} })), ['warning: schedules off']);
+    const since = stateOf({ policyStatus: { lines: [line('missed')] }, idle: { since: AT } });
+    assert.deepEqual(wordsOf(since), ['bad: schedules off', 'bad: backup missed']);
     assert.match(since.lines[0]?.text ?? '', /no backup since 2026-05-0/);
   });
 
-  it('has the severity of its worst problem, which is listed first', () => {
-    const state = clusterState(
+  it('lists the reasons of the verdict first, then the other problems, worst first', () => {
+    const state = stateOf(
       {
-        health: { state: 'unreachable', error: problem, at: AT },
-        unknown: [unread('backupFolder'), unread('manifest')],
+        verdict: sampleVerdict('atRisk', MADE, 'overdue'),
+        policyStatus: { lines: [line('checkOverdue', 'warning'), line('failed')] },
       },
-      standing([line('checkOverdue', 'warning'), line('missed')]),
+      { state: 'unreachable', error: problem, at: AT },
     );
     assert.deepEqual(wordsOf(state), [
-      'bad',
-      [
-        'backup folder not readable',
-        'backup missed',
-        'verification overdue',
-        'manifest not readable',
-        'not reachable',
-      ],
+      'warning: backup overdue',
+      'bad: last run failed',
+      'warning: verification overdue',
+      'warning: not reachable',
     ]);
   });
 });
 
 describe('Several clusters', () => {
-  it('are sorted worst first, and equal ones keep their order', () => {
-    const all = (['none', 'good', 'bad', 'warning', 'bad', 'none'] as const).map(
-      (severity, at) => ({ at, state: { severity, lines: [] } }),
-    );
+  it('are sorted by verdict, then by other problems, and equal ones keep their order', () => {
+    const restorable = sampleVerdict('restorable', MADE);
+    const none = sampleVerdict('notRestorable', MADE, 'noBackup');
+    const all = [
+      { verdict: restorable },
+      { verdict: restorable, policyStatus: { lines: [line('failed')] } },
+      { verdict: none },
+      {},
+      { verdict: sampleVerdict('atRisk', MADE, 'overdue') },
+      { verdict: sampleVerdict('unknown', MADE, 'unreadable') },
+      { verdict: none },
+    ].map((findings, at) => ({ at, state: stateOf(findings) }));
     const before = [...all];
     assert.deepEqual(
       sortWorstFirst(all).map(({ at }) => at),
-      [2, 4, 3, 1, 0, 5],
+      [2, 6, 5, 4, 3, 1, 0],
     );
     assert.deepEqual(all, before, 'the given list is changed');
   });

@@ -139,7 +139,9 @@ describe('The backup commands in the editor', function () {
     const backup = entry?.backups[0];
     assert.ok(entry && backup);
     const shown = (of: typeof entry) => {
-      const { description, tooltip } = clusterItem({ kind: 'cluster', entry: of }, new Date());
+      const { description, tooltip } = clusterItem({ kind: 'cluster', entry: of }, new Date(), {
+        lines: [],
+      });
       assert.ok(tooltip instanceof vscode.MarkdownString);
       return `${String(description)} ${tooltip.value}`;
     };

@@ -236,7 +236,10 @@ describe('Backups on a platform, in the editor', function () {
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        ['being deleted · 1 hour ago · automated · going', 'ready · 2 hours ago · manual · newest'],
+        [
+          'being deleted · 1 hour ago · automated · going',
+          'newest restorable · ready · 2 hours ago · manual · newest',
+        ],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),
@@ -255,7 +258,7 @@ describe('Backups on a platform, in the editor', function () {
       );
       await listed();
       const row = item(clusterNode());
-      assert.match(String(row.description), /^2 hours ago · /);
+      assert.match(String(row.description), /^Restorable · 2 hours · /);
       assert.match(row.contextValue ?? '', /\+restores(\+|$)/);
       assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Backup folder/);
     });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import type { Services } from '../../../../src/vscode/services';
-import { backupPick } from '../../../../src/vscode/commands/choose';
+import { backupPicks } from '../../../../src/vscode/commands/choose';
 import { backupItem } from '../../../../src/vscode/tree/backupItem';
 import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
 import {
@@ -50,10 +50,14 @@ describe('An incomplete backup in the editor', () => {
     assert(item.tooltip instanceof vscode.MarkdownString);
     assert.match(item.tooltip.value, /Incomplete.*volume\/node1\/data/);
     assert.match(item.accessibilityInformation?.label ?? '', /^Backup [\d: -]+, incomplete, /);
-    const row = clusterItem({ kind: 'cluster', entry }, new Date());
-    assert.match(String(row.description), /^just now · (.+ · )?backup incomplete · /);
-    const pick = backupPick(backup);
-    assert.equal(pick.icon, 'warning');
+    const row = clusterItem(
+      { kind: 'cluster', entry },
+      new Date(),
+      services.policyStatus.of(entry),
+    );
+    assert.match(String(row.description), /^At risk · backup incomplete · /);
+    const [pick] = backupPicks(entry);
+    assert.equal(pick?.icon, 'warning');
     assert.match(pick.label, /^Incomplete: /);
   });
 });

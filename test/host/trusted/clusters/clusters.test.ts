@@ -217,7 +217,7 @@ describe('Clusters in the editor', function () {
     assert.deepEqual(errors, []);
   });
 
-  it('start a backup with a click on "No backup yet" and on "Backup missed"', async () => {
+  it('start a backup with a click on "No backup yet" and on "Backup overdue"', async () => {
     const policy = { schedules: [{ interval: '1h', count: 3 }] };
     await configure(services, { clusters: { empty: entry(), late: entry({ policy }) } });
     await writeSampleBackup(backupFolder(), 'late', {
@@ -228,7 +228,7 @@ describe('Clusters in the editor', function () {
     await services.store.refreshBackups();
     for (const [name, label] of [
       ['empty', 'No backup yet'],
-      ['late', 'Backup missed'],
+      ['late', 'Backup overdue'],
     ] as const) {
       const findRow = () =>
         tree

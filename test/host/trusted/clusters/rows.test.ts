@@ -144,7 +144,7 @@ describe('Rows of the Clusters view', () => {
     await configure(services, { clusters: { idle: { ...nobody, policy } } });
     const codes = () => services.policyStatus.of(entry('idle')).lines.map(({ code }) => code);
     await until('it is said', () => codes().includes('notRunning'));
-    assert.match(services.statusBar.item.text, /Schedules aren’t running|idle/);
+    assert.match(services.statusBar.item.text, /idle: No backup/);
     const ui = scriptedUi({});
     services.ui = ui;
     try {

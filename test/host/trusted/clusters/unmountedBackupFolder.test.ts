@@ -46,14 +46,14 @@ describe('An empty backup folder that had backups before', () => {
     await unconfigure(services);
   });
 
-  it('is shown as not found, never as "no backup yet"', async () => {
+  it('is shown as not mounted, never as "No backup"', async () => {
     const row = () => {
       const [root] = tree.getChildren();
       assert.ok(root);
       return String(tree.getTreeItem(root).description);
     };
-    await until('its row says so', () => row().includes('backup folder not found'));
-    assert.doesNotMatch(row(), /no backup/);
+    await until('its row says so', () => row().startsWith('Unknown · folder not mounted'));
+    assert.doesNotMatch(row(), /no backup/i);
   });
 
   it('is started again only after a warning and a confirmation', async () => {

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { ulid } from 'ulid';
 import * as vscode from 'vscode';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { KNOWN_IDS_FOLDER } from '../../../../src/backupFolder/names';
 import type { Activity } from '../../../../src/core/operations/activity';
 import { activityOwnerLabel } from '../../../../src/app/state/activityOwnerLabel';
 import { ProblemNotifier } from '../../../../src/vscode/ui/problemNotifier';
@@ -50,6 +54,7 @@ describe('Notifications in a window', () => {
     memory = new Map();
   });
   afterEach(async () => {
+    services.ui = editorUi;
     for (const notices of made.splice(0)) notices.dispose();
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
     await unconfigure(services);
@@ -148,14 +153,17 @@ describe('Notifications in a window', () => {
     assert.deepEqual(ui.told, []);
     focused = true;
     notices.check();
-    assert.match(ui.told.join(), /damaged.*\[Show Cluster\]/);
+    assert.match(
+      ui.told.join(),
+      /: Not restorable · backup damaged\. \[Back Up Now…\] \[Show Cluster\]$/,
+    );
     assert.deepEqual(memory.get('notices.told'), [`damaged:${damaged.id}`]);
   });
 
-  it('report a missed backup only after a delay', async () => {
+  it('report an overdue backup only after a delay', async () => {
     await lay(5);
     await configure(services, { clusters: { [name]: cluster } });
-    await until('it is missed', () => codes().includes('missed'));
+    await until('it is missed', () => codes().includes('overdue'));
     const patient = open([], 3_600_000);
     patient.notices.check();
     assert.deepEqual(patient.ui.told, []);
@@ -163,7 +171,27 @@ describe('Notifications in a window', () => {
     notices.check();
     assert.deepEqual(ui.told, []);
     await until('it is told without anything that happens', () => ui.told.length === 1);
-    assert.match(ui.told.join(), /The backup scheduled for .* was not made/);
+    assert.match(ui.told.join(), /: At risk · backup overdue\. \[Back Up Now…\]/);
+  });
+
+  it('report vanished backups once, with a button that accepts the loss', async () => {
+    await lay(0);
+    // What is left of a backup whose files were deleted.
+    const ids = join(backupFolder(), KNOWN_IDS_FOLDER, name);
+    await mkdir(ids, { recursive: true });
+    await writeFile(join(ids, ulid(Date.now() - HOUR)), '');
+    await configure(services, { clusters: { [name]: cluster } });
+    await until('the loss is seen', () => codes().includes('vanished'));
+    const dialogs = (services.ui = scriptedUi({ confirm: true }));
+    const { ui, notices } = open(['Acknowledge…']);
+    notices.check();
+    notices.check();
+    await until('the loss is accepted', () => !codes().includes('vanished'));
+    assert.deepEqual(ui.told, [
+      `${name}: At risk · 1 backup vanished. [Acknowledge…] [Show Cluster]`,
+    ]);
+    assert.match(dialogs.asked.join(), /Accept the loss of 1 backup/);
+    assert.deepEqual(await readdir(ids), []);
   });
 
   it('combine many problems into one message', async () => {

@@ -69,7 +69,7 @@ describe('A policy in the editor', () => {
       assert.equal(services.statusBar.shown, false);
     });
 
-    it('shows a missed backup in its text, its tooltip and its screen reader label', async () => {
+    it('shows the worst verdict in its text, and all verdicts in its tooltip and its screen reader label', async () => {
       await lay({ hours: 5, origin: schedule });
       await configure(services, {
         clusters: {
@@ -77,7 +77,7 @@ describe('A policy in the editor', () => {
           prod: cluster({ schedules: [{ interval: '1h', count: 3 }] }),
         },
       });
-      await until('both are told of', () => text() === '$(error) 2 clusters need attention');
+      await until('both are told of', () => text() === '$(error) prod_1: No backup (+1 more)');
       const { item } = services.statusBar;
       assert.equal(
         (item.backgroundColor as vscode.ThemeColor & { id: string }).id,
@@ -85,11 +85,14 @@ describe('A policy in the editor', () => {
       );
       const shown = tooltip(item);
       // The worst cluster comes first, and names are escaped.
-      assert.match(shown, /prod \| schedules off, backup missed[^]*prod&#95;1 \| not reachable/);
+      assert.match(
+        shown,
+        /prod&#95;1 \| No backup[^]*prod \| At risk · backup overdue, schedules off/,
+      );
       assert.match(shown, /5 hours ago/);
       assert.match(
         item.accessibilityInformation?.label ?? '',
-        /prod: schedules off, backup missed.*newest good backup 5 hours ago/,
+        /prod: At risk · backup overdue, schedules off.*newest restorable backup 5 hours ago/,
       );
     });
 
@@ -98,20 +101,21 @@ describe('A policy in the editor', () => {
       const policy = { schedules: [{ interval: '1h', count: 3 }] };
       await configure(services, { clusters: { prod: cluster(policy) } });
       const codes = () => services.policyStatus.of(entry()).lines.map(({ code }) => code);
-      await until('it is missed', () => codes().includes('missed'));
+      await until('it is missed', () => codes().includes('overdue'));
       await lay({ hours: 0, origin: schedule });
-      await until('it is well', () => !codes().includes('missed'));
+      await until('it is well', () => !codes().includes('overdue'));
     });
 
     it('reveals the cluster with the worst state when it is clicked', async () => {
       await lay({ hours: 5, origin: schedule });
+      await writeSampleBackup(backupFolder(), 'other', { created: ago(1), check: 'ok' });
       await configure(services, {
         clusters: {
           other: cluster(),
           prod: cluster({ schedules: [{ interval: '1h', count: 3 }] }),
         },
       });
-      await until('it is told', () => text().startsWith('$(error)'));
+      await until('it is told', () => text().startsWith('$(warning) prod: At risk'));
       assert.equal(services.statusBar.item.command, commands.showState);
       const { reveal } = services;
       const revealed: string[] = [];
@@ -233,7 +237,7 @@ describe('A policy in the editor', () => {
       const head = tree.getTreeItem({ kind: 'cluster', entry: entry() });
       assert.match(
         String(head.description),
-        /^2 days ago · .*schedules off · backup missed · verification overdue/,
+        /^At risk · backup overdue · .*schedules off · verification overdue/,
       );
       assert.match(tooltip(head), /Policy \| every hour, the newest 3[^]*Next backup/);
       assert.match(head.contextValue ?? '', /\+prunes/);

@@ -232,7 +232,8 @@ describe('The panel for retention on a platform', () => {
           return entry;
         };
         const value = (name: string) =>
-          clusterItem({ kind: 'cluster', entry: entryOf(name) }, new Date()).contextValue;
+          clusterItem({ kind: 'cluster', entry: entryOf(name) }, new Date(), { lines: [] })
+            .contextValue;
         assert.match(value('shop') ?? '', /\+retention(\+|$)/);
         assert.doesNotMatch(value('plain') ?? '', /retention/);
 

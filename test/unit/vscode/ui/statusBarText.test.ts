@@ -1,33 +1,28 @@
 import assert from 'node:assert/strict';
-import type { ClusterState } from '../../../../src/sheets/clusterState';
+import type { Findings } from '../../../../src/sheets/clusterState';
 import { escapeMarkdown } from '../../../../src/text/escape';
-import { statusBarContent, stateSummary } from '../../../../src/vscode/ui/statusBarText';
-import { nextBackupText } from '../../../../src/sheets/clusterState';
+import { statusBarContent } from '../../../../src/vscode/ui/statusBarText';
+import { clusterState, nextBackupText } from '../../../../src/sheets/clusterState';
+import { sampleVerdict } from '../../../support/editor/verdicts';
 
 // In the local time zone, like the texts.
 const NOW = new Date(2026, 4, 3, 10, 0);
 const HOUR = 3_600_000;
 
-function state(
-  severity: ClusterState['severity'],
-  words: readonly string[] = [],
-  times: Pick<ClusterState, 'newest' | 'next'> = {},
-): ClusterState {
-  const line = severity === 'bad' ? 'bad' : 'warning';
-  const lines = words.map((one) => ({
-    severity: line,
-    code: 'any',
-    label: one,
-    text: '',
-    next: '',
-  }));
-  return { severity, lines: lines as ClusterState['lines'], ...times };
-}
+const MADE = NOW.getTime() - 3 * HOUR;
 
-const good = { name: 'good', state: state('good') };
-const none = { name: 'free', state: state('none') };
-const warned = { name: 'warned', state: state('warning', ['verification overdue']) };
-const bad = { name: 'prod', state: state('bad', ['backup missed']) };
+const cluster = (name: string, findings: Findings) => ({
+  name,
+  state: clusterState({ health: { state: 'unknown' } }, findings),
+});
+const restorable = sampleVerdict('restorable', MADE);
+const failure = { lines: [{ severity: 'bad' as const, code: 'failed', text: '', next: '' }] };
+
+const good = cluster('good', { verdict: restorable });
+const unchecked = cluster('new', {});
+const failed = cluster('failed', { verdict: restorable, policyStatus: failure });
+const warned = cluster('warned', { verdict: sampleVerdict('atRisk', MADE, 'overdue') });
+const bad = cluster('prod', { verdict: sampleVerdict('notRestorable', MADE, 'noBackup') });
 
 function statusFor(clusters: Parameters<typeof statusBarContent>[0], problems = 0) {
   const words = statusBarContent(clusters, problems, NOW);
@@ -41,67 +36,65 @@ describe('The status bar item', () => {
   });
 
   it('has an icon and a headline for each state', () => {
-    const seen = [[none], [good], [warned], [bad]].map((clusters) => {
-      const { severity, icon, text } = statusFor(clusters);
-      return [severity, icon, text];
-    });
+    const seen = [[good, unchecked], [good], [good, good], [failed], [warned], [bad]].map(
+      (clusters) => {
+        const { tone, icon, text } = statusFor(clusters);
+        return [tone, icon, text];
+      },
+    );
     assert.deepEqual(seen, [
-      ['none', 'archive', 'Backups: no policy'],
-      ['good', 'pass', 'Backups: all good'],
-      ['warning', 'warning', 'warned: verification overdue'],
-      ['bad', 'error', 'prod: backup missed'],
+      ['info', 'circle-large-outline', 'new: Not checked'],
+      ['good', 'pass-filled', 'good: Restorable · 3 hours'],
+      ['good', 'pass-filled', '2 clusters: Restorable'],
+      ['bad', 'error', 'failed: last run failed'],
+      ['warning', 'warning', 'warned: At risk · backup overdue'],
+      ['bad', 'error', 'prod: No backup'],
     ]);
   });
 
-  it('shows the worst state of several clusters, and lists the worst first', () => {
-    const one = statusFor([none, good, bad]);
-    assert.deepEqual([one.severity, one.text], ['bad', 'prod: backup missed']);
-    const { severity, text, tooltip } = statusFor([none, good, warned, bad]);
-    assert.deepEqual([severity, text], ['bad', '2 clusters need attention']);
+  it('shows the worst verdict of several clusters, and lists the worst first', () => {
+    const one = statusFor([unchecked, good, bad]);
+    assert.deepEqual([one.tone, one.text], ['bad', 'prod: No backup']);
+    const { tone, text, tooltip } = statusFor([good, failed, unchecked, warned, bad]);
+    assert.deepEqual([tone, text], ['bad', 'prod: No backup (+2 more)']);
     const names = tooltip.split('\n').flatMap((row) => /^\| \$\(\S+\) (\w+)/.exec(row)?.[1] ?? []);
-    assert.deepEqual(names, ['prod', 'warned', 'good', 'free']);
-    // A fulfilled policy takes precedence over a cluster without one.
-    assert.equal(statusFor([none, good]).text, 'Backups: good, 1 without a policy');
+    assert.deepEqual(names, ['prod', 'warned', 'new', 'failed', 'good']);
   });
 
-  it('says that schedules are not running if that is the only problem, with a link to start them', () => {
-    const idle = state('warning', ['schedules off']);
-    const clusters = ['prod', 'test'].map((name) => ({
-      name,
-      state: { ...idle, lines: idle.lines.map((line) => ({ ...line, code: 'notRunning' })) },
-    }));
-    const { text, tooltip } = statusFor([...clusters, none]);
-    assert.equal(text, 'Schedules aren’t running');
+  it('says that schedules are not running, with a link to start them', () => {
+    const { text, tooltip } = statusFor([cluster('prod', { verdict: restorable, idle: {} }), good]);
+    assert.equal(text, 'prod: schedules off');
     assert.match(tooltip, /\(command:clusterBackup\.schedules\.start\)$/);
-    assert.equal(statusFor([...clusters, bad]).text, '3 clusters need attention');
     assert.ok(!statusFor([bad]).tooltip.includes('command:'));
   });
 
   it('warns about an invalid configuration, without hiding a worse problem', () => {
     const alone = statusFor([], 1);
-    assert.deepEqual([alone.severity, alone.text], ['warning', 'Backups: configuration problem']);
+    assert.deepEqual([alone.tone, alone.text], ['warning', 'Backups: configuration problem']);
     assert.equal(alone.spoken, 'Backups: configuration problem. 1 problem in the configuration');
     assert.ok(!alone.tooltip.includes('| Cluster'), 'a table of nothing');
     assert.match(statusFor([good], 2).tooltip, /\$\(warning\) 2 problems in the configuration/);
-    assert.equal(statusFor([good], 2).severity, 'warning');
+    assert.equal(statusFor([good], 2).tone, 'warning');
     const both = statusFor([bad], 2);
-    assert.deepEqual([both.severity, both.text], ['bad', 'prod: backup missed']);
+    assert.deepEqual([both.tone, both.text], ['bad', 'prod: No backup']);
     assert.match(both.tooltip, /2 problems/);
   });
 
   it('shows the state and times of each cluster, also to screen readers', () => {
-    const times = { newest: NOW.getTime() - 3 * HOUR, next: NOW.getTime() + HOUR };
     const { tooltip, spoken } = statusFor([
-      { name: 'prod', state: state('good', [], times) },
-      { name: 'test', state: state('bad', ['backup missed', 'last run failed']) },
+      cluster('prod', {
+        verdict: restorable,
+        policyStatus: { lines: [], next: NOW.getTime() + HOUR },
+      }),
+      cluster('test', { verdict: bad.state.verdict, policyStatus: failure }),
     ]);
     assert.deepEqual(tooltip.split('\n\n')[1]?.split('\n').slice(2), [
-      '| $(error) test | backup missed, last run failed |  |  |',
-      '| $(pass) prod | all good | 3 hours ago | 3 May 11:00 |',
+      '| $(error) test | No backup, last run failed |  |  |',
+      '| $(pass-filled) prod | Restorable · 3 hours | 3 hours ago | 3 May 11:00 |',
     ]);
     assert.equal(
       spoken,
-      'test: backup missed. test: backup missed, last run failed. prod: all good, newest good backup 3 hours ago, next 3 May 11:00',
+      'test: No backup. test: No backup, last run failed. prod: Restorable · 3 hours, newest restorable backup 3 hours ago, next 3 May 11:00',
     );
   });
 
@@ -109,15 +102,15 @@ describe('The status bar item', () => {
     const name = 'a|b *c* [d](e) $(bug)';
     const { tooltip, text, spoken } = statusFor([{ name, state: bad.state }]);
     const escaped = escapeMarkdown(name);
-    assert.equal(tooltip.split('\n')[0], `**${escapeMarkdown(`${name}: backup missed`)}**`);
-    assert.ok(tooltip.includes(`| $(error) ${escaped} | backup missed |`), tooltip);
-    assert.equal(text, `${name}: backup missed`);
-    assert.ok(spoken.includes(`${name}: backup missed`));
+    assert.equal(tooltip.split('\n')[0], `**${escapeMarkdown(`${name}: No backup`)}**`);
+    assert.ok(tooltip.includes(`| $(error) ${escaped} | No backup |`), tooltip);
+    assert.equal(text, `${name}: No backup`);
+    assert.ok(spoken.includes(`${name}: No backup`));
   });
 
   it('lists a dozen clusters, and counts the rest', () => {
     const many = (count: number) => Array.from({ length: count }, () => good);
-    const rows = (text: string) => text.split('\n').filter((row) => row.includes('| all good |'));
+    const rows = (text: string) => text.split('\n').filter((row) => row.includes('| Restorable'));
     const twelve = statusFor(many(12)).tooltip;
     assert.equal(rows(twelve).length, 12);
     assert.ok(!twelve.includes('more'));
@@ -128,13 +121,6 @@ describe('The status bar item', () => {
 });
 
 describe('The texts of a cluster’s row', () => {
-  it('name each problem only once', () => {
-    const lines = ['backup damaged', 'backup damaged', 'verification overdue'];
-    assert.equal(stateSummary(state('bad', lines)), 'backup damaged, verification overdue');
-    assert.equal(stateSummary(state('good')), 'all good');
-    assert.equal(stateSummary(state('none')), 'no policy');
-  });
-
   it('say when the next backup is planned, or that it is due', () => {
     assert.equal(nextBackupText(NOW.getTime(), NOW), 'due now');
     assert.equal(nextBackupText(NOW.getTime() - HOUR, NOW), 'due now');

@@ -1,0 +1,59 @@
+import type { ClusterEntry } from '../../app/clusterEntry';
+import { factsOfBackup, newerFirst } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
+import { platformBackupsOf } from '../../core/backups/backupList';
+import type { BackupList } from '../../core/backups/backupList';
+import { verdictOf } from '../../core/backups/verdict';
+import type { Verdict } from '../../core/backups/verdict';
+import type { HostedListingState } from './onDemandStore';
+
+/** A health check lists a platform again after this time. */
+const LISTING_INTERVAL_MS = 5 * 60_000;
+/** No platform is asked while the view is hidden. An older listing would make its backups look overdue. */
+const MAX_LISTING_AGE_MS = 15 * 60_000;
+
+type Cluster = Omit<ClusterEntry, 'key' | 'definition' | 'health' | 'warnings'>;
+
+/** Returns a cluster's verdict, or undefined while a list that it depends on is not known. */
+export function currentVerdict(
+  entry: Cluster,
+  platform: HostedListingState,
+  now: Date,
+): Verdict | undefined {
+  if (!entry.listed) return undefined;
+  const list = entry.dependsOnPlatform ? withPlatform(entry, platform, now) : entry;
+  if (list === undefined) return undefined;
+  const verdict = verdictOf<Backup>(list, entry.judged, now);
+  if (verdict.state === 'notRestorable' && entry.awaitsCopies) return undefined;
+  return verdict.backup ? { ...verdict, backup: factsOfBackup(verdict.backup) } : verdict;
+}
+
+/** Whether the verdict needs a new list of the backups on the platform. */
+export function needsListing(entry: Cluster, platform: HostedListingState, now: Date): boolean {
+  return (
+    entry.dependsOnPlatform &&
+    (platform.error !== undefined || ageOf(platform, now) > LISTING_INTERVAL_MS)
+  );
+}
+
+function withPlatform(
+  { backups, vanished, unknown, config }: Cluster,
+  platform: HostedListingState,
+  now: Date,
+): BackupList | undefined {
+  const { error, backups: hosted, warnings = [] } = platform;
+  if (error !== undefined) {
+    return {
+      backups,
+      vanished,
+      unknown: [...unknown, { what: 'platform', where: config.name, error }],
+    };
+  }
+  if (hosted === undefined || ageOf(platform, now) > MAX_LISTING_AGE_MS) return undefined;
+  const onPlatform = platformBackupsOf({ ...platform, backups: hosted, warnings });
+  return { backups: [...backups, ...onPlatform].sort(newerFirst), vanished, unknown };
+}
+
+function ageOf({ answered = 0 }: HostedListingState, now: Date): number {
+  return Math.abs(now.getTime() - answered);
+}

@@ -1,0 +1,43 @@
+import { commands } from '../../ids';
+import type { CommandId } from '../../ids';
+
+/** The command that solves a problem. */
+export interface Remedy {
+  command: CommandId;
+  /** The title of its button in a notification. */
+  title: string;
+  /** The words that announce it in a row. */
+  hint: string;
+  /** The context value that gives the row its button. */
+  menu: string;
+}
+
+function remedy(command: CommandId, title: string, verb: string): Remedy {
+  return { command, title, hint: `click to ${verb}`, menu: `problem+${verb.replace(' ', '')}` };
+}
+
+export const BACK_UP = remedy(commands.createBackup, 'Back Up Now…', 'back up');
+const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
+const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
+
+/** By the problem's code. What can't be read has an error row with a retry instead. */
+export const REMEDIES: Readonly<Record<string, Remedy>> = {
+  noBackup: BACK_UP,
+  vanished: ACKNOWLEDGE,
+  damaged: BACK_UP,
+  missing: BACK_UP,
+  unverified: VERIFY,
+  onlyCopy: BACK_UP,
+  rehearsalFailed: BACK_UP,
+  incomplete: BACK_UP,
+  partial: BACK_UP,
+  undated: BACK_UP,
+  overdue: BACK_UP,
+  notCopied: remedy(commands.copyBackups, 'Copy', 'copy'),
+  failed: BACK_UP,
+  missed: BACK_UP,
+  checkOverdue: VERIFY,
+  rehearsalOverdue: remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse'),
+  pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),
+  noLeader: remedy(commands.recoverCluster, 'Recover…', 'recover'),
+};

@@ -1,0 +1,131 @@
+import assert from 'node:assert/strict';
+import { copyFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { ulid } from 'ulid';
+import * as vscode from 'vscode';
+import type { Manifest } from '../../../../src/core/model';
+import { commands } from '../../../../src/ids';
+import type { Services } from '../../../../src/vscode/services';
+import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { removeFolder } from '../../../programs/folders';
+import { writeSampleBackup } from '../../../support/editor/folderBackups';
+import {
+  activatedServices,
+  configure,
+  scriptedUi,
+  unconfigure,
+  until,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+
+const HOUR = 3_600_000;
+const prod = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
+
+describe('The list of a cluster’s backups in the editor', () => {
+  let services: Services;
+  let tree: ClusterTree;
+  const pathOf = (...names: string[]) => join(workspaceFolder(), ...names);
+  const write = (hours: number, label: string, folder = 'vault') =>
+    writeSampleBackup(pathOf(folder), 'prod', {
+      created: new Date(Date.now() - hours * HOUR),
+      check: 'ok',
+      label,
+    });
+  const writeManifest = (manifest: Manifest) =>
+    writeFile(pathOf('vault', 'prod', `${manifest.file}.manifest.json`), JSON.stringify(manifest));
+  const root = () => tree.getChildren()[0] ?? assert.fail();
+  const clusterRow = () => tree.getTreeItem(root());
+  /** The texts of all rows below the cluster. */
+  const rows = () =>
+    tree
+      .getChildren(root())
+      .flatMap((node) => (node.kind === 'backups' ? tree.getChildren(node) : node))
+      .map((node) => tree.getTreeItem(node))
+      .map(({ label, description }) => `${label as string} | ${String(description)}`)
+      .join('\n');
+
+  before(async () => {
+    services = await activatedServices();
+    const { store, contents, hosted, policyStatus } = services;
+    tree = new ClusterTree(store, contents, hosted, policyStatus);
+  });
+  after(() => tree.dispose());
+  afterEach(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
+    await removeFolder(pathOf('second'));
+  });
+
+  it('rests the verdict on the newest complete backup, not on a later safety backup', async () => {
+    const { id } = await write(2, 'nightly');
+    await writeManifest({ ...(await write(0, 'safety')), origin: { kind: 'safety' } });
+    await configure(services, { clusters: { prod } });
+    assert.match(String(clusterRow().description), /^Restorable · 2 hours · /);
+    assert.ok(clusterRow().accessibilityInformation?.label.includes(`${id}, made 2 hours ago`));
+    assert.match(rows(), /^safety.* \| just now.*\nnightly \| newest restorable · 2 hours ago/m);
+  });
+
+  it('adds an older backup that exists only as a copy', async () => {
+    await write(0, 'new');
+    const { id } = await write(30, 'old', 'second');
+    await configure(services, { copies: ['./second'], clusters: { prod } });
+    await until('the copy', () => services.store.findBackup(id));
+    assert.match(rows(), /^new \| newest restorable.*\nold \| only a copy · /m);
+  });
+
+  it('shows the backup folder while a location does not respond, and lists it again on a retry', async () => {
+    await write(0, 'new');
+    const { client, store } = services;
+    const call = client.call.bind(client);
+    let fail: (error: Error) => void = () => undefined;
+    const silence = new Promise<never>((_, reject) => (fail = reject));
+    silence.catch(() => undefined);
+    client.call = ((method: string, ...rest: [never, never]) =>
+      method === 'listLocation' ? silence : call(method as never, ...rest)) as typeof call;
+    const { id } = await write(30, 'old', 'second');
+    try {
+      await configure(services, { copies: ['./second/'], clusters: { prod } });
+      assert.match(String(clusterRow().description), /^Restorable · just now/);
+      fail(new Error('No response.'));
+      await until('the row', () => /^Copies not known \| .*No response/m.test(rows()));
+    } finally {
+      fail(new Error('The test has ended.'));
+      client.call = call;
+    }
+    await vscode.commands.executeCommand(commands.refreshClusters, { entry: store.entries[0] });
+    await until('the copy', () => store.findBackup(id));
+    assert.doesNotMatch(rows(), /Copies not known/);
+  });
+
+  it('shows twins as one backup, which is pinned, labelled and deleted as a whole', async () => {
+    const first = await write(1, 'twin');
+    const twin = { ...first, id: ulid(), file: 'twin.snap' };
+    await copyFile(pathOf('vault', 'prod', first.file), pathOf('vault', 'prod', twin.file));
+    await writeManifest(twin);
+    await configure(services, { clusters: { prod } });
+    const { store } = services;
+    const row = () => store.entryOfBackup(twin.id);
+    assert.deepEqual(row().entry.backups, [store.entryOfBackup(first.id).backup]);
+
+    const ui = (services.ui = scriptedUi({ inputs: ['both'], confirm: true }));
+    await vscode.commands.executeCommand(commands.pinBackup, row());
+    await vscode.commands.executeCommand(commands.labelBackup, row());
+    const marks = () =>
+      row().backup.files.map(({ manifest: { pin, label } }) => `${String(pin)} ${String(label)}`);
+    await until('both files are marked', () => marks().join() === 'true both,true both');
+    await vscode.commands.executeCommand(commands.deleteBackup, row());
+    assert.match(ui.asked.join(), /Delete backup "both"/);
+    await until('both files are deleted', () => store.entries[0]?.backups.length === 0);
+  });
+
+  it('shows an import at the time of its state, or last and without an age', async () => {
+    await write(5, 'own');
+    const origin = { kind: 'adopted' } as const;
+    const snapshot = { time: new Date(Date.now() - 9 * HOUR).toISOString() };
+    await writeManifest({ ...(await write(0, 'dated')), origin, snapshot });
+    await writeManifest({ ...(await write(1, 'sealed')), origin });
+    await configure(services, { clusters: { prod } });
+    assert.match(rows(), /^own \| .*\ndated \| 9 hours ago.*\nsealed \| age not known/m);
+  });
+});

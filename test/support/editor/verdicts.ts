@@ -1,0 +1,37 @@
+import type { Verdict, VerdictReason } from '../../../src/core/backups/verdict';
+import type { PolicyBackup } from '../../../src/core/policy/policyBackup';
+
+const LABELS = {
+  overdue: 'backup overdue',
+  damaged: 'backup damaged',
+  noBackup: 'no backup',
+  unreadable: 'folder not mounted',
+};
+
+/** Returns a verdict whose backup, if it has one, was made at `created`. */
+export function sampleVerdict(
+  state: Verdict['state'],
+  created: number,
+  ...codes: (keyof typeof LABELS)[]
+): Verdict {
+  const backup: PolicyBackup = {
+    id: 'good',
+    created,
+    scheduled: false,
+    pinned: false,
+    check: 'ok',
+    missing: false,
+    bytes: 1,
+    alike: '',
+  };
+  const reasons = codes.map((code): VerdictReason => ({
+    code,
+    label: LABELS[code],
+    text: `Since ${new Date(created).toISOString()}.`,
+    next: 'Do it.',
+    ...(code === 'damaged' && { id: 'newest' }),
+  }));
+  return state === 'restorable' || state === 'atRisk'
+    ? { state, backup, reasons }
+    : { state, reasons };
+}
