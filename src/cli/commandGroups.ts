@@ -98,7 +98,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       load: async () => (await import('./commands/restore/restore')).restoreCommand,
     },
     undo: {
-      summary: 'revert what changed between two backups',
+      summary: 'revert what changed between two backups, or since one',
       load: async () => (await import('./commands/restore/undo')).undoCommand,
     },
     rehearse: {

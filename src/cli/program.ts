@@ -111,7 +111,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'restore 7f3k2a --to prod --dry-run',
     'restore 7f3k2a --to prod --only kv/config/limits',
   ],
-  undo: ['undo 7f3k2a 9k2m4c --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
+  undo: ['undo 7f3k2a now --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
   rehearse: ['rehearse prod'],
   sheet: ['sheet > recovery.md'],
   export: ['export 7f3k2a /mnt/usb', 'export 7f3k2a out --only volume/node1/data/etc'],

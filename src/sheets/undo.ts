@@ -2,6 +2,7 @@ import { isWritten } from '../core/operations/undo/undoPlan';
 import type {
   UndoAction,
   UndoChange,
+  UndoChoices,
   UndoPlan,
   UndoResult,
   UndoSide,
@@ -10,9 +11,10 @@ import type {
 import type { UndoOutcome } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet } from '../core/sheet';
+import { defined } from '../core/util/defined';
 import { shellWord } from '../text/escape';
 import { bytesText, counted, countText, listText, truncatedListText } from '../text/figures';
-import { planNotices } from './planLines';
+import { acceptQuestion, planNotice, planNotices } from './planLines';
 import { CHANGE_STATUSES } from './restoreChanges';
 
 /** What an undo will do with an object, or has done. */
@@ -47,7 +49,7 @@ export function undoSheet(plan: UndoPlan): Sheet {
   const section = (id: string, title: string, changes: UndoChange[]): Section => ({
     id,
     title: `${title} (${countText(changes.length)})`,
-    notices: changes.map(undoChangeNotice),
+    notices: changes.map((change) => undoChangeNotice(change, plan.choices)),
   });
   return {
     title: `Undo plan: ${plan.cluster}`,
@@ -69,13 +71,14 @@ export function undoFacts(plan: UndoPlan): Fact[] {
   const notChosen = plan.changes.filter(({ chosen }) => !chosen).length;
   return [
     side('Before the change', plan.from),
-    side('After the change', plan.to),
+    plan.to.live ? ['After the change', 'The cluster as it is now'] : side('After the change', plan.to),
     ['Not chosen', notChosen > 0 && counted(notChosen, 'object')],
   ];
 }
 
-export function undoNotices(plan: UndoPlan): Notice[] {
-  return applicableEntries([...planNotices(plan.items), plan.possible && safetyNotice(plan)]);
+export function undoNotices(plan: UndoPlan, { accept, answers } = plan.choices): Notice[] {
+  const lines = planNotices(plan.items, (line) => planNotice(line, defined({ accept, answers })));
+  return applicableEntries([...lines, plan.possible && safetyNotice(plan)]);
 }
 
 function safetyNotice({ safetyBackup }: UndoPlan): Notice {
@@ -89,7 +92,7 @@ function safetyNotice({ safetyBackup }: UndoPlan): Notice {
 }
 
 /** Describes one object of a plan, with the three versions of a conflict. */
-export function undoChangeNotice(change: UndoChange): Notice {
+export function undoChangeNotice(change: UndoChange, choices: UndoChoices): Notice {
   const { path, chosen, action, target, reason, affects = [], conflict } = change;
   if (!chosen) return { ...UNDO_STATUSES.notChosen, title: path };
   const overwrites = conflict !== undefined && isWritten(change);
@@ -98,6 +101,7 @@ export function undoChangeNotice(change: UndoChange): Notice {
     ...(overwrites && { tone: 'warning' }),
     title: `${path}${target ? ` as ${target}` : ''}${overwrites ? ' (overwrites a later change)' : ''}`,
     text: reason,
+    questions: [undoAcceptQuestion(change, choices)],
     groups: [
       affects.length > 0 && { title: 'Also changes', lines: affects },
       ...(conflict ? UNDO_VERSIONS : []).map(([side, title]) => ({
@@ -114,6 +118,11 @@ export function undoChangeNotice(change: UndoChange): Notice {
       },
     ],
   };
+}
+
+/** Returns the question whether to write an object despite its blocker, if that can be accepted. */
+export function undoAcceptQuestion({ blocker, acceptable }: UndoChange, { accept = [] }: UndoChoices) {
+  return acceptable && blocker !== undefined ? acceptQuestion(blocker, { accept }) : undefined;
 }
 
 /** Shows a version of a conflict. Remarks are in parentheses. */
@@ -168,8 +177,10 @@ export function undoVerdict(plan: UndoPlan): Notice {
       : { tone: 'good', title: 'Ready to undo', text };
   }
   if (rest.length > 0) return { tone: 'warning', title: 'Nothing to write', text: rest.join(' ') };
-  if (plan.changes.length === 0)
-    return { tone: 'good', title: 'Nothing to do', text: 'Nothing changed between the backups.' };
+  if (plan.changes.length === 0) {
+    const text = `Nothing changed ${plan.to.live ? 'since the backup' : 'between the backups'}.`;
+    return { tone: 'good', title: 'Nothing to do', text };
+  }
   return plan.changes.some(({ chosen }) => chosen)
     ? { tone: 'good', title: 'Nothing to do', text: 'Everything you chose is already undone.' }
     : { tone: 'info', title: 'Nothing is chosen', text: 'Choose what to undo.' };
@@ -184,10 +195,11 @@ export function undoConfirmation(plan: UndoPlan) {
     accept: `Undo in ${plan.cluster}`,
     losses: applicableEntries([
       safetyNotice(plan).title,
+      ...plan.items.map(({ destructive, title }) => destructive && `${title}.`),
       paths.length > 0 && `Later changes will be lost from: ${truncatedListText(paths, 8)}.`,
     ]),
-    warnings: plan.items.flatMap(({ severity, title }) =>
-      severity === 'warning' ? `Warning: ${title}.` : [],
+    warnings: plan.items.flatMap(({ severity, title, destructive }) =>
+      severity === 'warning' && !destructive ? `Warning: ${title}.` : [],
     ),
   };
 }
@@ -217,7 +229,7 @@ export function revertCommand(
  */
 export function undoResultSheet(
   plan: UndoPlan,
-  { outcomes, revert, safetyBackup, error }: UndoResult,
+  { outcomes, revert, safetyBackup, dataBackup, error }: UndoResult,
   options?: readonly string[],
 ): Partial<Sheet> & { verdict: Notice } {
   const having = (wanted: UndoOutcome['result']) =>
@@ -233,6 +245,7 @@ export function undoResultSheet(
     ...rest,
     having('conflict').length > 0 && 'To see the new conflicts, plan the undo again.',
     safetyBackup && `The previous state is in safety backup ${safetyBackup}.`,
+    dataBackup && `The deleted data is in safety backup ${dataBackup}.`,
   ]);
   return {
     sections: [{ id: 'results', title: 'Results', notices }],

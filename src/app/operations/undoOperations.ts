@@ -22,10 +22,11 @@ export interface UndoBackup {
 export interface UndoTarget {
   cluster: ResolvedCluster;
   from: UndoBackup;
-  to: UndoBackup;
+  /** Default: the cluster as it is now. */
+  to?: UndoBackup | undefined;
 }
 
-/** Operations that revert what changed between two backups. */
+/** Operations that revert what changed between two backups, or since a backup. */
 export function createUndoOperations({ options, onCluster, record, threaded }: Runtime) {
   async function withSources<T>(
     { cluster, from, to }: UndoTarget,
@@ -46,7 +47,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     };
     try {
       return await work({
-        backups: [await open(from, context), await open(to, context)],
+        backups: to ? [await open(from, context), await open(to, context)] : [await open(from, context)],
         async readCluster(c) {
           const scope = deps.definition.capabilities.undo?.scope;
           const read = await withTempFiles(options, async (openTempFile) => ({
@@ -60,7 +61,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
           const opened = await open({ source }, c).catch(() => {
             throwIfCancelled(c.signal);
             // A private key is not part of the configuration, but it was given for the other backups.
-            return open({ ...to, source }, c);
+            return open({ ...(to ?? from), source }, c);
           });
           return opened.contents;
         },

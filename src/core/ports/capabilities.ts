@@ -73,6 +73,8 @@ export interface Capabilities {
     kinds: readonly string[];
     /** Limits what is read from the cluster, and what the safety backups contain. */
     scope?: BackupScope;
+    /** The time in a backup's content is from our clock, not a server's, so it also orders imported files. */
+    hasOwnTime?: boolean;
     /** It does not contact the cluster. */
     undoer(connections: unknown): Promise<Undoer>;
   };

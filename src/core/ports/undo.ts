@@ -1,6 +1,8 @@
+import type { BackupScope, RestoreChoices } from '../model';
 import type { PlanLine } from '../plan';
 import type { Contents, ContentsObject } from './contents';
 import type { RunContext } from './run';
+import type { SnapshotReport } from './snapshot';
 
 /** A cluster type's part of an undo. The core compares the versions, and decides what is a conflict. */
 export interface Undoer {
@@ -13,7 +15,12 @@ export interface Undoer {
   same?(one: ContentsObject, other: ContentsObject): Promise<boolean>;
   /** Whether an object was written since a backup of the same cluster, although both are equal. Default: no. */
   wasRewritten?(to: ContentsObject, now: ContentsObject): boolean;
-  /** Changes nothing. It is called for the plan, and again under the lock. */
+  /** Says why an object of a kind that can't be undone is kept, if there is more to say than that. */
+  otherKindReason?(versions: UndoWrite): string | undefined;
+  /**
+   * Makes the checks of a restore of single objects, with the same functions. Changes nothing. It is called for the
+   * plan, and again under the lock.
+   */
   prepare(request: UndoRequest, context: RunContext): Promise<PreparedUndo>;
 }
 
@@ -23,6 +30,9 @@ export interface UndoRequest {
   from: Contents;
   to: Contents;
   now: Contents;
+  /** The reports of the backups, the earlier one first. There is only one if `to` is the cluster itself. */
+  reports: readonly SnapshotReport[];
+  choices: Pick<RestoreChoices, 'accept' | 'answers'>;
 }
 
 /** An object that gets its version in `from`. A version is undefined if the object does not exist in it. */
@@ -39,6 +49,8 @@ export interface PreparedUndo {
   items: PlanLine[];
   /** By path. */
   notes: ReadonlyMap<string, UndoNote>;
+  /** Data that is deleted with an object, and that the undo's usual safety backups lack. */
+  deletedData?: BackupScope | undefined;
   /**
    * Writes the objects that have no `cannot`, each only if it is still as in `now`, and reports each at once. One
    * failure does not stop the others.
@@ -64,6 +76,10 @@ export interface UndoNote {
   reason?: string;
   /** The object is not written. */
   cannot?: boolean;
+  /** The code that a restore has for the same problem: `imageMissing`, `portTaken`. */
+  blocker?: string;
+  /** The user may accept `blocker`, or has accepted it. */
+  acceptable?: boolean;
   /** The previous value is added under this name. */
   target?: string;
   /** The paths of other objects that are written for this change. */

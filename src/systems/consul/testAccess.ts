@@ -29,19 +29,17 @@ export async function testSnapshotAccess(client: ConsulClient, signal: AbortSign
 /** The endpoint's limit for one request. */
 const MAX_PERMISSIONS = 64;
 
-/** Returns the first key that Consul says the token may not write. Changes nothing. */
-export async function findUnwritableKey(
+/** Like `firstRefused`, for any number of permissions. Changes nothing. */
+export async function firstRefusedOfMany(
   client: ConsulClient,
-  keys: readonly string[],
+  permissions: readonly object[],
   signal: AbortSignal,
-): Promise<string | undefined> {
-  for (let start = 0; start < keys.length; start += MAX_PERMISSIONS) {
-    const batch = keys.slice(start, start + MAX_PERMISSIONS);
-    const permissions = batch.map((Segment) => ({ Resource: 'key', Segment, Access: 'write' }));
-    const refused = batch[await firstRefused(client, permissions, signal)];
-    if (refused !== undefined) return refused;
+): Promise<number> {
+  for (let start = 0; start < permissions.length; start += MAX_PERMISSIONS) {
+    const at = await firstRefused(client, permissions.slice(start, start + MAX_PERMISSIONS), signal);
+    if (at >= 0) return start + at;
   }
-  return undefined;
+  return -1;
 }
 
 /** Returns the position of the first permission that Consul explicitly refuses, or -1. */

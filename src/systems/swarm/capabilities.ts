@@ -15,6 +15,7 @@ export const swarmCapabilities: Capabilities = {
   undo: {
     kinds: ['service', 'config'],
     scope: { parts: ['definitions'] },
+    hasOwnTime: true,
     undoer: lazy(async () => (await import('./undo/undoer')).createUndoer),
   },
   modes: [

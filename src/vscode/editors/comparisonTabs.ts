@@ -35,12 +35,12 @@ interface Comparison {
   path?: string;
 }
 
-/** The changes between two backups of one cluster. */
+/** The changes between two backups of one cluster, or since a backup. */
 export interface BackupChanges {
   entry: ClusterEntry;
-  /** The IDs of the backups. */
+  /** The IDs of the backups. Without `to`, the later side is the cluster as it is now. */
   from: string;
-  to: string;
+  to: string | undefined;
   choices: UndoChoices;
   /** Set if only the change of this object is meant. */
   path?: string | undefined;
@@ -71,15 +71,16 @@ function comparisonOf(tab: vscode.Tab): Comparison | undefined {
 /** Returns the changes that the active tab shows, if they can be undone. */
 export function undoableChanges({ store }: Services): BackupChanges | undefined {
   const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
-  const { files = [], path } = (tab && comparisonOf(tab)) ?? {};
+  const { files = [], path, documents } = (tab && comparisonOf(tab)) ?? {};
   const [from, to] = files.map((file) => (file ? findBackupByPath(store, file) : undefined));
-  if (from?.entry.definition.capabilities.undo === undefined || from.entry !== to?.entry)
-    return undefined;
+  if (from?.entry.definition.capabilities.undo === undefined) return undefined;
+  const isLive = documents !== undefined && files[1] === undefined;
+  if (!isLive && from.entry !== to?.entry) return undefined;
   const choices = path === undefined ? {} : { only: [path] };
   return {
     entry: from.entry,
     from: from.backup.id,
-    to: to.backup.id,
+    to: to?.backup.id,
     choices,
     path,
   };

@@ -8,23 +8,26 @@ import type {
   UndoResult,
   UndoVersion,
 } from '../../core/operations/undo/undoPlan';
+import { withAnswer, withBlockerAccepted } from '../../core/restoreChoices';
 import { applicableEntries, errorNotice } from '../../core/sheet';
 import type { Action, Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet';
+import { defined } from '../../core/util/defined';
 import {
   UNDO_STATUSES,
   UNDO_VERSIONS,
+  undoAcceptQuestion,
   undoNotices,
   undoResultSheet,
   undoVerdict,
   undoVersionLines,
 } from '../../sheets/undo';
 import { pageText } from '../../text/escape';
-import { counted, countText } from '../../text/figures';
+import { counted, countText, truncatedListText } from '../../text/figures';
 
 export interface UndoPageState {
   plan: UndoPlan;
-  /** The earlier backup first. */
-  backupNames: readonly [string, string];
+  /** The earlier backup first. There is only one if the later side is the cluster as it is now. */
+  backupNames: readonly string[];
   /** The latest choices. The plan has older ones while it is being updated. */
   choices: UndoChoices;
   busy?: 'planning' | 'asked' | 'running';
@@ -52,6 +55,19 @@ const STATUS_ORDER = ['failed', 'notReached', 'conflict', 'delete', 'update', 'c
 /** Whether the plan on the page is up to date, and has something to write. */
 export function canStartUndo({ plan, busy, problem, stopped, result }: UndoPageState): boolean {
   return plan.possible && (busy ?? problem ?? stopped ?? result) === undefined;
+}
+
+/** Returns the choices after a question of the page was answered. The key of a conflict's question is its path. */
+export function withUndoAnswer(state: UndoPageState, key: string, value: unknown): UndoChoices {
+  const { choices } = state;
+  const [, kind, name = ''] = /^(accept|answer):(.*)/.exec(key) ?? [];
+  if (kind === undefined) return withOverwrite(state, key, value === true);
+  const { accept = [], answers = {} } = choices;
+  const answered =
+    kind === 'accept'
+      ? withBlockerAccepted({ accept }, name, value === true)
+      : withAnswer({ answers }, name, typeof value === 'string' ? value : '');
+  return { ...choices, ...defined({ accept: answered.accept, answers: answered.answers }) };
 }
 
 /** Returns the choices after a conflict's checkbox was changed. They overwrite nothing else. */
@@ -87,7 +103,7 @@ export function afterCancelText({ safetyBackup }: UndoPlan): string {
 /** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
 export function undoPageSheet(state: UndoPageState): Sheet {
   const { plan, backupNames, busy, stopped, result } = state;
-  const subject = `Changes between the backups "${backupNames.join('" and "')}".`;
+  const subject = `Changes ${plan.to.live ? 'since the backup' : 'between the backups'} "${backupNames.join('" and "')}".`;
   const isOver = (stopped ?? result) !== undefined;
   const status =
     busy === 'planning'
@@ -98,7 +114,7 @@ export function undoPageSheet(state: UndoPageState): Sheet {
     subtitle: applicableEntries([subject, status]).join(' '),
     verdict: verdictOf(state),
     actions: actionsOf(state, isOver),
-    notices: isOver ? result && resultNotices(result) : undoNotices(plan),
+    notices: isOver ? result && resultNotices(result) : [...blockerNotices(state), ...undoNotices(plan, state.choices)],
     sections: [!isOver && conflictsSection(state)],
     tables: [!stopped && changesTable(state)],
   };
@@ -162,6 +178,21 @@ function actionsOf(state: UndoPageState, isOver: boolean): Sheet['actions'] {
       hint: 'Reads the cluster again, and shows what is left to undo',
     },
   ];
+}
+
+/** One notice for each blocker that can be accepted, because the answer applies to all objects that have it. */
+function blockerNotices({ plan, choices }: UndoPageState): Notice[] {
+  const blocked = plan.changes.filter(({ chosen, acceptable }) => chosen && acceptable);
+  const byCode = new Map(blocked.map((change) => [change.blocker, change]));
+  return [...byCode].map(([code, example]) => {
+    const paths = blocked.flatMap(({ path, blocker }) => (blocker === code ? pageText(path) : []));
+    return {
+      tone: 'warning',
+      title: truncatedListText(paths),
+      text: example.reason,
+      questions: [undoAcceptQuestion(example, choices)],
+    };
+  });
 }
 
 function conflictsSection({ plan, choices, busy }: UndoPageState): Section | undefined {

@@ -3,6 +3,7 @@ import { toErrorInfo } from '../../core/errors';
 import { selectExactly } from '../../core/operations/undo/selection';
 import type { UndoChoices, UndoPlan } from '../../core/operations/undo/undoPlan';
 import { noticeText } from '../../core/sheet';
+import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { undoConfirmation, undoResultSheet } from '../../sheets/undo';
 import { truncatedListText } from '../../text/figures';
@@ -21,6 +22,7 @@ import {
   undoPageSheet,
   unseenOverwrites,
   withOverwrite,
+  withUndoAnswer,
 } from './undoPageSheet';
 import type { UndoPageState } from './undoPageSheet';
 
@@ -71,7 +73,7 @@ export class UndoPanel {
     else if (type === 'choose') await this.#choose();
     else if (type === 'replan') await this.#planAgain();
     else if (type === 'undo' && canStartUndo(page.shown)) await this.#confirmAndUndo();
-    else if (type === 'answer') await this.#plan(withOverwrite(page.shown, on, value === true));
+    else if (type === 'answer') await this.#plan(withUndoAnswer(page.shown, on, value));
     else if (type === 'revert' && result?.revert) {
       const { from, to, ...selection } = result.revert;
       await planned.planOther({ entry: planned.entry, from, to, choices: selection });
@@ -82,13 +84,13 @@ export class UndoPanel {
   async #planAgain(): Promise<void> {
     const {
       plan,
-      choices: { only, except },
+      choices: { only, except, accept, answers },
       result,
     } = this.page.shown;
-    const choices = { only, except };
+    const choices = defined({ only, except, accept, answers });
     if (result === undefined) return this.#plan(choices);
     // The result stays open, because it has the button that undoes this undo.
-    const [from = '', to = ''] = [plan.from.backupId, plan.to.backupId];
+    const [from = '', to] = [plan.from.backupId, plan.to.backupId];
     await this.planned.planOther({ entry: this.planned.entry, from, to, choices });
   }
 
@@ -143,7 +145,7 @@ export class UndoPanel {
   async #compareWithNow(side: 'from' | 'to', path: string): Promise<void> {
     const { services, planned, page } = this;
     const { backup } = services.store.entryOfBackup(page.shown.plan[side].backupId ?? '');
-    const { decryption = {} } = planned.target[side];
+    const { decryption = {} } = planned.target[side] ?? {};
     await compareBackupObjectWithLive(services, { entry: planned.entry, backup }, decryption, path);
   }
 

@@ -20,6 +20,8 @@ import { expectStored } from '../../support/expectResult';
 import { seedsOf } from '../../support/random/rounds';
 import { emptyTally, playHistory } from '../../support/random/undoHistory';
 import type { HistoryCluster, Turns } from '../../support/random/undoHistory';
+import { snapOf } from '../../support/snapshots/archives';
+import { kv, stateBin } from '../../support/snapshots/records';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';
 import { outputSchemas } from '../cli/support/outputSchemas';
@@ -379,6 +381,32 @@ describe('Consul: undo', function () {
       'app/limit': 'value-three',
       'app/added': 'value-two',
     });
+  });
+
+  it('names a missing permission for intentions, and undoes the changes up to now', async () => {
+    const Rules = 'acl = "write" key_prefix "" { policy = "write" }';
+    await send('PUT', '/v1/acl/policy', { Name: 'keys', Rules });
+    const token = (await send('PUT', '/v1/acl/token', { Policies: [{ Name: 'keys' }] })) as Json;
+    const from = await backUp();
+    await history.write('intention/web/db', 1);
+    const args = ['undo', from, 'now', '--only', 'intention/', '--yes'];
+    const narrow = new CliWorkspace(cli.folder, { TOKEN: String(token['SecretID']) });
+    const denied = await narrow.run(args);
+    assert.equal(denied.code, 3, denied.out);
+    assert.match(denied.err, /token may not write the intentions of the service "db"/);
+    assert.match((await cli.run(['undo', from, '--yes'])).err, /"now"/);
+    const done = await cli.run(args);
+    assert.equal(done.code, 0, done.err);
+    assert.match(done.out, /Undo this undo: cluster-backup undo/);
+    assert.equal(await findRecord('intention/web/db'), undefined);
+  });
+
+  it('warns of a backup of another cluster', async () => {
+    const file = join(cli.folder, 'other.snap');
+    await writeFile(file, await snapOf(stateBin([kv('other', 'value')])));
+    const { out } = await cli.run(['undo', file, await backUp(), '--to', 'prod', '--dry-run']);
+    assert.match(out, /backup is from another cluster/);
+    assert.match(out, /not known which backup is the earlier one/);
   });
 
   it('reports exactly what it has written before Ctrl+C, and prints the command that undoes it', async () => {

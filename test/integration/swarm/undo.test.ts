@@ -7,6 +7,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { repeatText, seedsOf } from '../../support/random/rounds';
 import { SeededRandom } from '../../support/random/seededRandom';
+import { engineRequest } from '../../support/swarm/engineApi';
 import { untilRunning } from '../../support/swarm/services';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { outputSchemas } from '../cli/support/outputSchemas';
@@ -316,6 +317,29 @@ describe('Docker Swarm: undo', function () {
     assert.match(change('service/db')?.reason ?? '', /needs the network back.*--only network:back/);
     assert.equal(change('service/other')?.code, 'notCovered');
     assert.equal(change('service/placed')?.action, 'leave');
+  });
+
+  it('undoes up to now, names a replaced secret, and backs up the unnamed volume that it deletes', async () => {
+    const createSecret = (value: string) =>
+      engineRequest(engine.socket, 'POST', '/secrets/create', { Name: 'db', Data: btoa(value) });
+    await createSecret('old');
+    const from = await backUp();
+    await engine.docker('secret', 'rm', 'db');
+    await createSecret('wrong');
+    const options = ['--name=shop', '--mount=type=volume,dst=/data', '--stop-grace-period=0s'];
+    await engine.docker('service', 'create', '-d', '--no-resolve-image', ...options, 'shell:1', 'sleep', '999');
+    await untilRunning(engine, 'shop', 1);
+    const task = (await engine.docker('ps', '-qf', 'name=shop.')).trim();
+    await engine.docker('exec', task, 'sh', '-c', 'echo order-4711 > /data/orders');
+
+    const { plan, results, change, dataBackup = '', revert } = await undo(from, 'now');
+    await engine.docker('secret', 'rm', 'db');
+    assert.deepEqual(results, { 'service/shop': 'done' });
+    assert.match(change('secret/db')?.reason ?? '', /deleted and created again/);
+    const warning = plan.items.find(({ code }) => code === 'swarm.unnamedDeleted');
+    assert.match(warning?.detail ?? '', /shop at \/data/);
+    assert.match((await at.run(['find', dataBackup, 'order-4711'])).out, /\/orders/);
+    assert.deepEqual(revert?.only, ['service/shop']);
   });
 
   for (const seed of seedsOf(1)) {

@@ -1,9 +1,11 @@
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { STDIN } from '../../../app/stdinSource';
 import { coreErrors, fromErrorInfo } from '../../../core/errors';
 import { selectorsOf } from '../../../core/operations/undo/selection';
 import { assertNotBlocked } from '../../../core/operations/undo/undo';
+import { NOW } from '../../../core/operations/undo/undoPlan';
 import type { UndoAction, UndoChoices, UndoPlan } from '../../../core/operations/undo/undoPlan';
 import { defined } from '../../../core/util/defined';
 import { revertCommand, undoConfirmation, undoResultSheet, undoSheet } from '../../../sheets/undo';
@@ -20,12 +22,13 @@ import {
   withDecryptionOptions,
 } from '../../lookup/source';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
-import { collectValues } from '../../options/restoreChoices';
+import { collectPairs, collectValues } from '../../options/restoreChoices';
+import type { ChoiceOptions } from '../../options/restoreChoices';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { assertRoomForSafetyBackup } from './restore';
 
-interface Options extends DecryptionOptions {
+interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'answer'> {
   to?: string;
   only?: string[];
   except?: string[];
@@ -39,9 +42,11 @@ interface Options extends DecryptionOptions {
 export function undoCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('undo')
-    .description('revert what changed between two backups, and keep later changes')
+    .description('revert what changed between two backups and keep later changes, or since a backup')
+    // The second argument is required too, but a missing one gets its own message.
+    .usage('[options] <before> <after>')
     .argument('<before>', 'the backup or file from before the change')
-    .argument('<after>', 'the backup or file from after the change')
+    .argument('[after]', `the backup or file from after the change, or "${NOW}" for all changes since`)
     .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
     .option(
       '--only <path>',
@@ -55,6 +60,8 @@ export function undoCommand(program: Command, withCli: WithCli): void {
       collectValues,
     )
     .option('--overwrite-all', 'the same for all conflicts in the plan')
+    .option('--accept <code>', 'continue despite this blocker; repeatable', collectValues)
+    .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option('--dry-run', 'show the plan, then exit')
     .option('--yes', 'do not ask for confirmation')
     .option('--no-safety-backup', "make no safety backups; the undo then can't be undone");
@@ -73,21 +80,8 @@ async function confirmAndUndo(
   const { out, context, services } = cli;
   const { only, except, overwrite, overwriteAll, dryRun, yes, safetyBackup } = options;
   if (!dryRun) assertCanConfirm(cli, yes, 'An undo');
-  if (texts.includes(STDIN)) {
-    throw cliErrors.usage({
-      message: "An undo can't read a backup from standard input.",
-      next: 'Save the backup to a file, and give its path.',
-    });
-  }
-  const [first, second] = [await resolveSource(cli, texts[0]), await resolveSource(cli, texts[1])];
-  // An empty plan would suggest that nothing has changed.
-  if (first.path === second.path) {
-    throw cliErrors.usage({
-      message: `An undo needs two backups, but the same backup was given twice: ${first.name}.`,
-      next: 'Choose a backup from before the change, and one from after it. If the change is newer than all backups, make a backup first.',
-    });
-  }
-  const name = options.to ?? (await commonClusterName(cli, first, second));
+  const [first, second] = await resolveSides(cli, texts);
+  const name = options.to ?? (await commonClusterName(cli, second ? [first, second] : [first]));
   const config = requireCluster(await cli.configuration(), name);
   const backupOf = async (source: ResolvedSource) => ({
     source: source.ref,
@@ -95,13 +89,16 @@ async function confirmAndUndo(
   });
   const target = {
     from: await backupOf(first),
-    to: await backupOf(second),
+    to: second && (await backupOf(second)),
     cluster: await resolveClusterSecrets(cli, config),
   };
+  const { accept, answer } = options;
   const choices: UndoChoices = defined({
     only,
     except,
     overwrite: overwriteAll ? ('all' as const) : overwrite,
+    accept,
+    answers: answer && Object.fromEntries(answer),
   });
   const operations = await cli.operations();
   const plan = await operations.planUndo({ ...target, choices, safetyBackup }, context);
@@ -110,7 +107,7 @@ async function confirmAndUndo(
     plan,
   );
   out.sheet(undoSheet(plan), services.clock.now());
-  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map(sourceDocument);
+  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) => source ? sourceDocument(source) : { name: NOW, live: true });
   if (dryRun || !plan.possible) {
     out.document({ from, to, plan, undone: false });
     assertNotBlocked(plan);
@@ -141,8 +138,43 @@ async function confirmAndUndo(
   if (isPartial) cli.outcome.exit = EXIT.incomplete;
 }
 
-/** @throws `cli.usage` unless both are backups of one configured cluster */
-async function commonClusterName(cli: Cli, ...sources: ResolvedSource[]): Promise<string> {
+/** Returns the two backups, or only one if the other side is the cluster as it is now. */
+async function resolveSides(cli: Cli, texts: readonly string[]): Promise<[ResolvedSource, ResolvedSource?]> {
+  // A default of "now" would undo too much in a script whose variable is empty.
+  if (texts.includes('')) {
+    throw cliErrors.usage({
+      message: 'An undo needs the states from before and after the change.',
+      next: `Name two backups. To undo all changes since a backup, write "${NOW}" after it.`,
+    });
+  }
+  if (texts.includes(STDIN)) {
+    throw cliErrors.usage({
+      message: "An undo can't read a backup from standard input.",
+      next: 'Save the backup to a file, and give its path.',
+    });
+  }
+  // A file with this name is still a file, as in earlier versions.
+  const isNow = (text: string) => text === NOW && !existsSync(resolve(cli.terminal.cwd, text));
+  const [one, other] = texts.filter((text) => !isNow(text));
+  if (one === undefined) {
+    throw cliErrors.usage({
+      message: 'An undo needs a backup from before the change.',
+      next: `Run "cluster-backup undo BACKUP ${NOW}". To see the backups, run "cluster-backup list".`,
+    });
+  }
+  const first = await resolveSource(cli, one);
+  if (other === undefined) return [first];
+  const second = await resolveSource(cli, other);
+  if (first.path !== second.path) return [first, second];
+  // An empty plan would suggest that nothing has changed.
+  throw cliErrors.usage({
+    message: `An undo needs two backups, but the same backup was given twice: ${first.name}.`,
+    next: `Choose a backup from before the change, and one from after it. If the change is newer than all backups, write "${NOW}" instead of the second.`,
+  });
+}
+
+/** @throws `cli.usage` unless all are backups of one configured cluster */
+async function commonClusterName(cli: Cli, sources: readonly ResolvedSource[]): Promise<string> {
   const names = new Set<string | undefined>();
   for (const source of sources)
     names.add(source.backup && (await findClusterOfSource(cli, source))?.name);
@@ -150,18 +182,18 @@ async function commonClusterName(cli: Cli, ...sources: ResolvedSource[]): Promis
   if (name !== undefined && names.size === 1) return name;
   throw cliErrors.usage({
     message:
-      'The cluster to change is not known: these are not two backups of one configured cluster.',
+      'The cluster to change is not known: not every argument is a backup of the same configured cluster.',
     next: 'Add --to with the name of the cluster.',
   });
 }
 
 /** A path that matches nothing is probably mistyped, and the user would believe that it took effect. */
-function assertPathsDiffer(paths: readonly string[], { changes }: UndoPlan): void {
+function assertPathsDiffer(paths: readonly string[], { changes, to }: UndoPlan): void {
   const known = new Set(changes.flatMap(({ path }) => selectorsOf(path)));
   const unknown = paths.find((path) => !known.has(path));
   if (unknown === undefined) return;
   throw cliErrors.unknownItem({
-    message: `No object at "${unknown}" differs between the two backups.`,
+    message: `No object at "${unknown}" differs between ${to.live ? 'the backup and the cluster' : 'the two backups'}.`,
     next: known.has(`${unknown}/`)
       ? `For the folder, write "${unknown}/".`
       : 'Remove the option and add --dry-run: the plan lists the path of each change.',

@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto';
+import { counted } from '../../../text/figures';
+import { isCovered } from '../../contents/compare';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model';
 import { applicableLines, info, warning } from '../../planLines';
+import { takenAtOf } from '../../policy/policyBackup';
 import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
-import { keyWarnings, unwritableBackupFolderWarning } from '../restore/planRestore';
+import { keyWarnings, otherClusterWarning, unwritableBackupFolderWarning } from '../restore/planRestore';
+import { isLaterState } from './order';
 import { decideChanges, versionsOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
-import { isWritten } from './undoPlan';
+import { DATA_BACKUP_LABEL, isWritten, NOW } from './undoPlan';
 import type { UndoChange, UndoChoices, UndoPlan, UndoSide } from './undoPlan';
 
 /** A backup that was read to its end, and is intact. */
@@ -21,8 +25,8 @@ export interface OpenedBackup {
 
 /** What an undo reads. The caller closes it afterwards. */
 export interface UndoSources {
-  /** In either order. */
-  backups: readonly [OpenedBackup, OpenedBackup];
+  /** In either order. With only one, the later side is the cluster as it is now. */
+  backups: readonly [OpenedBackup, OpenedBackup?];
   readCluster(context: RunContext): Promise<Contents>;
   /** Opens a backup that the undo has made. */
   openBackup(id: string, context: RunContext): Promise<Contents>;
@@ -33,18 +37,19 @@ export interface UndoOptions {
   safetyBackup: boolean;
 }
 
-/** Works out what undoing the changes between two backups would do. Changes nothing. */
+/** Works out what undoing the changes between two states would do. Changes nothing. */
 export async function planUndo(
   sources: UndoSources,
   deps: ClusterDependencies,
   { choices = {}, safetyBackup }: UndoOptions,
   context: RunContext,
 ): Promise<UndoPlan> {
-  const [from, to] = inTimeOrder(sources.backups);
-  const swapped = from !== sources.backups[0];
+  const { from, to, swapped, isOrderKnown } = inOrder(sources, deps);
   const comparison = await compareWithCluster(sources, deps, context);
-  const decided = await decideChanges(comparison, choices, context.signal);
-  const prepared = await prepareWrites(decided.filter(isWritten), comparison, context);
+  const all = await decideChanges(comparison, choices, context.signal);
+  // Only the part of the cluster that can be undone is read, so nothing is known about the rest.
+  const decided = to ? all : all.filter(({ path }) => isCovered(comparison.now.coverage, path));
+  const prepared = await prepareWrites(decided.filter(isWritten), comparison, choices, context);
   const changes = decided.map((change): UndoChange => {
     const { cannot, ...note } = prepared.notes.get(change.path) ?? {};
     if (cannot === true) return { ...change, ...note, action: 'cannot', code: 'refused' };
@@ -61,13 +66,28 @@ export async function planUndo(
         'The later backup was given first',
         `Objects get their values from the earlier backup, ${from.name}.`,
       ),
-    other !== undefined &&
+    !isOrderKnown &&
       warning(
-        'core.otherCluster',
-        `This is a backup of another cluster, "${other}"`,
-        `The changes are undone in "${deps.name}".`,
+        'core.undoOrderUnknown',
+        'It is not known which backup is the earlier one',
+        `They are used in the given order: objects get their values from ${from.name}. If that is the later backup, swap the two.`,
+      ),
+    other !== undefined && otherClusterWarning(other, `The changes are undone in "${deps.name}".`),
+    decided.length < all.length &&
+      info(
+        'core.undoNotCompared',
+        `Not compared with the cluster: ${counted(all.length - decided.length, 'object')} of the backup, such as files`,
+        "An undo can't change them. To see whether they differ, compare the backup with the cluster.",
       ),
     ...prepared.items,
+    prepared.deletedData !== undefined &&
+      safetyBackup &&
+      noRoom === undefined &&
+      info(
+        'core.undoDataBackup',
+        'The data that is deleted with an object is backed up first',
+        `Undoing this undo does not bring that data back. Restore it from the safety backup "${DATA_BACKUP_LABEL}".`,
+      ),
     ...(safetyBackup ? await keyWarnings(deps) : []),
     noRoom,
   );
@@ -75,7 +95,7 @@ export async function planUndo(
     cluster: deps.name,
     system: deps.definition.id,
     from: sideOf(from),
-    to: sideOf(to),
+    to: to ? sideOf(to) : { name: NOW, live: true },
     ...(swapped && { swapped }),
     choices,
     changes,
@@ -102,19 +122,21 @@ export async function compareWithCluster(
   context: RunContext,
 ): Promise<Comparison> {
   const undoer = await undoerOf(deps);
-  const [from, to] = inTimeOrder(sources.backups);
-  const foreign = [from, to].find(({ report }) => report.format !== deps.format.id);
+  const { from, to, backups } = inOrder(sources, deps);
+  const foreign = backups.find(({ report }) => report.format !== deps.format.id);
   if (foreign !== undefined) {
     throw coreErrors.unsupported({
       message: `${foreign.name} is not a backup of ${deps.definition.title}.`,
-      next: `Select two backups of "${deps.name}".`,
+      next: `Select backups of "${deps.name}".`,
     });
   }
   context.progress({ phase: 'Reading the contents of the cluster' });
+  const now = await sources.readCluster(context);
   return {
     from: from.contents,
-    to: to.contents,
-    now: await sources.readCluster(context),
+    to: to?.contents ?? now,
+    now,
+    reports: backups.map(({ report }) => report),
     undoer,
     kinds: deps.definition.capabilities.undo?.kinds ?? [],
     isSameCluster: clusterOf(to) === deps.name,
@@ -124,39 +146,40 @@ export async function compareWithCluster(
 export function prepareWrites(
   changes: readonly UndoChange[],
   comparison: Comparison,
+  { accept, answers }: UndoChoices,
   context: RunContext,
 ) {
-  const { from, to, now, undoer } = comparison;
+  const { from, to, now, reports, undoer } = comparison;
   const writes = changes.map((change) => versionsOf(change, comparison));
-  return undoer.prepare({ writes, from, to, now }, context);
+  const choices = defined({ accept, answers });
+  return undoer.prepare({ writes, from, to, now, reports, choices }, context);
 }
 
-export function undoFingerprint({ backups }: UndoSources, { name }: ClusterDependencies): string {
-  const identities = inTimeOrder(backups).map(({ manifest, report }) => [
+export function undoFingerprint(sources: UndoSources, deps: ClusterDependencies): string {
+  const identities = inOrder(sources, deps).backups.map(({ manifest, report }) => [
     manifest?.sha256.content,
     report.identity,
     report.contentBytes,
   ]);
   return createHash('sha256')
-    .update(JSON.stringify([identities, name]))
+    .update(JSON.stringify([identities, deps.name]))
     .digest('hex');
 }
 
-/** An undo always goes back in time. Backups without a time stay in the given order. */
-function inTimeOrder([one, other]: UndoSources['backups']): UndoSources['backups'] {
-  const [first, second] = [Date.parse(timeOf(one) ?? ''), Date.parse(timeOf(other) ?? '')];
-  return first > second ? [other, one] : [one, other];
+/** An undo always goes back to the earlier state. If that is not known, the backups stay in the given order. */
+function inOrder({ backups: [one, other] }: UndoSources, { definition }: ClusterDependencies) {
+  if (other === undefined) return { from: one, backups: [one], swapped: false, isOrderKnown: true };
+  const isLater = isLaterState(one, other, definition.capabilities.undo?.hasOwnTime === true);
+  const swapped = isLater === true;
+  const [from, to] = swapped ? [other, one] : [one, other];
+  return { from, to, backups: [from, to], swapped, isOrderKnown: isLater !== undefined };
 }
 
-/** An imported backup is older than its manifest, so the time of the content comes first. */
-function timeOf({ report, manifest }: OpenedBackup): string | undefined {
-  return report.identity.time ?? manifest?.created;
+function clusterOf(backup: OpenedBackup | undefined): string | undefined {
+  return backup?.manifest?.cluster;
 }
 
-function clusterOf({ manifest }: OpenedBackup): string | undefined {
-  return manifest?.cluster;
-}
-
-function sideOf(backup: OpenedBackup): UndoSide {
-  return { name: backup.name, ...defined({ backupId: backup.manifest?.id, time: timeOf(backup) }) };
+function sideOf({ name, manifest, report }: OpenedBackup): UndoSide {
+  const time = (manifest && takenAtOf(manifest)) ?? report.identity.time;
+  return { name, ...defined({ backupId: manifest?.id, time }) };
 }

@@ -11,9 +11,9 @@ import type { UndoChange, UndoChoices, UndoVersion } from './undoPlan';
 const MAX_TEXT_LENGTH = 4096;
 const MAX_CONFLICTS_WITH_TEXT = 1000;
 
-type Trees = Omit<UndoRequest, 'writes'>;
+type Trees = Pick<UndoRequest, 'from' | 'to' | 'now'>;
 
-export interface Comparison extends Trees {
+export interface Comparison extends Omit<UndoRequest, 'writes' | 'choices'> {
   undoer: Undoer;
   /** The kinds of objects that can be undone. */
   kinds: readonly string[];
@@ -42,12 +42,13 @@ export async function decideChanges(
     const gap = coverageGap(versions, comparison);
     if (gap !== undefined) {
       changes.push({ ...common, action: 'cannot', code: 'notCovered', reason: gap });
-    } else if (!kinds.includes(difference.kind)) {
-      const reason = 'Undo does not support this type of object.';
-      changes.push({ ...common, action: 'cannot', code: 'otherKind', reason });
     } else if (await areSame(undoer, versions.from, versions.to)) {
       const reason = 'It differs only in what the cluster sets itself, such as IDs and times.';
       changes.push({ ...common, action: 'leave', reason });
+    } else if (!kinds.includes(difference.kind)) {
+      const reason =
+        undoer.otherKindReason?.(versions) ?? 'Undo does not support this type of object.';
+      changes.push({ ...common, action: 'cannot', code: 'otherKind', reason });
     } else {
       const change = { ...common, ...defined({ version: versionOf(undoer, versions.now) }) };
       if (await areSame(undoer, versions.now, versions.from)) {

@@ -5,14 +5,15 @@ import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../port
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { withClusterLock } from '../interruptedRuns';
+import { assertPlanUnchanged } from '../planGuards';
 import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
 import { compareWithCluster, prepareWrites, undoFingerprint } from './planUndo';
 import type { UndoSources } from './planUndo';
 import { selectExactly } from './selection';
 import { allDifferences, areSame, versionOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
-import { isWritten } from './undoPlan';
-import type { UndoChange, UndoPlan, UndoResult } from './undoPlan';
+import { DATA_BACKUP_LABEL, isWritten } from './undoPlan';
+import type { UndoChange, UndoChoices, UndoPlan, UndoResult } from './undoPlan';
 
 const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
 /** After a cancel, the time to finish a write and to make the second backup. The editor kills an operation after 10 s. */
@@ -22,7 +23,7 @@ const CANCEL_GRACE_MS = 8000;
  * Carries out a confirmed plan under the cluster's lock. An object that was changed since the plan is reported as a
  * conflict, and the rest is still undone. An undo that is cancelled while it writes has a result too, with an `error`.
  *
- * @throws `core.planChanged` if a backup has changed; `core.notRestorable` if the plan has blockers
+ * @throws `core.planChanged` if a backup has changed, or if there is a new warning; `core.notRestorable` if the plan has blockers
  */
 export async function undo(
   sources: UndoSources,
@@ -39,9 +40,15 @@ export async function undo(
   return withClusterLock(deps, 'restore', context, async (locked, lock) => {
     const comparison = await compareWithCluster(sources, deps, locked);
     const planned = plan.changes.filter(isWritten);
-    const { prepared, conflicts } = await prepareUnchanged(planned, comparison, locked);
+    const { prepared, conflicts } = await prepareUnchanged(planned, comparison, plan.choices, locked);
     assertNotBlocked({ ...plan, items: prepared.items });
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
+    assertPlanUnchanged(plan, prepared.items);
+    // A separate backup, because reverting the undo needs one that covers all objects.
+    const data =
+      plan.safetyBackup && prepared.deletedData
+        ? await makeSafetyBackupOrFail(deps, { scope: prepared.deletedData, label: DATA_BACKUP_LABEL }, locked)
+        : undefined;
     const scope = deps.definition.capabilities.undo?.scope;
     const safety = plan.safetyBackup
       ? await makeSafetyBackupOrFail(deps, { scope, label: 'before-undo' }, locked)
@@ -61,7 +68,7 @@ export async function undo(
     const error =
       (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
       incompleteError(plan, outcomes, safety?.previous);
-    return { outcomes, ...defined({ safetyBackup: safety?.id, revert, error }) };
+    return { outcomes, ...defined({ safetyBackup: safety?.id, dataBackup: data?.id, revert, error }) };
   });
 }
 
@@ -87,6 +94,7 @@ export function assertNotBlocked({ cluster, items }: UndoPlan): void {
 async function prepareUnchanged(
   planned: readonly UndoChange[],
   comparison: Comparison,
+  choices: UndoChoices,
   context: RunContext,
 ): Promise<{ prepared: PreparedUndo; conflicts: UndoOutcome[] }> {
   const { undoer, now } = comparison;
@@ -97,7 +105,7 @@ async function prepareUnchanged(
   );
   // Objects depend on each other, so leaving one out can affect the rest.
   for (;;) {
-    const prepared = await prepareWrites(changes, comparison, context);
+    const prepared = await prepareWrites(changes, comparison, choices, context);
     const same = changes.filter((one) => effectOf(prepared.notes.get(one.path)) === effectOf(one));
     if (same.length === changes.length) {
       const kept = new Set(same);

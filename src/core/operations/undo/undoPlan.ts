@@ -1,9 +1,10 @@
 import type { ErrorInfo } from '../../errors';
+import type { RestoreChoices } from '../../model';
 import type { PlanLine } from '../../plan';
 import type { Content, UndoNote, UndoOutcome } from '../../ports';
 
 /** Each list has paths of the contents tree. A path that ends with `/` includes everything below it. */
-export interface UndoChoices {
+export interface UndoChoices extends Pick<RestoreChoices, 'accept' | 'answers'> {
   /** Default: everything. */
   only?: readonly string[] | undefined;
   /** If both lists match an object, the longer path decides. */
@@ -49,13 +50,15 @@ export interface UndoChange extends Omit<UndoNote, 'cannot'> {
   version?: string;
 }
 
-/** One of the two backups. */
+/** One of the two states. */
 export interface UndoSide {
   name: string;
   /** Absent for a file. */
   backupId?: string;
   /** ISO 8601. */
   time?: string;
+  /** The later side is the cluster as it is now. */
+  live?: boolean;
 }
 
 /** What an undo would do. Plain data without secrets: it is sent between processes and printed by `--json`. */
@@ -84,11 +87,19 @@ export interface UndoResult {
   outcomes: UndoOutcome[];
   /** The ID of the backup from before the undo. */
   safetyBackup?: string;
+  /** The ID of the backup of the data that was deleted with an object. */
+  dataBackup?: string;
   /** The undo that reverts exactly what this one wrote: the IDs of two backups, and its choices. */
   revert?: { from: string; to: string; only: string[]; except: string[] };
   /** Set if an object could not be written, or if the undo was cancelled. A conflict is not an error. */
   error?: ErrorInfo;
 }
+
+/** The name of the cluster's current state, as the later side of an undo. */
+export const NOW = 'now';
+
+/** The label of the safety backup with the data that an undo deletes. */
+export const DATA_BACKUP_LABEL = 'before-undo-data';
 
 /** Whether the plan writes this object. */
 export function isWritten({ chosen, action }: UndoChange): boolean {

@@ -4,8 +4,9 @@ import { defined } from '../../../core/util/defined';
 import { notUnderstoodError } from '../../../core/contents/errors';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../core/model';
-import type { PlannedChange } from '../../../core/plan';
+import type { PlanLine, PlannedChange } from '../../../core/plan';
 import { applicableLines, info, warning } from '../../../core/planLines';
+import { isActiveChange } from '../../../core/restoreChoices';
 import type {
   ItemisedAdapter,
   ItemisedPlan,
@@ -22,7 +23,7 @@ import { recordObject } from '../contents/objects';
 import { WholeRecords } from '../contents/wholeRecords';
 import { consulErrors } from '../errors';
 import type { ConsulClient } from '../api/client';
-import { findUnwritableKey } from '../testAccess';
+import { DENIED_CODE, NOT_UTF8_REASON, objectPlanLines } from './objectChecks';
 import { withoutLegacyFields, IntentionRestore } from './intentions';
 import { SnapshotReader } from '../snapshot/checker';
 import { KVS } from '../snapshot/recordTypes';
@@ -61,7 +62,7 @@ export class ObjectRestore {
   }
 
   async plan(
-    { choices, open }: ItemisedRequest & { open: () => Promise<Readable> },
+    { content, choices, open }: ItemisedRequest & { open: () => Promise<Readable> },
     context: RunContext,
   ): Promise<ItemisedPlan> {
     context.progress({ phase: 'Reading the selected objects from the backup' });
@@ -72,12 +73,15 @@ export class ObjectRestore {
       throwIfCancelled(context.signal);
       changes.push(await this.#planOne(id, object, choices, context.signal));
     }
-    await this.#assertKeysWritable(changes, objects, context.signal);
+    const written = changes.filter(isActiveChange).flatMap(({ id }) => objects.get(id) ?? []);
+    const lines = await objectPlanLines(this.client, written, [content], context.signal);
+    this.#assertAllowed(lines);
     const policies = changes.filter(({ id, action }) => isPolicy(id) && action === 'create');
     return {
       changes,
       conflictPolicies: ['replace', 'skip'],
       items: applicableLines(
+        ...lines,
         info(
           'consul.rest',
           'Everything else in the cluster stays as it is',
@@ -115,21 +119,12 @@ export class ObjectRestore {
   }
 
   /** @throws `consul.denied`, so that a dry run does not promise what the token may not do */
-  async #assertKeysWritable(
-    changes: readonly PlannedChange[],
-    objects: ReadonlyMap<string, BackupObject>,
-    signal: AbortSignal,
-  ): Promise<void> {
-    const keys = changes.flatMap(({ id, action, chosen }) => {
-      const object = objects.get(id);
-      const isWritten = chosen && (action === 'create' || action === 'update');
-      return isWritten && object !== undefined && 'value' in object ? object.key : [];
-    });
-    const key = await findUnwritableKey(this.client, keys, signal);
-    if (key === undefined) return;
+  #assertAllowed(lines: readonly PlanLine[]): void {
+    const denied = lines.find(({ code }) => code === DENIED_CODE);
+    if (denied === undefined) return;
     throw consulErrors.denied({
-      message: `${this.client.target.where} would refuse to write the key "${key}".`,
-      next: 'Use a token whose policy has key = "write" for the selected keys.',
+      message: `${this.client.target.where} would refuse the restore. ${denied.title}.`,
+      ...defined({ next: denied.detail }),
     });
   }
 
@@ -164,9 +159,7 @@ export class ObjectRestore {
       return { ...common, action: 'cannot', code: 'notAlone', reason };
     }
     if ('value' in object && !Buffer.from(object.key).equals(object.name)) {
-      const reason =
-        'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
-      return { ...common, action: 'cannot', code: 'notAlone', reason };
+      return { ...common, action: 'cannot', code: 'notAlone', reason: NOT_UTF8_REASON };
     }
     const live =
       'value' in object

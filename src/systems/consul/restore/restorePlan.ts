@@ -53,7 +53,7 @@ export function restorePlanItems(
   const general = [
     ...healthItems(status),
     ...versionItems(content, { ...backup, target: status.version }),
-    ...datacenterItems(content, status),
+    ...datacenterItems(content, status, 'Nodes and services keep the datacenter they were registered in.'),
     ...serverItems(content, status),
   ];
   if (content.notUnderstood !== undefined) {
@@ -103,9 +103,18 @@ function healthItems(status: ConsulStatus): RestorePlanItem[] {
   return [info(code, 'The cluster is stable')];
 }
 
+/** Returns the warnings that a backup is of another cluster, for a plan that writes single objects. */
+export function otherClusterItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+  return [
+    ...datacenterItems(content, status, 'Make sure that this is the right backup.'),
+    ...serverItems(content, status).filter(({ severity }) => severity !== 'info'),
+  ];
+}
+
 function* datacenterItems(
   content: SnapshotReport,
   status: ConsulStatus,
+  detail: string,
 ): Iterable<RestorePlanItem> {
   const from = content.facts['datacenter'];
   if (typeof from !== 'string' || status.datacenter === undefined) return;
@@ -113,7 +122,7 @@ function* datacenterItems(
   yield warning(
     'consul.datacenter',
     `The backup is from datacenter "${from}", the cluster is "${status.datacenter}"`,
-    'Nodes and services keep the datacenter they were registered in.',
+    detail,
   );
 }
 

@@ -1,6 +1,6 @@
 import { isUtf8 } from 'node:buffer';
 import { hasCode } from '../../../core/errors';
-import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import { applicableLines, info, warning } from '../../../core/planLines';
 import type {
   Contents,
   ContentsObject,
@@ -16,7 +16,7 @@ import type { ConsulConnections } from '../connections';
 import { IntentionRestore, writableFields } from '../restore/intentions';
 import { withoutEmptyValues } from '../restore/differences';
 import { ObjectWriter, writableConfig } from '../restore/objectWriter';
-import { findUnwritableKey } from '../testAccess';
+import { NOT_UTF8_REASON, objectPlanLines } from '../restore/objectChecks';
 import {
   failureOf,
   indexOf,
@@ -53,7 +53,7 @@ export function createConsulUndoer({ client: openClient }: ConsulConnections): U
 
 async function prepare(
   client: ConsulClient,
-  { writes: all, from, to, now }: UndoRequest,
+  { writes: all, from, to, now, reports }: UndoRequest,
   signal: AbortSignal,
 ): Promise<PreparedUndo> {
   const someHave = (folder: string) => [from, to, now].some((one) => hasObjects(one, folder));
@@ -68,17 +68,14 @@ async function prepare(
   const writes = all.filter(({ path }) => notes.get(path)?.cannot !== true);
   const keys = writes.filter(({ kind }) => kind === 'key');
   const records = writes.filter(({ kind }) => kind !== 'key');
-  const names = keys.map(({ path }) => keyNameOf(path).toString());
-  const unwritable = await findUnwritableKey(client, names, signal);
+  const objects = [
+    ...keys.map(({ path }) => ({ key: keyNameOf(path).toString() })),
+    ...(await Promise.all(records.map(async (one) => ({ json: await jsonOf(one.from ?? one.now) })))),
+  ];
   return {
     notes,
     items: applicableLines(
-      unwritable !== undefined &&
-        blocker(
-          'consul.denied',
-          `The token may not write the key "${unwritable}"`,
-          'Use a token whose policy has key = "write" for the chosen keys.',
-        ),
+      ...(await objectPlanLines(client, objects, reports, signal)),
       isMigrated &&
         warning(
           'consul.intentionsMigrated',
@@ -122,8 +119,7 @@ async function obstacleOf(
   if (from && now && (await areWrittenAlike(from, now)))
     return 'Only the metadata of its intentions differs. Consul does not accept that metadata in a configuration entry.';
   if (kind !== 'key') return undefined;
-  if (!isUtf8(keyNameOf(path)))
-    return 'Its name is not valid UTF-8. Consul accepts that only in a complete snapshot.';
+  if (!isUtf8(keyNameOf(path))) return NOT_UTF8_REASON;
   // Consul would accept the write, but the owner of the lock relies on the key.
   return now?.facts['Session'] === undefined
     ? undefined
@@ -221,7 +217,8 @@ async function differInLegacyMetadata(...entries: ContentsObject[]): Promise<boo
 }
 
 async function areWrittenAlike(one: ContentsObject, other: ContentsObject): Promise<boolean> {
-  return one.kind !== 'key' && (await writableText(one)) === (await writableText(other));
+  const isRecord = one.kind === 'config' || one.kind === 'intention';
+  return isRecord && (await writableText(one)) === (await writableText(other));
 }
 
 /** Leaves out the IDs, times and hashes that Consul sets itself. */

@@ -210,7 +210,7 @@ export function decideRename(
 }
 
 /** The kind-specific rules for objects that are created, renamed and replaced in the same way. */
-interface KindRules {
+export interface KindRules {
   /** The object of the same name on the target. */
   findLive: Definition | undefined;
   differences(live: Definition, isRenamed: boolean): string[];

@@ -1,13 +1,10 @@
 import type { UndoNote } from '../../../core/ports';
-import { shellWord } from '../../../text/escape';
 import { listText } from '../../../text/figures';
-import { serviceSchema } from '../../shared/docker/cluster/apiSchemas';
-import type { UnresolvedReference } from '../archive/createRequest';
-import type { Definition } from '../archive/layout';
-import { isJob, modeText } from '../restore/plan/decideService';
-import { mountedVolumes } from '../volumes';
-import { inPortOrder, portsInTheWay, portsOf } from './ports';
-import { configPath, haveSameData, newNameOf, pathOf, type SwarmState } from './swarmState';
+import { definitionId, type Definition } from '../archive/layout';
+import type { PlanInput } from '../restore/model';
+import { inPortOrder, portsInTheWay } from './ports';
+import { checkService } from './restoreChecks';
+import { configPath, haveSameData, idOf, newNameOf, pathOf, type SwarmState } from './swarmState';
 
 /** A service as the undo leaves it. */
 export interface FutureService {
@@ -60,17 +57,18 @@ export function decideUndo(
   paths: readonly string[],
   from: SwarmState,
   now: SwarmState,
+  input: PlanInput,
 ): UndoDecision {
   const refused = new Map<string, UndoNote>();
   // An object that stays as it is can be in the way of others, so they are decided again.
   for (;;) {
     const left = paths.filter((path) => !refused.has(path));
-    const attempt = new Attempt(new Set(left), from, now);
+    const attempt = new Attempt(new Set(left), from, now, input);
     const more = attempt.refusals();
     if (more.length === 0) {
       return { steps: attempt.steps, notes: new Map([...refused, ...attempt.notes()]) };
     }
-    for (const [path, reason] of more) refused.set(path, { cannot: true, reason });
+    for (const [path, note] of more) refused.set(path, note);
   }
 }
 
@@ -97,6 +95,7 @@ class Attempt {
     private readonly paths: ReadonlySet<string>,
     private readonly from: SwarmState,
     private readonly now: SwarmState,
+    private readonly input: PlanInput,
   ) {
     const { steps } = this;
     const future = [
@@ -143,16 +142,16 @@ class Attempt {
   }
 
   /** Returns paths with the reason why they can't be undone. Later checks assume that the earlier ones found nothing. */
-  refusals(): [string, string][] {
+  refusals(): [string, UndoNote][] {
     const { newConfigs, writeServices, deleteConfigs } = this.steps;
     const find = <T>(
       list: readonly T[],
       definition: (one: T) => Definition,
       reason: (one: T) => string | undefined,
     ) =>
-      list.flatMap((one): [string, string][] => {
+      list.flatMap((one): [string, UndoNote][] => {
         const text = reason(one);
-        return text === undefined ? [] : [[pathOf(definition(one).id), text]];
+        return text === undefined ? [] : [[pathOf(definition(one).id), { cannot: true, reason: text }]];
       });
     const files = [...this.paths].flatMap((path) => this.from.at(path) ?? this.now.at(path) ?? []);
     const undone = writeServices.filter(({ isUndone }) => isUndone);
@@ -165,11 +164,7 @@ class Attempt {
           (one) => this.nameRefusal(one),
         ),
       () =>
-        find(
-          undone,
-          ({ definition }) => definition,
-          (one) => this.serviceRefusal(one),
-        ),
+        undone.map((one): [string, UndoNote] => [one.path, this.check(one)]).filter(([, { cannot }]) => cannot),
       () =>
         find(
           deleteConfigs,
@@ -196,8 +191,9 @@ class Attempt {
       yield [pathOf(from.id), { reason }];
     }
     for (const service of writeServices.filter(({ isUndone }) => isUndone)) {
-      const reason = [...this.remarks(service)].join(' ');
-      if (reason !== '') yield [service.path, { reason }];
+      const note = this.check(service);
+      const reason = [note.reason, ...this.remarks(service)].filter(Boolean).join(' ');
+      if (reason !== '') yield [service.path, { ...note, reason }];
     }
   }
 
@@ -241,49 +237,22 @@ class Attempt {
     return `It can't be deleted, because it is used by the ${namesOf(users)}. Remove it there with docker service update --config-rm, then undo again.`;
   }
 
-  private missing({ definition, state, configs }: FutureService): UnresolvedReference[] {
-    return state.specFor(definition, this.now, (name) =>
-      this.renamed.has(name) || this.futureConfig(configs.get(name) ?? name)
-        ? { id: name, name }
-        : undefined,
-    ).unresolved;
-  }
-
-  private serviceRefusal(service: FutureService): string | undefined {
-    const { definition, now } = service;
-    if (now !== undefined && modeText(now) !== modeText(definition)) {
-      return `It is ${modeText(now)} and was ${modeText(definition)}. Docker can't change that. Delete the service, then undo again and overwrite the conflict.`;
-    }
-    const missing = this.missing(service).filter(({ kind }) => kind !== 'node');
-    if (missing.length > 0) {
-      const needs = listText(missing.map(({ kind, name }) => `the ${kind} ${name}`));
-      const options = missing.map(({ kind, name }) => `--only ${shellWord(`${kind}:${name}`)}`);
-      const [exist, it] = missing.length === 1 ? ['exists', 'it'] : ['exist', 'them'];
-      return `Its previous definition needs ${needs}, which no longer ${exist}. Create ${it}, or restore ${it} from the earlier backup (restore ${options.join(' ')}), then undo again.`;
-    }
-    for (const port of portsOf(definition)) {
-      const other = this.services.find(
-        (one) => one !== service && portsOf(one.definition).includes(port),
-      );
-      if (other !== undefined) {
-        return `Its previous definition publishes port ${port}, which the service ${other.name} publishes now. Give that service another port, then undo again.`;
-      }
-    }
-    return undefined;
+  /** Checks a service against the other services and its configs, as the undo leaves them. */
+  private check(service: FutureService): UndoNote {
+    const configs = [...service.configs].flatMap(([name, used]) => {
+      const config = this.futureConfig(this.renamed.has(name) ? name : used);
+      return config === undefined ? [] : { ...config, name, id: definitionId('config', name) };
+    });
+    const services = this.services.map(({ definition }) => definition);
+    return checkService(service, [...services, ...configs], this.input);
   }
 
   private *remarks(service: FutureService): Iterable<string> {
-    const { definition } = service;
-    if (isJob(definition)) yield 'It is a job: it runs again.';
     for (const { port, taker } of portsInTheWay(service, this.steps.writeServices))
       yield `It is updated twice: it first gives up port ${port}, so that the service ${taker.name} can take that port.`;
-    for (const { name } of this.missing(service))
-      yield `Its placement names the node ${name}, which is no longer in the swarm.`;
-    const hasVolume = (state: SwarmState, volume: string) =>
-      state.definitions.some(({ kind, name }) => kind === 'volume' && name === volume);
-    for (const volume of mountedVolumes(serviceSchema.parse(definition.value))) {
-      if (hasVolume(this.from, volume) && !hasVolume(this.now, volume))
-        yield `Its volume ${volume} no longer exists, and Docker creates an empty one. To get the files back, restore the volume first.`;
+    for (const [id, name] of this.from.referencesOf(service.definition, 'secret')) {
+      if (idOf(this.now.at(pathOf(definitionId('secret', name)))) !== id)
+        yield `Its secret ${name} was replaced since the earlier backup, and keeps its current value.`;
     }
   }
 }

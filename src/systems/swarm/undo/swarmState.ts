@@ -1,10 +1,10 @@
 import { pathName } from '../../../core/contents/pathName';
 import type { Contents, ContentsObject } from '../../../core/ports';
-import { buildCreateRequest, type TargetIds } from '../archive/createRequest';
+import { buildCreateRequest, type CreateOptions, type TargetIds } from '../archive/createRequest';
 import { objectAt, omitKeys, textAt, toJson, type JsonObject } from '../archive/jsonValues';
 import type { Definition, SwarmManifest } from '../archive/layout';
 import { nameMapOf, portable, type NameMap } from '../archive/portable';
-import { mapReferences } from '../archive/references';
+import { mapReferences, type ReferenceKind } from '../archive/references';
 import { nameByContent } from '../restore/model';
 
 /**
@@ -38,25 +38,30 @@ export class SwarmState {
 
   /** Lists the names of the configs that a service of this state uses. */
   configsOf(service: Definition): string[] {
-    const used = new Set<string>();
+    return [...new Set(this.referencesOf(service, 'config').values())];
+  }
+
+  /** Returns the names of the objects that a service of this state uses, by their IDs. */
+  referencesOf(service: Definition, wanted: ReferenceKind): Map<string, string> {
+    const used = new Map<string, string>();
     mapReferences(objectAt(service.value, 'Spec'), (kind, id, name) => {
-      if (kind === 'config') used.add(this.names.config.get(id) ?? name ?? id);
+      if (kind === wanted) used.set(id, this.names[kind].get(id) ?? name ?? id);
       return id;
     });
-    return [...used];
+    return used;
   }
 
   /**
    * Builds the spec of a service of this state, with the IDs that its networks, secrets and nodes have in `target`.
    * @param config finds the config to use for a name
    */
-  specFor(service: Definition, target: SwarmState, config: TargetIds['config']) {
+  specFor(service: Definition, target: SwarmState, config: TargetIds['config'], options?: CreateOptions) {
     const find = (kind: 'network' | 'secret' | 'node') => (name: string) => {
       const id = idOf(target.at(pathOf(`${kind}/${name}`)));
       return id === undefined ? undefined : { id, name };
     };
     const ids = { network: find('network'), secret: find('secret'), node: find('node'), config };
-    return buildCreateRequest(service, this.names, ids);
+    return buildCreateRequest(service, this.names, ids, options);
   }
 }
 

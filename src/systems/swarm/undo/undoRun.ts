@@ -5,7 +5,7 @@ import { listText } from '../../../text/figures';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import type { DockerEngine } from '../../shared/docker/engine/engine';
 import { EngineStatusError, isStatus, unlessNotFound } from '../../shared/docker/engine/errors';
-import { buildCreateRequest } from '../archive/createRequest';
+import { buildCreateRequest, type CreateOptions } from '../archive/createRequest';
 import { objectAt, pickKeys, type JsonObject } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { isStaleVersion, objectVersion } from '../restore/apply/applyObjects';
@@ -39,6 +39,7 @@ export class UndoRun {
     private readonly now: SwarmState,
     private readonly context: RunContext,
     private readonly stop: AbortSignal,
+    private readonly options: CreateOptions,
   ) {
     this.configIds = new Map([...now.names.config].map(([id, name]) => [name, id]));
   }
@@ -168,11 +169,13 @@ export class UndoRun {
 
   private async writeService(service: FutureService): Promise<void> {
     const { path, name, definition, state, now, configs } = service;
-    const { body, unresolved } = state.specFor(definition, this.now, (named) => {
+    const findConfig = (named: string) => {
       const used = configs.get(named) ?? named;
       const id = this.configIds.get(used);
       return id === undefined ? undefined : { id, name: used };
-    });
+    };
+    const options = service.isUndone ? this.options : {};
+    const { body, unresolved } = state.specFor(definition, this.now, findConfig, options);
     const missing = unresolved.find(({ kind }) => kind !== 'node');
     if (missing !== undefined)
       throw new Error(`It needs the ${missing.kind} ${missing.name}, which was not created.`);

@@ -1,14 +1,15 @@
 import { createHmac } from 'node:crypto';
-import { applicableLines, blocker, info, warning } from '../../../core/planLines';
+import { applicableLines, info, warning } from '../../../core/planLines';
 import type { PlanLine } from '../../../core/plan';
-import type { PreparedUndo, RunContext, Undoer, UndoRequest } from '../../../core/ports';
-import { listText } from '../../../text/figures';
+import type { PreparedUndo, RunContext, Undoer, UndoRequest, UndoWrite } from '../../../core/ports';
 import type { ClusterEngines } from '../../shared/docker/cluster/engines';
 import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
-import { findImages } from '../restore/plan/planChanges';
+import { serviceOptions } from '../restore/plan/expectedState';
+import { isUnnamedVolume } from '../unnamedVolumes';
 import { decideUndo, type UndoSteps } from './decideUndo';
 import { reachManager, SPARE_LABEL } from './replaceConfig';
+import { deletedDataScope, readPlanInput, restoreLines } from './restoreChecks';
 import {
   comparableText,
   definitionOf,
@@ -21,11 +22,14 @@ import {
 import type { SwarmState } from './swarmState';
 import { UndoRun } from './undoRun';
 
+const COMPARED_KINDS = ['service', 'secret'];
+
 /** Undoes changes of a swarm's services and configs. */
 export function createUndoer(connections: ClusterEngines): Undoer {
   return {
     version: (now) => versionOf(definitionOf(now), stateOf(now)),
-    same: (one, other) => Promise.resolve(isSameAt(one.path, stateOf(one), stateOf(other))),
+    same: (one, other) => Promise.resolve(COMPARED_KINDS.includes(one.kind) && isSameAt(one.path, stateOf(one), stateOf(other))),
+    otherKindReason,
     prepare: (request, context) => prepare(connections, request, context),
   };
 }
@@ -41,12 +45,15 @@ export function versionOf(definition: Definition, { names }: SwarmState): string
 }
 
 /**
- * Whether a service is the same in two states, although its fingerprints differ: a partial backup has no names for
- * nodes, and an undo may have moved the service in `one` to a new config with the value in `other`.
+ * Whether an object is the same in two states, although its fingerprints differ: only some backups have the values of
+ * secrets, a partial backup has no names for nodes, and an undo may have moved the service in `one` to a new config
+ * with the value in `other`.
  */
 export function isSameAt(path: string, one: SwarmState, other: SwarmState): boolean {
   const [first, second] = [one.at(path), other.at(path)];
-  if (first?.kind !== 'service' || second === undefined) return false;
+  if (first === undefined || second === undefined) return false;
+  if (first.kind === 'secret')
+    return idOf(first) !== undefined && versionOf(first, one) === versionOf(second, other);
   const oldNames = new Map<string, string>();
   for (const name of other.configsOf(second)) {
     const [config, kept] = [other.config(name), one.config(name)];
@@ -63,6 +70,14 @@ export function isSameAt(path: string, one: SwarmState, other: SwarmState): bool
   return textOf(first, one, oldNames) === textOf(second, other);
 }
 
+function otherKindReason({ path, kind, from, to }: UndoWrite): string | undefined {
+  if (kind === 'secret' && from && to && idOf(definitionOf(from)) !== idOf(definitionOf(to)))
+    return "It was deleted and created again, so its value may differ. An undo can't change a secret. Restore it from the earlier backup, which asks for the previous value if the backup lacks it.";
+  if (kind === 'volume' && isUnnamedVolume(path.slice(path.lastIndexOf('/') + 1)))
+    return 'It has no name. Docker creates and deletes it with the container of its task.';
+  return undefined;
+}
+
 async function prepare(
   connections: ClusterEngines,
   request: UndoRequest,
@@ -70,14 +85,16 @@ async function prepare(
 ): Promise<PreparedUndo> {
   const now = stateOf(request.now);
   const paths = request.writes.map(({ path }) => path);
-  const { steps, notes } = decideUndo(paths, stateOf(request.from), now);
-  const images = await findMissingImages(connections, steps, context);
+  const input = await readPlanInput(connections, request, context);
+  const { steps, notes } = decideUndo(paths, stateOf(request.from), now, input);
   let run: UndoRun | undefined;
   return {
-    items: undoLines(steps, now, images),
+    items: [...restoreLines(steps, input, stateOf(request.to).manifest), ...undoLines(steps, now)],
     notes,
+    deletedData: deletedDataScope(steps, input),
     async write(report, writing, stop) {
-      run = new UndoRun(connections, await reachManager(connections, writing), now, writing, stop);
+      const manager = await reachManager(connections, writing);
+      run = new UndoRun(connections, manager, now, writing, stop, serviceOptions(input));
       await run.run(steps, report);
     },
     isAsWritten(path, after) {
@@ -90,48 +107,15 @@ async function prepare(
   };
 }
 
-/** Lists the images that come back into use, and that neither an engine nor their registry has. */
-async function findMissingImages(
-  connections: ClusterEngines,
-  { writeServices }: UndoSteps,
-  context: RunContext,
-): Promise<string[]> {
-  const imageOf = (service: Definition | undefined) =>
-    textAt(service?.value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Image');
-  const images = writeServices.flatMap(({ definition, now }) =>
-    imageOf(definition) === imageOf(now) ? [] : (imageOf(definition) ?? []),
-  );
-  if (images.length === 0) return [];
-  const reached = await connections.reach(context.signal, context.log);
-  const found = await findImages(images, reached, context);
-  return [...found].flatMap(([image, state]) => (state === 'missing' ? image : []));
-}
-
-export function undoLines(
-  steps: UndoSteps,
-  now: SwarmState,
-  missingImages: readonly string[],
-): PlanLine[] {
-  const { createConfigs, writeServices, deleteServices, deleteConfigs } = steps;
+/** Returns the lines that only an undo has. */
+function undoLines(steps: UndoSteps, now: SwarmState): PlanLine[] {
+  const { writeServices, deleteServices, deleteConfigs } = steps;
   const deleted = [deleteServices, deleteConfigs, steps.replaceBefore, steps.replaceAfter].flat();
   const spares = now.definitions.flatMap(({ kind, name, value }) => {
     const of = kind === 'config' ? textAt(value, 'Spec', 'Labels', SPARE_LABEL) : undefined;
     return of === undefined ? [] : { name, of };
   });
   return applicableLines(
-    now.at('swarm') === undefined &&
-      createConfigs.length + writeServices.length > 0 &&
-      blocker(
-        'swarm.notInSwarm',
-        'The engine is in no swarm',
-        'Restore the earlier backup instead. A restore can create a swarm.',
-      ),
-    missingImages.length > 0 &&
-      warning(
-        'swarm.imageMissing',
-        `Not found on an engine or in a registry: ${listText(missingImages)}`,
-        'Without its image, no task of a service can start. If the registry needs a login, pull the image on the nodes first.',
-      ),
     ...spares.map(({ name, of }) =>
       warning(
         'swarm.undoInterrupted',

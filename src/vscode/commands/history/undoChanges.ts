@@ -1,10 +1,9 @@
 import * as vscode from 'vscode';
 import { backupSourceOf } from '../../../app/clusterEntry';
-import type { StoredBackup } from '../../../core/backups/backup';
+import { newerFirst } from '../../../core/backups/backup';
 import { selectExactly } from '../../../core/operations/undo/selection';
 import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets } from '../../../core/ports';
-import { editorErrors } from '../../editorErrors';
 import { undoableChanges } from '../../editors/comparisonTabs';
 import type { BackupChanges } from '../../editors/comparisonTabs';
 import { UndoPanel } from '../../panels/undoPanel';
@@ -12,11 +11,11 @@ import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName, hasFile } from '../../tree/backupItem';
-import { chooseBackup, chooseCluster } from '../choose';
+import { backupPick, chooseBackup, chooseCluster } from '../choose';
 import { runOperation } from '../runOperation';
 
 /**
- * *Undo Changes…*: shows the plan for undoing what changed between two backups.
+ * *Undo Changes…*: shows the plan for undoing what changed between two backups, or since one.
  *
  * @param argument a URI, if the command was run from the title bar of a comparison
  */
@@ -37,22 +36,22 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
     ({ definition }) => definition.capabilities.undo !== undefined,
   );
   if (entry === undefined) return undefined;
-  // Newest first.
-  const backups = entry.backups.filter(hasFile);
-  if (backups.length < 2) {
-    throw editorErrors.noItems({
-      message: `An undo needs a backup from before the changes and one from after them, but "${entry.config.name}" has ${backups.length === 0 ? 'no backups' : 'only one backup'}.`,
-      next: 'If the changes were made after the last backup, back up the cluster now. Then run this command again.',
-    });
-  }
-  const pick = async (when: string, offered: StoredBackup[]) => {
-    const among = { entry: { ...entry, backups: offered } };
-    return (await chooseBackup(services, among, `Select a backup from ${when} the changes`))
-      ?.backup;
+  const before = 'Select a backup from before the changes';
+  const from = (await chooseBackup(services, { entry }, before, hasFile))?.backup;
+  if (from === undefined) return undefined;
+  const now = {
+    icon: 'pulse',
+    label: `${entry.config.name} now`,
+    detail: 'The cluster as it is now: all changes since the backup',
+    to: undefined,
   };
-  const from = await pick('before', backups.slice(1));
-  const to = from && (await pick('after', backups.slice(0, backups.indexOf(from))));
-  return to && { entry, from: from.id, to: to.id, choices: {} };
+  const later = entry.backups.filter((backup) => hasFile(backup) && newerFirst(backup, from) < 0);
+  const items = [now, ...later.map((backup) => ({ ...backupPick(backup), to: backup.id }))];
+  const picked = await services.ui.pick(items, {
+    placeHolder: 'Select a state from after the changes',
+    matchOnDescription: true,
+  });
+  return picked && { entry, from: from.id, to: picked.to, choices: {} };
 }
 
 /** Returns undefined if a backup is encrypted and the user cancels. */
@@ -62,14 +61,15 @@ async function showPlan(
   known?: DecryptionSecrets,
 ): Promise<UndoPanel | undefined> {
   const { store, secrets } = services;
-  const [earlier, later] = [store.entryOfBackup(from).backup, store.entryOfBackup(to).backup];
+  const nameOf = (id: string) => backupName(store.entryOfBackup(id).backup);
+  const backupNames = to === undefined ? [nameOf(from)] : [nameOf(from), nameOf(to)];
   const cluster = await store.resolve(entry, secrets.storedOrPrompt);
   let decryption = known ?? (await configuredDecryption(services, entry));
   const subject = `the backups of ${entry.config.name}`;
   return withDecryption(services, subject, decryption, async (entered) => {
     decryption = withEarlierSecrets(entered, decryption);
     const side = (id: string) => ({ source: backupSourceOf(entry, id), decryption });
-    const target = { cluster, from: side(from), to: side(to) };
+    const target = { cluster, from: side(from), to: to === undefined ? undefined : side(to) };
     const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
     const title = `Plan the undo in ${entry.config.name}`;
     const planWith = (chosen: UndoChoices) =>
@@ -84,7 +84,7 @@ async function showPlan(
       entry,
       target,
       plan,
-      backupNames: [backupName(earlier), backupName(later)],
+      backupNames,
       planOther: (other) => showPlan(services, other, decryption),
     });
   });

@@ -284,6 +284,16 @@ describe('Browsing a backup', function () {
     );
   });
 
+  it('undoes the changes since a backup', async () => {
+    await put('since', 'added');
+    services.ui = scriptedUi({ picks: ['prod', /\) many$/, /prod now$/], confirm: true });
+    const panel = await undoChanges(services);
+    assert.deepEqual(panel?.page.shown.backupNames, ['many']);
+    await panel.receive({ type: 'undo' });
+    assert.equal((await consul.request('GET', '/v1/kv/since')).status, 404);
+    assert.ok(panel.page.shown.result?.revert, 'the undo can be undone');
+  });
+
   it('offers another cluster if the backup’s own does not respond', async () => {
     const spare = { system: 'consul', address: consul.address, backupFolder: './vault' };
     const prod = { ...spare, address: `http://127.0.0.1:${await freePort()}` };

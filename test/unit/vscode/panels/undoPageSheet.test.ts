@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../../src/core/errors';
 import type { UndoChange } from '../../../../src/core/operations/undo/undoPlan';
 import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
-import { canStartUndo, undoPageSheet } from '../../../../src/vscode/panels/undoPageSheet';
+import { canStartUndo, undoPageSheet, withUndoAnswer } from '../../../../src/vscode/panels/undoPageSheet';
 import type { UndoPageState } from '../../../../src/vscode/panels/undoPageSheet';
 
 function stateOf(...changes: Partial<UndoChange>[]): UndoPageState {
@@ -28,6 +28,20 @@ const buttonsOf = (state: UndoPageState) =>
   applicableEntries(undoPageSheet(state).actions).map(({ title }) => title);
 
 describe('the page of an undo', () => {
+  it('asks once for a blocker that can be accepted, and keeps the answers', () => {
+    const blocked = { action: 'cannot', blocker: 'imageMissing', acceptable: true } as const;
+    const state = stateOf(blocked, blocked);
+    const keys = applicableEntries(undoPageSheet(state).notices).flatMap(({ questions }) =>
+      applicableEntries(questions).map(({ key }) => key),
+    );
+    assert.deepEqual(keys, ['accept:imageMissing']);
+    const choices = withUndoAnswer(state, 'accept:imageMissing', true);
+    assert.deepEqual(withUndoAnswer({ ...state, choices }, 'answer:pinPorts', 'yes'), {
+      accept: ['imageMissing'],
+      answers: { pinPorts: 'yes' },
+    });
+  });
+
   it('shortens long values of a conflict, and shows hidden characters', () => {
     const version = (text: string) => ({ text, size: text.length, facts: {} });
     const conflict = { to: version('x'.repeat(400)), now: version('a\u202eb\nc') };

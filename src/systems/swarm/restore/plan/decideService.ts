@@ -9,6 +9,7 @@ import {
   createUnlessBlocked,
   decideByRules,
   type Decision,
+  type KindRules,
   type ObjectBlocker,
   type Planning,
 } from '../model';
@@ -52,9 +53,14 @@ function mountBlocker(source: string, planning: Planning): ObjectBlocker | undef
 
 /** Decides how to restore a service. Its dependencies must be decided first. */
 export function decideService(definition: Definition, planning: Planning): Decision {
+  return decideByRules(definition, planning, serviceRules(definition, planning));
+}
+
+/** Returns the rules for writing a service. An undo follows them too. */
+export function serviceRules(definition: Definition, planning: Planning): KindRules {
   const { name } = definition;
   const note = isJob(definition) ? 'It is a job: it runs again.' : undefined;
-  return decideByRules(definition, planning, {
+  return {
     findLive: planning.findLive('service', name),
     differences(live) {
       const { expected } = expectedService(definition, live.name, planning);
@@ -70,7 +76,7 @@ export function decideService(definition: Definition, planning: Planning): Decis
     },
     // After scaling to zero, tasks are numbered from 1 again, like their volumes.
     replacing: () => (taskVolumes(definition, planning).length > 0 ? { stops: [name] } : {}),
-  });
+  };
 }
 
 /** Lists the service's per-task unnamed volumes that were given a name. */

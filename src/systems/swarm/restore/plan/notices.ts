@@ -3,14 +3,14 @@ import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../../c
 import { blocker, info, warning } from '../../../../core/planLines';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { listAt, objectAt, valueAt } from '../../archive/jsonValues';
-import type { Definition } from '../../archive/layout';
+import type { Definition, SwarmManifest } from '../../archive/layout';
 import { suggestDumps } from '../../dumps/suggestDumps';
 import { raftNote } from '../../backup/raftState';
 import { shortListText } from './decideNetwork';
 import { isJob } from './decideService';
 import { hasAutolock } from './decideSwarm';
 import { lostDataNotices } from './lostData';
-import { answeredYes, BLOCKER_CODES, type PlanInput } from '../model';
+import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../model';
 import { targetNodeFor, backupNodeNames } from './planner';
 
 /** Reports which nodes replace which, and which are missing. */
@@ -104,21 +104,10 @@ function* swarmNotices(
       return;
     }
   }
-  const backupSwarm = source.manifest.swarm;
-  if (
-    backupSwarm !== undefined &&
-    target.swarmId !== undefined &&
-    backupSwarm.id !== target.swarmId
-  ) {
-    yield info(
-      'swarm.otherSwarm',
-      'The backup is of another swarm',
-      `IDs are converted from swarm ${backupSwarm.id} to ${target.swarmId}.`,
-    );
-  }
+  yield* otherSwarmNotices(source.manifest, target);
   const live = target.definitions.find(({ kind }) => kind === 'swarm');
   const isLocked = live !== undefined && hasAutolock(objectAt(live.value, 'Spec'));
-  if (backupSwarm?.autolock === true && !isLocked) {
+  if (source.manifest.swarm?.autolock === true && !isLocked) {
     yield warning(
       'swarm.autolock',
       'Autolock was on in the backup, and is off in this swarm',
@@ -134,7 +123,13 @@ function* swarmNotices(
   }
 }
 
-/** Lists the notices of a restore plan. A blocker among them stops the whole restore. */
+export function otherSwarmNotices({ swarm }: SwarmManifest, { swarmId }: RestoreTarget): RestorePlanItem[] {
+  if (swarm === undefined || swarmId === undefined || swarm.id === swarmId) return [];
+  const detail = `IDs are converted from swarm ${swarm.id} to ${swarmId}.`;
+  return [info('swarm.otherSwarm', 'The backup is of another swarm', detail)];
+}
+
+/** Lists the notices of a restore plan, and of an undo. A blocker among them stops the whole restore. */
 export function restorePlanNotices(
   input: PlanInput,
   changes: readonly PlannedChange[],

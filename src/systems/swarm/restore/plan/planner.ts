@@ -49,7 +49,12 @@ function hasFixedName(definition: Definition): boolean {
 
 /** Decides how to restore each object of a backup, in creation order. It makes no requests. */
 export function planObjects(input: PlanInput): PlannedChange[] {
-  return new Planner(input).changes;
+  return new Planner(input).decideAll();
+}
+
+/** Returns a plan in which nothing is restored yet, to check one object against the target. */
+export function emptyPlanning(input: PlanInput): Planning {
+  return new Planner(input);
 }
 
 /**
@@ -79,7 +84,7 @@ export function backupNodeNames({
 }
 
 class Planner implements Planning {
-  readonly changes: PlannedChange[] = [];
+  private readonly changes: PlannedChange[] = [];
   readonly source: PlanInput['source'];
   readonly target: PlanInput['target'];
   readonly facts: PlanInput['facts'];
@@ -96,10 +101,13 @@ class Planner implements Planning {
     this.choices = input.choices;
     this.payloads = input.payloads;
     this.byId = new Map(input.target.definitions.map((one) => [one.id, one]));
+  }
+
+  decideAll(): PlannedChange[] {
     // Config-only networks come first, because other networks take their settings from them.
     const order = ({ kind, value }: Definition) =>
       DEFINITION_KINDS.indexOf(kind) - (value.ConfigOnly === true ? 0.5 : 0);
-    const { definitions, names } = input.source;
+    const { definitions, names } = this.source;
     const inOrder = sortByDependencies(definitions, names.container).sort(
       (a, b) => order(a) - order(b),
     );
@@ -108,8 +116,9 @@ class Planner implements Planning {
     inOrder.forEach((definition, index) => {
       const change = all[index];
       if (change === undefined) return;
-      this.changes[index] = withUnnamedNote(change, definition, input.source, all);
+      this.changes[index] = withUnnamedNote(change, definition, this.source, all);
     });
+    return this.changes;
   }
 
   nodeFor(name: string): TargetNode | undefined {

@@ -155,12 +155,12 @@ export class MockConsul implements HistoryCluster {
     return Promise.resolve(id);
   }
 
-  plan(backups: [string, string], choices: UndoChoices = {}) {
+  plan(backups: [string, string?], choices: UndoChoices = {}) {
     const options = { choices, safetyBackup: true };
     return planUndo(this.sources(backups), this.deps, options, this.context);
   }
 
-  undo(backups: [string, string], plan: UndoPlan, turns: Partial<Turns> = {}) {
+  undo(backups: [string, string?], plan: UndoPlan, turns: Partial<Turns> = {}) {
     [this.turns, this.safetyBackups] = [turns, 0];
     return undo(this.sources(backups), this.deps, plan, this.context);
   }
@@ -200,16 +200,16 @@ export class MockConsul implements HistoryCluster {
   }
 
   private store(id: string, contents: Contents): void {
-    const identity = { time: new Date(this.backups.size * 1000).toISOString() };
-    const manifest = { id, cluster: 'prod', sha256: { content: id } };
-    const report = { format: lettersFormat.id, identity };
+    const created = new Date(this.backups.size * 1000).toISOString();
+    const manifest = { id, cluster: 'prod', created, origin: { kind: 'manual' }, sha256: { content: id } };
+    const report = { format: lettersFormat.id, identity: {} };
     this.backups.set(id, { name: id, manifest, report, contents } as OpenedBackup);
   }
 
-  private sources([from, to]: [string, string]): UndoSources {
+  private sources([from, to]: [string, string?]): UndoSources {
     const open = (id: string) => this.backups.get(id) as OpenedBackup;
     return {
-      backups: [open(from), open(to)],
+      backups: to === undefined ? [open(from)] : [open(from), open(to)],
       readCluster: () => Promise.resolve(this.contents()),
       openBackup: (id) => Promise.resolve(open(id).contents),
     };

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { isLaterState } from '../../../../../src/core/operations/undo/order';
 import { chooser, selectExactly } from '../../../../../src/core/operations/undo/selection';
 import { consulErrors } from '../../../../../src/systems/consul/errors';
 import { sampleOf, seedsOf } from '../../../../support/random/rounds';
@@ -45,6 +46,52 @@ describe('an undo', () => {
     await cluster.undo(backups, plan);
     const state = await cluster.read();
     assert.deepEqual([state['kv/a'], state['kv/e']], [0, 1]);
+  });
+
+  it('undoes the changes up to now, but none that the plan has not shown, and can be undone', async () => {
+    const { cluster, backups } = await withAdded(['kv/a', 'kv/e']);
+    const since: [string] = [backups[0]];
+    const plan = await cluster.plan(since);
+    assert.deepEqual(plan.to, { name: 'now', live: true });
+    await cluster.write('kv/e', 2);
+    await cluster.write('kv/f/g', 2);
+    const values = async () => {
+      const state = await cluster.read();
+      return [state['kv/a'], state['kv/e'], state['kv/f/g']];
+    };
+    const { outcomes, revert } = await cluster.undo(since, plan);
+    assert.deepEqual(outcomes.map(({ result }) => result), ['done', 'conflict']);
+    assert.deepEqual(await values(), [0, 2, 2]);
+    const { from, to, ...choices } = revert ?? assert.fail('no revert');
+    await cluster.undo([from, to], await cluster.plan([from, to], choices));
+    assert.deepEqual(await values(), [1, 2, 2]);
+  });
+
+  it("takes its direction from the Raft log, then from our clock, and never from a server's", async () => {
+    const { cluster, backups } = await withAdded(['kv/a']);
+    const [first, second] = backups.map((id) => cluster.backups.get(id) ?? assert.fail(id));
+    assert.ok(first?.manifest && second?.manifest);
+    const { manifest } = second;
+    const imported = { ...manifest, origin: { kind: 'adopted' } } as const;
+    const report = (server: string, term: number, index: number, time: string) => ({
+      ...first.report,
+      servers: [{ id: server, address: '', voter: true }],
+      identity: { term, index, time: `2026-01-01T${time}:00Z` },
+    });
+    const one = { manifest: first.manifest, report: report('a', 3, 50, '12:00') };
+    const isLater = (other: Parameters<typeof isLaterState>[0]) => isLaterState(other, one, false);
+    assert.equal(isLater({ report: report('a', 4, 60, '11:00') }), true);
+    assert.equal(isLater({ manifest, report: report('a', 3, 40, '13:00') }), false);
+    // Rebuilt with the same server IDs.
+    assert.equal(isLater({ manifest, report: report('a', 4, 9, '11:00') }), true);
+    assert.equal(isLater({ manifest, report: report('b', 2, 9, '11:00') }), true);
+    assert.equal(isLater({ manifest: imported, report: report('b', 4, 60, '13:00') }), undefined);
+    assert.equal(isLaterState(one, { report: report('b', 4, 60, '13:00') }, true), false);
+
+    assert.equal((await cluster.plan([backups[1], backups[0]])).swapped, true);
+    second.manifest = imported;
+    const { swapped, items } = await cluster.plan([backups[1], backups[0]]);
+    assert.deepEqual([swapped, items[0]?.code], [undefined, 'core.undoOrderUnknown']);
   });
 
   it('refuses a plan that was made for other backups', async () => {

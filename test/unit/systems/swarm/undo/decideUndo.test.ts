@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
+import type { PlanInput } from '../../../../../src/systems/swarm/restore/model';
 import { decideUndo } from '../../../../../src/systems/swarm/undo/decideUndo';
 import { newNameOf, type SwarmState } from '../../../../../src/systems/swarm/undo/swarmState';
 import { definition, definitionsOf } from '../../../../support/swarm/definitions';
-import { config, service, state } from './states';
+import { config, inputOf, service, state } from './states';
 
 /** Returns the names in each step that is not empty, and the notes. */
-function decide(paths: string[], from: SwarmState, now: SwarmState) {
-  const { steps, notes } = decideUndo(paths, from, now);
+function decide(paths: string[], from: SwarmState, now: SwarmState, more: Partial<PlanInput> = {}) {
+  const { steps, notes } = decideUndo(paths, from, now, inputOf(from, now, more));
   const lists = Object.entries({ ...steps }).filter(([, list]) => list.length > 0);
   const names = lists.map(
     ([step, list]) => [step, list.map((one) => ('name' in one ? one : one.from).name)] as const,
@@ -116,16 +117,32 @@ describe('swarm undo: a service', () => {
     assert.match(decide(['service/a'], from, now).refusal('service/a'), /80\/tcp.*service b/);
   });
 
-  it('says that a job runs again, and that its node and its volume are gone', () => {
+  it('has the blockers of a restore, and is written once they are accepted', () => {
     const job = service('job', {
       mode: { ReplicatedJob: {} },
       container: { Mounts: [{ Type: 'volume', Source: 'data', Target: '/data' }] },
-      task: { Placement: { Constraints: ['node.id==n1'] } },
+      task: { Placement: { Constraints: ['node.labels.disk==ssd'] } },
     });
-    const nodes = [{ ID: 'n1', Description: { Hostname: 'node1' } }];
-    const from = state(job, definitionsOf({ nodes, volumes: [{ Name: 'data' }] }));
-    const { notes, names } = decide(['service/job'], from, state());
-    assert.match(notes.get('service/job')?.reason ?? '', /runs again.*node node1.*volume data/);
+    const from = state(job, definitionsOf({ volumes: [{ Name: 'data' }] }));
+    const facts = { images: new Map([['app:1', 'missing' as const]]), contents: new Map() };
+    const accept: string[] = [];
+    const attempt = () => decide(['service/job'], from, state(), { facts, choices: { accept } });
+    for (const code of ['volumeMissing', 'imageMissing', 'nodeLabelGone']) {
+      const { cannot, blocker, acceptable } = attempt().notes.get('service/job') ?? {};
+      assert.deepEqual([cannot, blocker, acceptable], [true, code, true]);
+      accept.push(code);
+    }
+    const { notes, names } = attempt();
+    assert.match(notes.get('service/job')?.reason ?? '', /volume data.*app:1.*ssd.*runs again/);
     assert.deepEqual(names, { writeServices: ['job'] });
+  });
+
+  it('says that its secret was replaced', () => {
+    const secret = (ID: string) => definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] });
+    const user = service('web', { container: { Secrets: [{ SecretID: 'x', SecretName: 'db' }] } });
+    const reason = (id: string) =>
+      decide(['service/web'], state(secret('x'), user), state(secret(id))).notes.get('service/web')?.reason;
+    assert.equal(reason('x'), undefined);
+    assert.match(reason('y') ?? '', /secret db was replaced/);
   });
 });

@@ -1,6 +1,8 @@
 import type { Definition } from '../../../../../src/systems/swarm/archive/layout';
+import type { PlanInput } from '../../../../../src/systems/swarm/restore/model';
 import { SwarmState } from '../../../../../src/systems/swarm/undo/swarmState';
 import { definitionsOf } from '../../../../support/swarm/definitions';
+import { sourceWith, targetWith } from '../../../../support/swarm/restoring';
 
 export function config(Name: string, data: string, Labels = {}): Definition[] {
   const Data = Buffer.from(data).toString('base64');
@@ -32,3 +34,15 @@ export function service(Name: string, settings: ServiceSettings = {}): Definitio
 }
 
 export const state = (...lists: Definition[][]): SwarmState => new SwarmState(lists.flat());
+
+/** Returns what a restore of `from` into `now` is planned with. */
+export function inputOf(from: SwarmState, now: SwarmState, more: Partial<PlanInput> = {}): PlanInput {
+  return {
+    source: { ...sourceWith({}), definitions: from.definitions, names: from.names },
+    target: targetWith({}, { definitions: now.definitions, names: now.names }),
+    facts: { images: new Map(), contents: new Map() },
+    choices: {},
+    payloads: {},
+    ...more,
+  };
+}

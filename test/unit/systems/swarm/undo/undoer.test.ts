@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
+import type { RestoreTarget } from '../../../../../src/systems/swarm/restore/model';
 import { decideUndo } from '../../../../../src/systems/swarm/undo/decideUndo';
+import { deletedDataScope, restoreLines } from '../../../../../src/systems/swarm/undo/restoreChecks';
 import { newNameOf } from '../../../../../src/systems/swarm/undo/swarmState';
-import { isSameAt, undoLines, versionOf } from '../../../../../src/systems/swarm/undo/undoer';
+import { isSameAt, versionOf } from '../../../../../src/systems/swarm/undo/undoer';
 import { definition, definitionsOf } from '../../../../support/swarm/definitions';
-import { config, service, state } from './states';
+import { config, inputOf, service, state } from './states';
 
 describe('swarm undo: versions and plan lines', () => {
   it("changes the version with the definition or the ID, but not with the engine's counter", () => {
@@ -30,14 +32,33 @@ describe('swarm undo: versions and plan lines', () => {
     assert.equal(isSameAt('service/web', after, before), false);
   });
 
-  it('blocks without a swarm, and warns of a missing image', () => {
-    const codes = (now: ReturnType<typeof state>, images: string[]) => {
-      const { steps } = decideUndo(['service/web'], state(service('web')), now);
-      return undoLines(steps, now, images).map(({ severity, code }) => `${severity} ${code}`);
+  it('does not count a secret as changed if only one backup has its value', () => {
+    const secret = (ID: string) => state(definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] }));
+    assert.equal(isSameAt('secret/db', secret('x'), secret('x')), true);
+    assert.equal(isSameAt('secret/db', secret('x'), secret('y')), false);
+  });
+
+  it('has the lines of a restore: no swarm, another swarm, ports that change, deleted data', () => {
+    const [from, now] = [state(service('web', { port: 0 })), state(service('shop'))];
+    const plan = (more: Partial<RestoreTarget>) => {
+      const usual = inputOf(from, now);
+      const swarmId = usual.source.manifest.swarm?.id;
+      const { engine } = usual.source.manifest;
+      const input = { ...usual, target: { ...usual.target, swarmId, engine, ...more } };
+      const { steps } = decideUndo(['service/shop', 'service/web'], from, now, input);
+      const lines = restoreLines(steps, input, undefined);
+      const codes = lines.map(({ severity, code }) => `${severity} ${code}`);
+      return { codes, saved: deletedDataScope(steps, input)?.only };
     };
-    const swarm = state(definitionsOf({ swarm: {} }));
-    assert.deepEqual(codes(swarm, []), []);
-    assert.deepEqual(codes(swarm, ['app:1']), ['warning swarm.imageMissing']);
-    assert.deepEqual(codes(state(), []), ['blocker swarm.notInSwarm']);
+    assert.deepEqual(plan({}), {
+      codes: ['info swarm.dynamicPorts', 'info swarm.containersReplaced'],
+      saved: undefined,
+    });
+    assert.equal(plan({ swarm: false, state: 'inactive' }).codes[0], 'blocker swarm.notInSwarm');
+    assert.equal(plan({ swarmId: 'another' }).codes[0], 'warning swarm.otherSwarm');
+    const unnamedVolumes = new Map([['shop', [{ node: 'node1', name: 'abc', path: '/data' }]]]);
+    const { codes, saved } = plan({ unnamedVolumes });
+    assert.equal(codes.at(-1), 'warning swarm.unnamedDeleted');
+    assert.deepEqual(saved?.at(-1), { kind: 'volume', name: 'node1/abc' });
   });
 });
