@@ -71,7 +71,9 @@ export function undoFacts(plan: UndoPlan): Fact[] {
   const notChosen = plan.changes.filter(({ chosen }) => !chosen).length;
   return [
     side('Before the change', plan.from),
-    plan.to.live ? ['After the change', 'The cluster as it is now'] : side('After the change', plan.to),
+    plan.to.live
+      ? ['After the change', 'The cluster as it is now']
+      : side('After the change', plan.to),
     ['Not chosen', notChosen > 0 && counted(notChosen, 'object')],
   ];
 }
@@ -121,7 +123,10 @@ export function undoChangeNotice(change: UndoChange, choices: UndoChoices): Noti
 }
 
 /** Returns the question whether to write an object despite its blocker, if that can be accepted. */
-export function undoAcceptQuestion({ blocker, acceptable }: UndoChange, { accept = [] }: UndoChoices) {
+export function undoAcceptQuestion(
+  { blocker, acceptable }: UndoChange,
+  { accept = [] }: UndoChoices,
+) {
   return acceptable && blocker !== undefined ? acceptQuestion(blocker, { accept }) : undefined;
 }
 

@@ -47,7 +47,9 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
     };
     try {
       return await work({
-        backups: to ? [await open(from, context), await open(to, context)] : [await open(from, context)],
+        backups: to
+          ? [await open(from, context), await open(to, context)]
+          : [await open(from, context)],
         async readCluster(c) {
           const scope = deps.definition.capabilities.undo?.scope;
           const read = await withTempFiles(options, async (openTempFile) => ({

@@ -36,7 +36,11 @@ export async function firstRefusedOfMany(
   signal: AbortSignal,
 ): Promise<number> {
   for (let start = 0; start < permissions.length; start += MAX_PERMISSIONS) {
-    const at = await firstRefused(client, permissions.slice(start, start + MAX_PERMISSIONS), signal);
+    const at = await firstRefused(
+      client,
+      permissions.slice(start, start + MAX_PERMISSIONS),
+      signal,
+    );
     if (at >= 0) return start + at;
   }
   return -1;

@@ -114,7 +114,9 @@ export function undoPageSheet(state: UndoPageState): Sheet {
     subtitle: applicableEntries([subject, status]).join(' '),
     verdict: verdictOf(state),
     actions: actionsOf(state, isOver),
-    notices: isOver ? result && resultNotices(result) : [...blockerNotices(state), ...undoNotices(plan, state.choices)],
+    notices: isOver
+      ? result && resultNotices(result)
+      : [...blockerNotices(state), ...undoNotices(plan, state.choices)],
     sections: [!isOver && conflictsSection(state)],
     tables: [!stopped && changesTable(state)],
   };

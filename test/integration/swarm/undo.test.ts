@@ -327,7 +327,16 @@ describe('Docker Swarm: undo', function () {
     await engine.docker('secret', 'rm', 'db');
     await createSecret('wrong');
     const options = ['--name=shop', '--mount=type=volume,dst=/data', '--stop-grace-period=0s'];
-    await engine.docker('service', 'create', '-d', '--no-resolve-image', ...options, 'shell:1', 'sleep', '999');
+    await engine.docker(
+      'service',
+      'create',
+      '-d',
+      '--no-resolve-image',
+      ...options,
+      'shell:1',
+      'sleep',
+      '999',
+    );
     await untilRunning(engine, 'shop', 1);
     const task = (await engine.docker('ps', '-qf', 'name=shop.')).trim();
     await engine.docker('exec', task, 'sh', '-c', 'echo order-4711 > /data/orders');

@@ -42,11 +42,16 @@ interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'ans
 export function undoCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('undo')
-    .description('revert what changed between two backups and keep later changes, or since a backup')
+    .description(
+      'revert what changed between two backups and keep later changes, or since a backup',
+    )
     // The second argument is required too, but a missing one gets its own message.
     .usage('[options] <before> <after>')
     .argument('<before>', 'the backup or file from before the change')
-    .argument('[after]', `the backup or file from after the change, or "${NOW}" for all changes since`)
+    .argument(
+      '[after]',
+      `the backup or file from after the change, or "${NOW}" for all changes since`,
+    )
     .option('--to <cluster>', 'cluster to change (default: the cluster of the backups)')
     .option(
       '--only <path>',
@@ -107,7 +112,9 @@ async function confirmAndUndo(
     plan,
   );
   out.sheet(undoSheet(plan), services.clock.now());
-  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) => source ? sourceDocument(source) : { name: NOW, live: true });
+  const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) =>
+    source ? sourceDocument(source) : { name: NOW, live: true },
+  );
   if (dryRun || !plan.possible) {
     out.document({ from, to, plan, undone: false });
     assertNotBlocked(plan);
@@ -139,7 +146,10 @@ async function confirmAndUndo(
 }
 
 /** Returns the two backups, or only one if the other side is the cluster as it is now. */
-async function resolveSides(cli: Cli, texts: readonly string[]): Promise<[ResolvedSource, ResolvedSource?]> {
+async function resolveSides(
+  cli: Cli,
+  texts: readonly string[],
+): Promise<[ResolvedSource, ResolvedSource?]> {
   // A default of "now" would undo too much in a script whose variable is empty.
   if (texts.includes('')) {
     throw cliErrors.usage({

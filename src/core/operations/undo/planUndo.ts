@@ -8,7 +8,11 @@ import { takenAtOf } from '../../policy/policyBackup';
 import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
-import { keyWarnings, otherClusterWarning, unwritableBackupFolderWarning } from '../restore/planRestore';
+import {
+  keyWarnings,
+  otherClusterWarning,
+  unwritableBackupFolderWarning,
+} from '../restore/planRestore';
 import { isLaterState } from './order';
 import { decideChanges, versionsOf } from './threeVersions';
 import type { Comparison } from './threeVersions';

@@ -40,14 +40,23 @@ export async function undo(
   return withClusterLock(deps, 'restore', context, async (locked, lock) => {
     const comparison = await compareWithCluster(sources, deps, locked);
     const planned = plan.changes.filter(isWritten);
-    const { prepared, conflicts } = await prepareUnchanged(planned, comparison, plan.choices, locked);
+    const { prepared, conflicts } = await prepareUnchanged(
+      planned,
+      comparison,
+      plan.choices,
+      locked,
+    );
     assertNotBlocked({ ...plan, items: prepared.items });
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
     assertPlanUnchanged(plan, prepared.items);
     // A separate backup, because reverting the undo needs one that covers all objects.
     const data =
       plan.safetyBackup && prepared.deletedData
-        ? await makeSafetyBackupOrFail(deps, { scope: prepared.deletedData, label: DATA_BACKUP_LABEL }, locked)
+        ? await makeSafetyBackupOrFail(
+            deps,
+            { scope: prepared.deletedData, label: DATA_BACKUP_LABEL },
+            locked,
+          )
         : undefined;
     const scope = deps.definition.capabilities.undo?.scope;
     const safety = plan.safetyBackup
@@ -68,7 +77,10 @@ export async function undo(
     const error =
       (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
       incompleteError(plan, outcomes, safety?.previous);
-    return { outcomes, ...defined({ safetyBackup: safety?.id, dataBackup: data?.id, revert, error }) };
+    return {
+      outcomes,
+      ...defined({ safetyBackup: safety?.id, dataBackup: data?.id, revert, error }),
+    };
   });
 }
 

@@ -76,5 +76,10 @@ function permissionFor(object: WrittenObject) {
   if (typeof Kind !== 'string' || typeof Name !== 'string' || !SERVICE_ENTRY.test(Kind))
     return undefined;
   const subject = `the configuration entry ${Kind}/${Name}`;
-  return { Resource: 'service', Segment: Name, subject, rule: 'service = "write" for that service' };
+  return {
+    Resource: 'service',
+    Segment: Name,
+    subject,
+    rule: 'service = "write" for that service',
+  };
 }

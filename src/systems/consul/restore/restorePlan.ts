@@ -53,7 +53,11 @@ export function restorePlanItems(
   const general = [
     ...healthItems(status),
     ...versionItems(content, { ...backup, target: status.version }),
-    ...datacenterItems(content, status, 'Nodes and services keep the datacenter they were registered in.'),
+    ...datacenterItems(
+      content,
+      status,
+      'Nodes and services keep the datacenter they were registered in.',
+    ),
     ...serverItems(content, status),
   ];
   if (content.notUnderstood !== undefined) {
@@ -104,7 +108,10 @@ function healthItems(status: ConsulStatus): RestorePlanItem[] {
 }
 
 /** Returns the warnings that a backup is of another cluster, for a plan that writes single objects. */
-export function otherClusterItems(content: SnapshotReport, status: ConsulStatus): RestorePlanItem[] {
+export function otherClusterItems(
+  content: SnapshotReport,
+  status: ConsulStatus,
+): RestorePlanItem[] {
   return [
     ...datacenterItems(content, status, 'Make sure that this is the right backup.'),
     ...serverItems(content, status).filter(({ severity }) => severity !== 'info'),

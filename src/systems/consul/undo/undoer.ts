@@ -70,7 +70,9 @@ async function prepare(
   const records = writes.filter(({ kind }) => kind !== 'key');
   const objects = [
     ...keys.map(({ path }) => ({ key: keyNameOf(path).toString() })),
-    ...(await Promise.all(records.map(async (one) => ({ json: await jsonOf(one.from ?? one.now) })))),
+    ...(await Promise.all(
+      records.map(async (one) => ({ json: await jsonOf(one.from ?? one.now) })),
+    )),
   ];
   return {
     notes,

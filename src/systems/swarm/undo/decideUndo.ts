@@ -151,7 +151,9 @@ class Attempt {
     ) =>
       list.flatMap((one): [string, UndoNote][] => {
         const text = reason(one);
-        return text === undefined ? [] : [[pathOf(definition(one).id), { cannot: true, reason: text }]];
+        return text === undefined
+          ? []
+          : [[pathOf(definition(one).id), { cannot: true, reason: text }]];
       });
     const files = [...this.paths].flatMap((path) => this.from.at(path) ?? this.now.at(path) ?? []);
     const undone = writeServices.filter(({ isUndone }) => isUndone);
@@ -164,7 +166,9 @@ class Attempt {
           (one) => this.nameRefusal(one),
         ),
       () =>
-        undone.map((one): [string, UndoNote] => [one.path, this.check(one)]).filter(([, { cannot }]) => cannot),
+        undone
+          .map((one): [string, UndoNote] => [one.path, this.check(one)])
+          .filter(([, { cannot }]) => cannot),
       () =>
         find(
           deleteConfigs,

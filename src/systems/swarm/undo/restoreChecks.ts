@@ -25,7 +25,10 @@ const LINES_IN_UNDO: Readonly<Record<string, Partial<PlanLine> | false>> = {
     questions: [],
   },
   // Unlike a restore, an undo deletes what the earlier backup lacks.
-  'swarm.otherSwarm': { severity: 'warning', detail: 'Make sure that these are the right backups.' },
+  'swarm.otherSwarm': {
+    severity: 'warning',
+    detail: 'Make sure that these are the right backups.',
+  },
   'swarm.engineVersion': { detail: 'An older engine may ignore newer settings.' },
   'swarm.containersReplaced': { title: 'Containers of the services are replaced or deleted' },
   'swarm.unnamedDeleted': { destructive: true },
@@ -51,7 +54,8 @@ export async function readPlanInput(
   const ownNodes = [...backupNodeNames(from)].map((name) => [`node:${name}`, name] as const);
   const answers = { ...given.answers, ...Object.fromEntries(ownNodes), initSwarm: '' };
   const choices = { ...given, answers };
-  const imageOf = (service: Definition | undefined) => service && serviceImage(service, { choices });
+  const imageOf = (service: Definition | undefined) =>
+    service && serviceImage(service, { choices });
   const returning = writes.flatMap(({ path }) => {
     const image = imageOf(from.at(path));
     return image === undefined || image === imageOf(now.at(path)) ? [] : image;

@@ -55,7 +55,12 @@ export class SwarmState {
    * Builds the spec of a service of this state, with the IDs that its networks, secrets and nodes have in `target`.
    * @param config finds the config to use for a name
    */
-  specFor(service: Definition, target: SwarmState, config: TargetIds['config'], options?: CreateOptions) {
+  specFor(
+    service: Definition,
+    target: SwarmState,
+    config: TargetIds['config'],
+    options?: CreateOptions,
+  ) {
     const find = (kind: 'network' | 'secret' | 'node') => (name: string) => {
       const id = idOf(target.at(pathOf(`${kind}/${name}`)));
       return id === undefined ? undefined : { id, name };

@@ -28,7 +28,10 @@ const COMPARED_KINDS = ['service', 'secret'];
 export function createUndoer(connections: ClusterEngines): Undoer {
   return {
     version: (now) => versionOf(definitionOf(now), stateOf(now)),
-    same: (one, other) => Promise.resolve(COMPARED_KINDS.includes(one.kind) && isSameAt(one.path, stateOf(one), stateOf(other))),
+    same: (one, other) =>
+      Promise.resolve(
+        COMPARED_KINDS.includes(one.kind) && isSameAt(one.path, stateOf(one), stateOf(other)),
+      ),
     otherKindReason,
     prepare: (request, context) => prepare(connections, request, context),
   };

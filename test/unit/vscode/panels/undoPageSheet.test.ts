@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../../src/core/errors';
 import type { UndoChange } from '../../../../src/core/operations/undo/undoPlan';
 import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
-import { canStartUndo, undoPageSheet, withUndoAnswer } from '../../../../src/vscode/panels/undoPageSheet';
+import {
+  canStartUndo,
+  undoPageSheet,
+  withUndoAnswer,
+} from '../../../../src/vscode/panels/undoPageSheet';
 import type { UndoPageState } from '../../../../src/vscode/panels/undoPageSheet';
 
 function stateOf(...changes: Partial<UndoChange>[]): UndoPageState {

@@ -123,7 +123,10 @@ function* swarmNotices(
   }
 }
 
-export function otherSwarmNotices({ swarm }: SwarmManifest, { swarmId }: RestoreTarget): RestorePlanItem[] {
+export function otherSwarmNotices(
+  { swarm }: SwarmManifest,
+  { swarmId }: RestoreTarget,
+): RestorePlanItem[] {
   if (swarm === undefined || swarmId === undefined || swarm.id === swarmId) return [];
   const detail = `IDs are converted from swarm ${swarm.id} to ${swarmId}.`;
   return [info('swarm.otherSwarm', 'The backup is of another swarm', detail)];

@@ -193,7 +193,10 @@ function assumeUnnamedVolumesUnchanged({ source, target }: PlanInput): TargetFac
  * Returns the scope of the safety backup: everything that the restore changes. Definitions are small, and always
  * included.
  */
-export function safetyBackupScope(changes: readonly PlannedChange[], input: PlanInput): BackupScope {
+export function safetyBackupScope(
+  changes: readonly PlannedChange[],
+  input: PlanInput,
+): BackupScope {
   const touched = changes.filter((change) => isActiveChange(change) && change.action === 'update');
   const lost = lostVolumes(changes, input.target).map(({ node, name }) => ({
     kind: 'volume',

@@ -201,7 +201,13 @@ export class MockConsul implements HistoryCluster {
 
   private store(id: string, contents: Contents): void {
     const created = new Date(this.backups.size * 1000).toISOString();
-    const manifest = { id, cluster: 'prod', created, origin: { kind: 'manual' }, sha256: { content: id } };
+    const manifest = {
+      id,
+      cluster: 'prod',
+      created,
+      origin: { kind: 'manual' },
+      sha256: { content: id },
+    };
     const report = { format: lettersFormat.id, identity: {} };
     this.backups.set(id, { name: id, manifest, report, contents } as OpenedBackup);
   }

@@ -60,7 +60,10 @@ describe('an undo', () => {
       return [state['kv/a'], state['kv/e'], state['kv/f/g']];
     };
     const { outcomes, revert } = await cluster.undo(since, plan);
-    assert.deepEqual(outcomes.map(({ result }) => result), ['done', 'conflict']);
+    assert.deepEqual(
+      outcomes.map(({ result }) => result),
+      ['done', 'conflict'],
+    );
     assert.deepEqual(await values(), [0, 2, 2]);
     const { from, to, ...choices } = revert ?? assert.fail('no revert');
     await cluster.undo([from, to], await cluster.plan([from, to], choices));

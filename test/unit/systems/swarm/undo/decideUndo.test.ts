@@ -141,7 +141,8 @@ describe('swarm undo: a service', () => {
     const secret = (ID: string) => definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] });
     const user = service('web', { container: { Secrets: [{ SecretID: 'x', SecretName: 'db' }] } });
     const reason = (id: string) =>
-      decide(['service/web'], state(secret('x'), user), state(secret(id))).notes.get('service/web')?.reason;
+      decide(['service/web'], state(secret('x'), user), state(secret(id))).notes.get('service/web')
+        ?.reason;
     assert.equal(reason('x'), undefined);
     assert.match(reason('y') ?? '', /secret db was replaced/);
   });

@@ -36,7 +36,11 @@ export function service(Name: string, settings: ServiceSettings = {}): Definitio
 export const state = (...lists: Definition[][]): SwarmState => new SwarmState(lists.flat());
 
 /** Returns what a restore of `from` into `now` is planned with. */
-export function inputOf(from: SwarmState, now: SwarmState, more: Partial<PlanInput> = {}): PlanInput {
+export function inputOf(
+  from: SwarmState,
+  now: SwarmState,
+  more: Partial<PlanInput> = {},
+): PlanInput {
   return {
     source: { ...sourceWith({}), definitions: from.definitions, names: from.names },
     target: targetWith({}, { definitions: now.definitions, names: now.names }),

@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict';
 import type { RestoreTarget } from '../../../../../src/systems/swarm/restore/model';
 import { decideUndo } from '../../../../../src/systems/swarm/undo/decideUndo';
-import { deletedDataScope, restoreLines } from '../../../../../src/systems/swarm/undo/restoreChecks';
+import {
+  deletedDataScope,
+  restoreLines,
+} from '../../../../../src/systems/swarm/undo/restoreChecks';
 import { newNameOf } from '../../../../../src/systems/swarm/undo/swarmState';
 import { isSameAt, versionOf } from '../../../../../src/systems/swarm/undo/undoer';
 import { definition, definitionsOf } from '../../../../support/swarm/definitions';
@@ -33,7 +36,8 @@ describe('swarm undo: versions and plan lines', () => {
   });
 
   it('does not count a secret as changed if only one backup has its value', () => {
-    const secret = (ID: string) => state(definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] }));
+    const secret = (ID: string) =>
+      state(definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] }));
     assert.equal(isSameAt('secret/db', secret('x'), secret('x')), true);
     assert.equal(isSameAt('secret/db', secret('x'), secret('y')), false);
   });
