@@ -1,4 +1,4 @@
-import type { HistoryMatch, NotSearched } from '../core/contents/searchResults';
+import type { HistoryMatch, NotSearched } from '../core/search/searchResults';
 import { counted } from '../text/figures';
 
 /** Whether a text is still in the newest backup, in words. */

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { openEncryptedTempFile } from '../../src/app/state/encryptedTempFile';
 import { compareContents } from '../../src/core/contents/compare';
 import { ContentsReader } from '../../src/core/contents/contentsReader';
-import { searchContents } from '../../src/core/contents/search';
+import { searchContents } from '../../src/core/search/search';
 import type { Contents } from '../../src/core/ports';
 import { consulFormat } from '../../src/systems/consul/snapshotFormat';
 import { inspect } from '../support/snapshots/inspect';

@@ -1,4 +1,4 @@
-import type { SkippedFiles } from '../../core/contents/searchFiles';
+import type { SkippedFiles } from '../../core/search/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
 

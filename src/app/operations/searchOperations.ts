@@ -1,8 +1,8 @@
 import { basename, dirname } from 'node:path';
-import { HistorySearch } from '../../core/contents/historySearch';
-import type { HistoryQuery, SearchableBackups } from '../../core/contents/historySearch';
-import { unreadPart } from '../../core/contents/searchResults';
-import type { FoundMatches, NotSearched } from '../../core/contents/searchResults';
+import { HistorySearch } from '../../core/search/historySearch';
+import type { HistoryQuery, SearchableBackups } from '../../core/search/historySearch';
+import { unreadPart } from '../../core/search/searchResults';
+import type { FoundMatches, NotSearched } from '../../core/search/searchResults';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Listing } from '../../core/index/listing';
 import { toPolicyBackup } from '../../core/policy/policyBackup';

@@ -1,5 +1,7 @@
 import { throwIfCancelled } from '../errors';
 import type { ContentsQuery, ContentsObject, CoverageRule } from '../ports';
+import { isSameVersion, lacksValue } from './fingerprint';
+import type { Fingerprints } from './fingerprint';
 import { comparePaths } from './pathIndex';
 import type { Differences, DifferenceCounts } from '../model';
 
@@ -10,7 +12,16 @@ export interface Difference {
   kind: string;
 }
 
-export type ComparedObject = Pick<ContentsObject, 'path' | 'kind' | 'fingerprint'>;
+export type ComparedObject = Pick<ContentsObject, 'path' | 'kind'> & Fingerprints;
+
+export interface Comparison {
+  differences: Difference[];
+  /** How many objects are in only one tree, because the other does not cover them. */
+  notCompared: number;
+  /** How many secrets have a value in only one tree. Absent if there are none. */
+  valuesNotCompared?: number;
+  next?: string;
+}
 
 /** The contents of a backup or a cluster, or what the index has of them. */
 export interface ComparedTree {
@@ -22,33 +33,28 @@ export interface ComparedTree {
 /**
  * Returns the differences from `before` to `after`, in path order. Both trees are walked once, side by side, so only
  * the result takes memory. `next` continues after the limit.
- *
- * @returns `notCompared`: how many objects are in only one tree because the other is a partial backup
  */
 export async function compareContents(
   before: ComparedTree,
   after: ComparedTree,
   { from, limit }: ContentsQuery,
   signal: AbortSignal,
-): Promise<{ differences: Difference[]; notCompared: number; next?: string }> {
-  const differences: Difference[] = [];
-  let notCompared = 0;
-  const onNotCompared = () => {
-    notCompared++;
-  };
-  for await (const difference of differencesFrom(from, before, after, signal, onNotCompared)) {
-    if (differences.length === limit) return { differences, notCompared, next: difference.path };
-    differences.push(difference);
+): Promise<Comparison> {
+  const result: Comparison = { differences: [], notCompared: 0 };
+  for await (const difference of differencesFrom(from, before, after, signal, result)) {
+    if (result.differences.length === limit) return { ...result, next: difference.path };
+    result.differences.push(difference);
   }
-  return { differences, notCompared };
+  return result;
 }
 
+/** @param counts gets what is not compared */
 async function* differencesFrom(
   from: string | undefined,
   before: ComparedTree,
   after: ComparedTree,
   signal: AbortSignal,
-  onNotCompared: () => void,
+  counts: Comparison,
 ): AsyncGenerator<Difference, undefined> {
   const old = before.walk(from)[Symbol.asyncIterator]();
   const now = after.walk(from)[Symbol.asyncIterator]();
@@ -61,8 +67,12 @@ async function* differencesFrom(
     const change = order < 0 ? 'removed' : order > 0 ? 'added' : 'changed';
     const { path, kind } = (order > 0 ? is : was) as ComparedObject;
     const other = order < 0 ? after : before;
-    if (order !== 0 && !isCovered(other.coverage, path)) onNotCompared();
-    else if (order !== 0 || was?.fingerprint !== is?.fingerprint) yield { change, path, kind };
+    if (order === 0 && was && is && isSameVersion(was, is)) {
+      if (lacksValue(was) !== lacksValue(is)) {
+        counts.valuesNotCompared = (counts.valuesNotCompared ?? 0) + 1;
+      }
+    } else if (order !== 0 && !isCovered(other.coverage, path)) counts.notCompared++;
+    else yield { change, path, kind };
     if (order <= 0) was = await step(old);
     if (order >= 0) is = await step(now);
   }

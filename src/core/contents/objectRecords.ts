@@ -123,9 +123,9 @@ export class ObjectRecords implements ObjectVisitor {
     const offset = this.#offsetOf(link.sameAs);
     const file = offset === undefined ? undefined : this.#read(offset).record;
     if (file === undefined || !('extents' in file)) return link;
-    const { size, fingerprint, extents, isSparse = false } = file;
+    const { kind, size, checksum, attributes, extents, isSparse = false } = file;
     // Another name for a symbolic link or a device is of that kind too.
-    return file.kind === 'file' ? { ...link, size, fingerprint, extents, isSparse } : file;
+    return kind === 'file' ? { ...link, size, checksum, attributes, extents, isSparse } : file;
   }
 
   *#files(): Generator<StoredFile> {

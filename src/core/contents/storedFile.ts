@@ -1,6 +1,7 @@
 import type { ContentsObject, ReadPlainRanges, ReadRange, WalkedFile } from '../ports';
 import { MASK } from '../util/redact';
 import { contentsErrors } from './errors';
+import { fingerprintOf } from './fingerprint';
 
 /** Larger files are neither shown nor searched. */
 export const MAX_FILE_BYTES = 256 * 1024 ** 2;
@@ -19,6 +20,12 @@ export interface Extent {
 export interface FileRecord extends WalkedFile {
   /** In the order of the file. */
   extents: readonly Extent[];
+}
+
+/** The size counts too, because the checksum of a sparse file leaves out its holes. */
+export function fileFingerprint({ kind, size, checksum, attributes }: WalkedFile): string {
+  // All names of a file are equal. Which of them a tar stores as links is chance.
+  return fingerprintOf(checksum, { type: kind === 'hardlink' ? 'file' : kind, size, ...attributes });
 }
 
 /** Adds the next bytes of a file. */
@@ -59,7 +66,7 @@ function extentAt(extents: readonly Extent[], position: number): number {
 }
 
 export function fileObject(record: FileRecord, read: ReadPlainRanges): ContentsObject {
-  const { path, kind, size, fingerprint, facts = {}, changed, extents } = record;
+  const { path, kind, size, attributes, facts = {}, changed, extents } = record;
   const assertNotSparse = (): void => {
     if (size === 0 || record.isSparse !== true) return;
     throw contentsErrors.tooLarge({
@@ -70,7 +77,10 @@ export function fileObject(record: FileRecord, read: ReadPlainRanges): ContentsO
     path,
     kind,
     size,
-    fingerprint,
+    get fingerprint() {
+      return fileFingerprint(record);
+    },
+    attributes,
     facts,
     changed,
     secret: false,

@@ -1,11 +1,13 @@
 import { hash } from 'node:crypto';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
 import { MASK } from '../util/redact';
+import { fingerprintOf } from './fingerprint';
+import { containsText } from '../search/textSearch';
 
 /** An object without its value. */
-export interface ValueRecord extends Pick<
+export interface ValueRecord extends Omit<
   ContentsObject,
-  'path' | 'kind' | 'size' | 'secret' | 'fingerprint' | 'facts' | 'changed'
+  'contains' | 'content' | 'stream' | 'exported' | 'model'
 > {
   valueBytes: number;
   /** Set if only parts of the value are secret. */
@@ -14,13 +16,16 @@ export interface ValueRecord extends Pick<
 
 /** Applies the defaults of a walked object. */
 export function describeValue(object: WalkedObject): ValueRecord {
-  const { path, kind, value, masked, changed } = object;
+  const { path, kind, value, masked, base, attributes, changed } = object;
+  const fingerprint = (bytes: Buffer) => fingerprintOf(hash('sha256', bytes, 'base64'), attributes);
   return {
     path,
     kind,
     size: object.size ?? value.length,
     secret: object.isSecret === true || masked !== undefined,
-    fingerprint: object.fingerprint ?? hash('sha256', value, 'base64'),
+    fingerprint: fingerprint(value),
+    baseFingerprint: base && fingerprint(base),
+    attributes,
     facts: object.facts ?? {},
     changed,
     valueBytes: value.length,
@@ -51,10 +56,15 @@ export function valueObject(
     size,
     secret,
     fingerprint,
+    baseFingerprint: record.baseFingerprint,
+    attributes: record.attributes,
     facts,
     changed,
     model,
-    contains: (bytes, secrets) => visible(secrets)?.includes(bytes) ?? false,
+    contains(text, secrets) {
+      const bytes = visible(secrets);
+      return bytes !== undefined && containsText(bytes, text);
+    },
     content(secrets) {
       const bytes = visible(secrets) ?? Buffer.from(MASK);
       return Promise.resolve({ bytes, masked: secret && !secrets, facts });

@@ -12,7 +12,8 @@ import { IndexTable } from './table';
  * someone who can open such a backup, and it needs no passphrase or key of its own.
  */
 
-const VERSION = 2;
+/** Raise it whenever a fingerprint or a rule of coverage changes. A file of another version is made again. */
+const VERSION = 3;
 const CIPHER = 'aes-256-gcm';
 const NONCE_BYTES = 12;
 const TAG_BYTES = 16;
@@ -33,14 +34,13 @@ const bodySchema = z.object({
     z.object({
       id: z.string(),
       created: z.iso.datetime({ offset: true }),
+      undated: z.literal(true).optional(),
       sha256: z.string(),
       coverage: z.array(ruleSchema).optional(),
     }),
   ),
   kinds: z.array(z.string()),
   key: z.base64().length(44),
-  /** The bytes before the rows, which are skipped. Earlier releases keep a cache there, and require this member. */
-  blockBytes: z.int().min(0),
 });
 
 export function encryptIndex(
@@ -51,11 +51,11 @@ export function encryptIndex(
   const { backups, kinds, rows } = table;
   const header = jsonLine({ version: VERSION, noted: backups.map(({ id }) => id), keys });
   const key = table.key.toString('base64');
-  const body = jsonLine({ backups, kinds, key, blockBytes: 0 });
+  const body = jsonLine({ backups, kinds, key });
   return Buffer.concat([header, ...encrypt(fileKey, [body, rows], header)]);
 }
 
-/** Returns undefined if the file is damaged, or from a later version. */
+/** Returns undefined if the file is damaged, or of another version. */
 export function readIndexHeader(file: Buffer): IndexHeader | undefined {
   return parseLine(headerSchema, file)?.value;
 }
@@ -66,9 +66,8 @@ export function decryptIndex(file: Buffer, fileKey: Buffer): IndexTable | undefi
   const plain = decrypt(fileKey, file.subarray(headerEnd), file.subarray(0, headerEnd));
   const body = plain && parseLine(bodySchema, plain);
   if (body === undefined) return undefined;
-  const { backups, kinds, key, blockBytes } = body.value;
-  const rows = body.rest.subarray(blockBytes);
-  return new IndexTable(backups, kinds, rows, Buffer.from(key, 'base64'));
+  const { backups, kinds, key } = body.value;
+  return new IndexTable(backups, kinds, body.rest, Buffer.from(key, 'base64'));
 }
 
 /** Encrypts the file's key with the secret of a backup. */

@@ -1,4 +1,6 @@
 import { contentsErrors } from '../contents/errors';
+import type { Fingerprints } from '../contents/fingerprint';
+import { fileFingerprint } from '../contents/storedFile';
 import { describeValue } from '../contents/storedValue';
 import { throwIfCancelled } from '../errors';
 import type {
@@ -27,6 +29,8 @@ export interface Listing {
   paths: Uint8Array;
   digests: Uint8Array;
   facts: Float64Array;
+  /** The digests of the few objects that have a base fingerprint, by their number. */
+  bases: ReadonlyMap<number, Uint8Array>;
   coverage?: readonly CoverageRule[] | undefined;
 }
 
@@ -36,6 +40,7 @@ export class ListingBuilder implements ObjectVisitor {
   #paths = Buffer.allocUnsafeSlow(1 << 12);
   #digests = Buffer.allocUnsafeSlow(1 << 12);
   #facts = new Float64Array(1 << 9);
+  readonly #bases = new Map<number, Uint8Array>();
   #count = 0;
   #pathBytes = 0;
   /** The hard links, by the path of their file. */
@@ -49,25 +54,29 @@ export class ListingBuilder implements ObjectVisitor {
   }
 
   fileBytes(): void {
-    // The walker computes the fingerprint.
+    // The walker computes the checksum.
   }
 
-  file({ path, kind, size, fingerprint, sameAs }: WalkedFile): void {
-    this.add({ path, kind, size, fingerprint, secret: false });
+  file(file: WalkedFile): void {
+    const { path, kind, size, sameAs } = file;
+    this.add({ path, kind, size, fingerprint: fileFingerprint(file), secret: false });
     if (sameAs === undefined) return;
     const links = this.#hardLinks.get(sameAs) ?? [];
     links.push(this.#count - 1);
     this.#hardLinks.set(sameAs, links);
   }
 
-  add(object: Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret' | 'fingerprint'>): void {
-    const { path, kind, size, secret, fingerprint } = object;
+  add(object: Pick<ContentsObject, 'path' | 'kind' | 'size' | 'secret'> & Fingerprints): void {
+    const { path, kind, size, secret, fingerprint, baseFingerprint } = object;
     this.#assertBelowLimit();
     this.#makeRoom(path.length * 3);
     let kindIndex = this.#kinds.indexOf(kind);
     if (kindIndex < 0) kindIndex = this.#kinds.push(kind) - 1;
     this.#pathBytes += this.#paths.write(path, this.#pathBytes);
     this.#digests.write(fingerprint, this.#count * DIGEST_BYTES, DIGEST_BYTES, 'base64');
+    if (baseFingerprint !== undefined) {
+      this.#bases.set(this.#count, Buffer.alloc(DIGEST_BYTES, baseFingerprint, 'base64'));
+    }
     const at = this.#count++ * FACTS;
     this.#facts[at] = this.#pathBytes;
     this.#facts[at + 1] = kindIndex * 2 + Number(secret);
@@ -80,6 +89,7 @@ export class ListingBuilder implements ObjectVisitor {
       paths: this.#paths.subarray(0, this.#pathBytes),
       digests: this.#digests.subarray(0, this.#count * DIGEST_BYTES),
       facts: this.#facts.subarray(0, this.#count * FACTS),
+      bases: this.#bases,
       coverage,
     };
     if (this.#hardLinks.size > 0) this.#resolveHardLinks(listing);

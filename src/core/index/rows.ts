@@ -5,7 +5,7 @@ import { withRoom } from './listing';
  * The rows of the index, one for each path, in path order. Numbers are varints.
  *
  *   row   bytes shared with the previous path, number of other bytes, these bytes, number of runs, the runs
- *   run   first backup, type; unless the type is ABSENT: size, fingerprint (8 bytes)
+ *   run   first backup, type; unless the type is ABSENT: size, fingerprint (8 bytes), 0, or 1 and the base fingerprint
  *
  * A run lasts until the next begins, so an object that never changes has one run however many backups there are.
  */
@@ -20,6 +20,8 @@ export interface State {
   /** The halves of the keyed fingerprint. */
   high: number;
   low: number;
+  /** The keyed base fingerprint, as `high` and `low`. Most objects have none. */
+  base: readonly [number, number] | undefined;
 }
 
 export interface Run extends State {
@@ -27,14 +29,14 @@ export interface Run extends State {
   from: number;
 }
 
-export const NO_OBJECT: State = { type: ABSENT, size: 0, high: 0, low: 0 };
+export const NO_OBJECT: State = { type: ABSENT, size: 0, high: 0, low: 0, base: undefined };
 
 /** The most bytes that a number or a run takes. */
 const NUMBER_BYTES = 8;
-const RUN_BYTES = 3 * NUMBER_BYTES + 8;
+const RUN_BYTES = 4 * NUMBER_BYTES + 16;
 
-export function runOf(from: number, { type, size, high, low }: State): Run {
-  return { from, type, size, high, low };
+export function runOf(from: number, { type, size, high, low, base }: State): Run {
+  return { from, type, size, high, low, base };
 }
 
 function isSameState(a: State, b: State): boolean {
@@ -75,12 +77,14 @@ export class RowWriter {
     for (let i = shared; i < length; i++) bytes[this.#used++] = last[i] = path[start + i] as number;
     this.#lastLength = length;
     this.#number(kept.length);
-    for (const { from, type, size, high, low } of kept) {
+    for (const { from, type, size, high, low, base } of kept) {
       this.#number(from);
       this.#number(type);
       if (type === ABSENT) continue;
       this.#number(size);
       this.#used = bytes.writeInt32BE(low, bytes.writeInt32BE(high, this.#used));
+      this.#number(base === undefined ? 0 : 1);
+      for (const half of base ?? []) this.#used = bytes.writeInt32BE(half, this.#used);
     }
   }
 
@@ -150,10 +154,14 @@ export class RowReader {
     const type = this.#number();
     if (type === ABSENT) return runOf(from, NO_OBJECT);
     const size = this.#number();
-    const { source } = this;
-    const at = this.#at;
-    if ((this.#at += 8) > source.length) throw badRowError();
-    return { from, type, size, high: source.readInt32BE(at), low: source.readInt32BE(at + 4) };
+    const [high, low] = [this.#half(), this.#half()];
+    const base = this.#number() === 0 ? undefined : ([this.#half(), this.#half()] as const);
+    return { from, type, size, high, low, base };
+  }
+
+  #half(): number {
+    if ((this.#at += 4) > this.source.length) throw badRowError();
+    return this.source.readInt32BE(this.#at - 4);
   }
 
   #number(): number {

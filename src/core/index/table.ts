@@ -1,6 +1,7 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
 import { compareContents } from '../contents/compare';
 import type { ComparedObject, ComparedTree } from '../contents/compare';
+import type { Fingerprints } from '../contents/fingerprint';
 import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
 import { withPauses } from '../contents/withPauses';
@@ -13,28 +14,27 @@ import type { Run, State } from './rows';
 /** A backup in the index. */
 export interface IndexedBackup {
   id: string;
-  /** In ISO 8601. */
+  /** The time of its state, in ISO 8601. If `undated`, when it was imported. */
   created: string;
+  undated?: true | undefined;
   /** Of the stored file, so that the index is never used for other bytes. */
   sha256: string;
   coverage?: readonly CoverageRule[] | undefined;
 }
 
-/** One version of an object, and the backups that contain it. */
-export interface Span {
+/** One version of an object, and the backups that contain it. Its fingerprints are comparable within one table. */
+export interface Span extends Fingerprints {
   /** Positions in `IndexTable.backups`. Both are included. */
   first: number;
   last: number;
   kind: string;
   size: number;
-  /** Comparable within one table. */
-  fingerprint: string;
 }
 
 /** Every path of a cluster's backups, with the versions of its object. A table never changes. */
 export class IndexTable {
   /**
-   * @param backups oldest first
+   * @param backups those without a known time, then the others, oldest first
    * @param key the secret key of the fingerprints
    */
   constructor(
@@ -154,19 +154,25 @@ export class IndexTable {
     for (const row = new RowReader(this.rows); row.next();) {
       const state = row.stateAt(position);
       if (state.type === ABSENT) continue;
-      yield { path: row.text(), kind: this.#kindOf(state), fingerprint: fingerprintOf(state) };
+      yield { path: row.text(), kind: this.#kindOf(state), ...fingerprintsOf(state) };
     }
   }
 
   /** A fingerprint is the object's digest, encrypted with the key: without it, no guess can be tested. */
   #statesOf(listing: Listing, kinds: readonly string[]): (object: number) => State {
-    const keyed = createCipheriv('aes-256-ecb', this.key, null).update(listing.digests);
+    const cipher = createCipheriv('aes-256-ecb', this.key, null);
+    const keyed = cipher.update(listing.digests);
+    const baseOf = (digest: Uint8Array | undefined): State['base'] => {
+      const base = digest && cipher.update(digest);
+      return base && [base.readInt32BE(0), base.readInt32BE(4)];
+    };
     const types = listing.kinds.flatMap((kind) => [1, 2].map((n) => kinds.indexOf(kind) * 2 + n));
     return (object) => ({
       type: types[listing.facts[object * FACTS + 1] as number] as number,
       size: listing.facts[object * FACTS + 2] as number,
       high: keyed.readInt32BE(object * DIGEST_BYTES),
       low: keyed.readInt32BE(object * DIGEST_BYTES + 4),
+      base: baseOf(listing.bases.get(object)),
     });
   }
 
@@ -175,7 +181,7 @@ export class IndexTable {
       if (run.type === ABSENT) return [];
       const { from: first, size } = run;
       const last = (runs[at + 1]?.from ?? this.backups.length) - 1;
-      return { first, last, kind: this.#kindOf(run), size, fingerprint: fingerprintOf(run) };
+      return { first, last, kind: this.#kindOf(run), size, ...fingerprintsOf(run) };
     });
   }
 
@@ -190,12 +196,14 @@ export class IndexTable {
   }
 }
 
-function fingerprintOf({ high, low }: State): string {
-  return `${high} ${low}`;
+function fingerprintsOf({ high, low, base }: State): Fingerprints {
+  const fingerprint = `${high} ${low}`;
+  return base === undefined ? { fingerprint } : { fingerprint, baseFingerprint: base.join(' ') };
 }
 
-/** The order of `BackupFolder.list`, reversed. */
+/** The order of `backupsOf`, reversed. */
 function isOlder(a: IndexedBackup, b: IndexedBackup): boolean {
+  if (a.undated !== b.undated) return a.undated === true;
   const order = Date.parse(a.created) - Date.parse(b.created);
   return order < 0 || (order === 0 && a.id < b.id);
 }

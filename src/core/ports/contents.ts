@@ -97,10 +97,14 @@ export interface ContentsObject {
   readonly facts: ObjectFacts;
   /** The fact that shows the last change: a time in ISO 8601, or a number that grows with time. */
   readonly changed: string | number | undefined;
-  /** A SHA-256 in base64. Equal for objects with the same content, even in backups of different versions. */
+  /** As in `WalkedObject`. */
+  readonly attributes?: ObjectFacts | undefined;
+  /** A SHA-256 in base64. Equal for objects with the same content and attributes, even in backups of different versions. */
   readonly fingerprint: string;
+  /** The fingerprint of `WalkedObject.base`. `isSameVersion` uses both. */
+  readonly baseFingerprint?: string | undefined;
   /**
-   * Whether the content contains these bytes.
+   * Whether the content contains these bytes, with or without the escapes of JSON.
    * @param secrets also searches masked secrets
    */
   contains(bytes: Buffer, secrets: boolean): boolean;

@@ -40,9 +40,14 @@ export interface WalkedObject {
   masked?: Buffer | undefined;
   /** The bytes to show as its size. Default: those of the value. */
   size?: number;
-  /** A SHA-256 in base64, which decides whether the object has changed. Default: that of the value. */
-  fingerprint?: string | undefined;
-  /** Metadata to show, such as flags. */
+  /**
+   * For an object whose secret only some backups contain: `value` as it is in the others. If both are equal, the secret
+   * is not known.
+   */
+  base?: Buffer | undefined;
+  /** What makes the object count as changed besides its value, such as flags. Diffs show it, and never mask it. */
+  attributes?: ObjectFacts | undefined;
+  /** Metadata to show. It does not count as a change. */
   facts?: ObjectFacts;
   /** When it was last changed: a time in ISO 8601, or a number that grows with time. */
   changed?: string | number | undefined;
@@ -50,9 +55,10 @@ export interface WalkedObject {
 
 export type ObjectFacts = Readonly<Record<string, string | number>>;
 
-export interface WalkedFile extends Pick<WalkedObject, 'path' | 'kind' | 'facts' | 'changed'> {
+export interface WalkedFile extends Pick<WalkedObject, 'path' | 'kind' | 'attributes' | 'facts' | 'changed'> {
   size: number;
-  fingerprint: string;
+  /** The SHA-256 of its bytes, in base64. */
+  checksum: string;
   /** Its bytes came without its holes, so they are not its content. */
   isSparse?: boolean;
   /** For a hard link: the path of the earlier file that has the content. */

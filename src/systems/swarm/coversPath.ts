@@ -1,6 +1,7 @@
 import { pathBytes } from '../../core/contents/pathName';
 import type { ItemSelector } from '../../core/model';
 import type { PartialBackup } from '../../core/ports';
+import { PER_NODE_KINDS } from './archive/layout';
 
 /** See `covers`. The paths are those of `SwarmWalker`. */
 export function coversPath({ parts, only, incomplete }: PartialBackup, path: string): boolean {
@@ -38,10 +39,10 @@ function isInFolder(id: string, folder: string): boolean {
   return id.startsWith(`${folder}/`) || (id === folder && id.startsWith('dump/'));
 }
 
-/** The volumes and containers of a node are unknown if its engine did not respond. */
+/** The objects of a single engine are unknown if it did not respond. */
 function isOnLostNode(id: string, lost: string): boolean {
   if (!lost.startsWith('node/')) return false;
-  return ['volume', 'container'].some((kind) => {
+  return [...PER_NODE_KINDS].some((kind) => {
     const folder = `${kind}/${lost.slice('node/'.length)}/`;
     return id.startsWith(folder) || (isFolder(id) && folder.startsWith(id));
   });

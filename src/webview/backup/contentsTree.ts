@@ -1,5 +1,5 @@
 import { defined } from '../../core/util/defined';
-import type { SkippedFiles } from '../../core/contents/searchFiles';
+import type { SkippedFiles } from '../../core/search/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
 

@@ -1,4 +1,3 @@
-import { createHmac, hash } from 'node:crypto';
 import { textValue } from '../../../core/contents/storedValue';
 import { coreErrors } from '../../../core/errors';
 import type { ObjectFacts, WalkedObject, WalkSummary } from '../../../core/ports';
@@ -19,19 +18,13 @@ export function keyObject(record: Buffer): WalkedObject {
   const value = bytesOf(fields['Value']);
   const facts = factsOf(fields, KEY_FACTS);
   const isSecret = value.length > 0 && SECRET_PATH.test(path);
-  const fingerprint = keyFingerprint(value, String(facts['Flags'] ?? 0));
-  return { path, kind: 'key', value, isSecret, fingerprint, facts, changed: facts['ModifyIndex'] };
+  // The session of a lock is not part of the content.
+  const attributes = facts['Flags'] === undefined ? undefined : { Flags: facts['Flags'] };
+  return { path, kind: 'key', value, isSecret, attributes, facts, changed: facts['ModifyIndex'] };
 }
 
 function bytesOf(value: RecordValue | undefined): Buffer {
   return Buffer.isBuffer(value) ? value : EMPTY;
-}
-
-/** Ignores the lock session, which is not part of the content. */
-function keyFingerprint(value: Buffer, flags: string): string {
-  const ofValue = hash('sha256', value, 'base64');
-  // An HMAC, so that no other value has the fingerprint of a value with flags.
-  return flags === '0' ? ofValue : createHmac('sha256', flags).update(ofValue).digest('base64');
 }
 
 /** Uses the format of `consul kv export` (hashicorp/consul command/kv/impexp/kvimpexp.go). */

@@ -1,4 +1,4 @@
-import { createHash, hash, type Hash } from 'node:crypto';
+import { createHash, type Hash } from 'node:crypto';
 import { pathName } from '../../../core/contents/pathName';
 import type { FileVisitor } from '../../../core/ports';
 import type { TarEntry } from './tarHeaders';
@@ -72,21 +72,18 @@ export class TarFileWalker {
     const { type, size, mode, uid, gid, mtime, linkname, sparse } = entry;
     const checksum = this.hash.digest('base64');
     const modified = new Date(mtime * 1000).toISOString();
+    const permissions = {
+      mode: (mode & 0o7777).toString(8).padStart(4, '0'),
+      owner: `${uid}:${gid}`,
+    };
+    const link = linkname === '' ? undefined : { link: linkname };
     this.visitor.file({
       path: this.pathOf(entry.rawPath),
       kind: type,
       size,
-      fingerprint: hash(
-        'sha256',
-        [type, checksum, size, mode, uid, gid, linkname].join(' '),
-        'base64',
-      ),
-      facts: {
-        mode: (mode & 0o7777).toString(8).padStart(4, '0'),
-        owner: `${uid}:${gid}`,
-        modified,
-        ...(linkname !== '' && { link: linkname }),
-      },
+      checksum,
+      attributes: { ...permissions, ...link },
+      facts: { ...permissions, modified, ...link },
       changed: modified,
       ...(sparse === true && { isSparse: true }),
       ...(type === 'hardlink' && { sameAs: this.pathOf(entry.rawLink) }),

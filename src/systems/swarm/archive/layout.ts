@@ -59,7 +59,7 @@ export type DefinitionKind = (typeof DEFINITION_KINDS)[number];
  * The kinds that can belong to a single engine. Networks, configs and secrets without a node belong to the swarm.
  * Configs and secrets with a node are files that Compose projects mount.
  */
-const PER_NODE_KINDS: ReadonlySet<DefinitionKind> = new Set([
+export const PER_NODE_KINDS: ReadonlySet<DefinitionKind> = new Set([
   ...(['network', 'secret', 'config', 'volume', 'container'] as const),
 ]);
 

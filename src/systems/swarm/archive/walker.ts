@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { pathName } from '../../../core/contents/pathName';
-import { describeValue, textValue } from '../../../core/contents/storedValue';
+import { textValue } from '../../../core/contents/storedValue';
 import type {
   CoverageRule,
   FileVisitor,
@@ -13,8 +13,9 @@ import { MASK, maskSharePasswords } from '../../../core/util/redact';
 import { TarFileWalker } from '../../shared/tar/fileWalker';
 import { SwarmState } from '../undo/swarmState';
 import { ArchiveReader } from './archiveReader';
-import { textAt, toJson } from './jsonValues';
-import { definitionId, isPlainContent } from './layout';
+import { omitKeys, textAt, toJson } from './jsonValues';
+import type { Json } from './jsonValues';
+import { definitionId, isPlainContent, PER_NODE_KINDS } from './layout';
 import type { Definition, SwarmManifest, SwarmSummary } from './layout';
 import { portable, portableText, readableText } from './portable';
 import type { NameMap } from './portable';
@@ -92,26 +93,35 @@ function dumpWalker(visitor: FileVisitor, path: string): ContentWalker {
       size += bytes.length;
       visitor.fileBytes(bytes, at);
     },
-    finish: () => visitor.file({ path, kind: 'file', size, fingerprint: hash.digest('base64') }),
+    finish: () => visitor.file({ path, kind: 'file', size, checksum: hash.digest('base64') }),
   };
 }
 
 /** @param secret the value of a secret, if the backup has it */
 function definitionObject(definition: Definition, names: NameMap, secret?: Buffer): WalkedObject {
-  const described = portableText(portable(definition, names));
+  const named = { path: pathName(Buffer.from(definition.id)), kind: definition.kind };
+  const form = portable(definition, names);
+  const data = configData(definition);
+  if (data !== undefined) {
+    const settings = Object.entries(omitKeys(form.body, 'Data', 'Name'));
+    const attributes = Object.fromEntries(settings.map(([name, one]) => [name, oneLine(one)]));
+    return { ...named, value: Buffer.from(data), attributes };
+  }
+  const described = portableText(form);
   const text = `${secret === undefined ? described : withValue(described, textOrBase64(secret))}\n`;
   const shown = secret === undefined ? text : `${withValue(described, MASK)}\n`;
   const masked = maskSharePasswords(shown.replace(SECRET_VARIABLE, `"$1=${MASK}"`));
-  const named = { path: pathName(Buffer.from(definition.id)), kind: definition.kind };
-  const object = { ...named, ...textValue(text, masked) };
-  const data = configData(definition);
-  if (data === undefined) return object;
-  return { ...named, value: Buffer.from(data), fingerprint: describeValue(object).fingerprint };
+  const base = definition.kind === 'secret' ? Buffer.from(`${described}\n`) : undefined;
+  return { ...named, ...textValue(text, masked), base };
 }
 
-/** A backup can be limited to some objects, or lack volumes. */
+function oneLine(value: Json): string {
+  return toJson(value).replace(/\n\s*/g, ' ');
+}
+
+/** A backup can be limited to some objects, or lack volumes, dumps and whole nodes. */
 function coverageOf(
-  { only, parts, volumes, left }: SwarmManifest,
+  { only, parts, volumes, dumps = [], left }: SwarmManifest,
   summary: SwarmSummary | undefined,
 ): CoverageRule[] {
   const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
@@ -127,10 +137,17 @@ function coverageOf(
   ];
   // A volume's own definition has three parts, and its files have more.
   const files = (prefix: string, isCovered: boolean) => ({ prefix, depth: 4, isCovered });
+  const lost = [
+    ...dumps.filter(({ folder }) => incomplete.has(folder)).map(({ id }) => id),
+    ...left.flatMap(({ kind, name }) =>
+      kind === 'node' ? [...PER_NODE_KINDS].map((one) => `${one}/${name}/`) : [],
+    ),
+  ];
   return [
-    { prefix: 'dump/', depth: 0, isCovered: parts.includes('dumps') },
     ...complete.map((folder) => files(folder, true)),
     ...lacking.map((folder) => files(folder, false)),
+    ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),
+    { prefix: 'dump/', depth: 0, isCovered: only === undefined && parts.includes('dumps') },
     files('volume/', only === undefined && parts.includes('volumes')),
     { prefix: '', depth: 0, isCovered: only === undefined && parts.includes('definitions') },
   ];

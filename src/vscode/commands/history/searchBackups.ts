@@ -1,5 +1,5 @@
-import type { HistoryQuery } from '../../../core/contents/historySearch';
-import { unreadPart } from '../../../core/contents/searchResults';
+import type { HistoryQuery } from '../../../core/search/historySearch';
+import { unreadPart } from '../../../core/search/searchResults';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { BackupFile } from '../../../core/model';
 import type { DecryptionSecrets } from '../../../core/ports';

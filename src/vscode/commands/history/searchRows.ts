@@ -1,10 +1,10 @@
-import type { HistoryQuery } from '../../../core/contents/historySearch';
+import type { HistoryQuery } from '../../../core/search/historySearch';
 import type {
   FoundMatches,
   HistoryMatch,
   NotSearched,
   Period,
-} from '../../../core/contents/searchResults';
+} from '../../../core/search/searchResults';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
 import type { RowSheet } from '../../../sheets/row';

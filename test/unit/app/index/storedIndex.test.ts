@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { cp } from 'node:fs/promises';
+import { cp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { openClusterIndex, readListing } from '../../../../src/app/index/clusterIndex';
+import { openClusterIndex } from '../../../../src/app/index/clusterIndex';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
 import { coreContext } from '../../core/mocks';
 
@@ -17,19 +17,16 @@ describe('an index file of version 2, as it was released', () => {
     ['prod', 'Consul'],
     ['shop', 'a swarm'],
   ] as const) {
-    it(`opens, and has the fingerprints that the walker computes for ${type}`, async () => {
-      const [backupFolder, context] = [folder.path, coreContext()];
-      const index = await openClusterIndex({ backupFolder, cluster, decryption: {} }, context);
+    it(`is made again, because its fingerprints for ${type} are not comparable`, async () => {
+      const location = { backupFolder: folder.path, cluster, decryption: {} };
+      const index = await openClusterIndex(location, coreContext());
       assert.ok(index.backups.length > 0);
-      for (const { id } of index.backups.map(({ manifest }) => manifest)) {
-        const source = { kind: 'backup', backupFolder, id } as const;
-        const table = index.table.withTemporary('now', await readListing(source, {}, context));
-        const compared = await table.compare(id, 'now', context.signal);
-        assert.deepEqual(compared, { differences: [], notCompared: 0 });
-        const { entries } = table.tree(id).list('', { limit: Infinity });
-        assert.ok(entries.length > 2);
-        assert.deepEqual(table.tree('now').list('', { limit: Infinity }).entries, entries);
-      }
+      assert.deepEqual(index.table.backups, []);
+      assert.deepEqual(await index.complete(), { unread: [] });
+      const { table } = await openClusterIndex(location, coreContext());
+      assert.equal(table.backups.length, index.backups.length);
+      // Released versions ignore a file of any other version.
+      assert.match(await readFile(join(folder.path, cluster, '.notes'), 'utf8'), /^\{"version":3,/);
     });
   }
 });

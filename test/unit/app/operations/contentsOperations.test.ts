@@ -7,7 +7,7 @@ import { pipeline } from 'node:stream/promises';
 import { createOperations } from '../../../../src/app/operations';
 import type { Operations } from '../../../../src/app/operations';
 import { MAX_FILE_BYTES } from '../../../../src/core/contents/storedFile';
-import { FILE_BLOCK_BYTES } from '../../../../src/core/contents/searchFiles';
+import { FILE_BLOCK_BYTES } from '../../../../src/core/search/searchFiles';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { temporaryFolder } from '../../../programs/folders';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { compareContents, countByKind } from '../../../../../src/core/contents/compare';
-import { searchContents } from '../../../../../src/core/contents/search';
+import { searchContents } from '../../../../../src/core/search/search';
 import type { Contents } from '../../../../../src/core/ports';
 import { snapOf } from '../../../../support/snapshots/archives';
 import { contentsOf } from '../../../../support/snapshots/reading';

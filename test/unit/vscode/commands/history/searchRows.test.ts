@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { ClusterEntry } from '../../../../../src/app/clusterEntry';
-import type { HistoryMatch } from '../../../../../src/core/contents/searchResults';
-import { unreadPart } from '../../../../../src/core/contents/searchResults';
+import type { HistoryMatch } from '../../../../../src/core/search/searchResults';
+import { unreadPart } from '../../../../../src/core/search/searchResults';
 import { coreErrors, toErrorInfo } from '../../../../../src/core/errors';
 import { SearchResults } from '../../../../../src/vscode/commands/history/searchRows';
 import type { SearchRow } from '../../../../../src/vscode/commands/history/searchRows';

@@ -47,7 +47,7 @@ const MAX_LOOKUPS = 5000;
  */
 export class HistorySearch {
   private readonly lowerText: string;
-  private readonly needles: Buffer[];
+  private readonly needle: Buffer;
   /** By `versionKey`. */
   private readonly outcomes = new Map<string, SearchOutcome>();
   /** The IDs of the backups that were read, or failed. */
@@ -69,9 +69,7 @@ export class HistorySearch {
   ) {
     const { text } = query;
     this.lowerText = text.toLowerCase();
-    // Many objects are JSON, in which a password with a quote or a backslash is escaped.
-    const forms = new Set([text, JSON.stringify(text).slice(1, -1)]);
-    this.needles = [...forms].map((form) => Buffer.from(form));
+    this.needle = Buffer.from(text);
     const indexed = new Set(source.indexed().map(({ id }) => id));
     this.unindexed = source.backups.filter(({ id }) => !indexed.has(id));
     this.completeIds = new Set(source.backups.filter((one) => one.isComplete).map(({ id }) => id));
@@ -138,8 +136,8 @@ export class HistorySearch {
    * @returns the objects that match in this backup for the first time
    */
   private async read(id: string, candidates: () => IndexedObject[]): Promise<IndexedObject[]> {
-    const { needles, outcomes, query } = this;
-    const files = new StreamedFilesSearch(needles, query.secrets);
+    const { needle, outcomes, query } = this;
+    const files = new StreamedFilesSearch(needle, query.secrets);
     const matching: IndexedObject[] = [];
     const search = async (contents: Contents) => {
       const at = this.source.indexed().findIndex((backup) => backup.id === id);
@@ -178,7 +176,7 @@ export class HistorySearch {
   private searchValue(object: ContentsObject, files: StreamedFilesSearch): SearchOutcome {
     const { secrets } = this.query;
     if (object.stream !== undefined) return files.outcomeOf(object.path);
-    if (this.needles.some((needle) => object.contains(needle, secrets))) return 'match';
+    if (object.contains(this.needle, secrets)) return 'match';
     return !secrets && object.secret ? 'masked' : 'noMatch';
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
-import { FileSearch, skipReasonOf } from '../../../../src/core/contents/fileSearch';
+import { FileSearch, skipReasonOf } from '../../../../src/core/search/fileSearch';
 import { MAX_FILE_BYTES } from '../../../../src/core/contents/storedFile';
+import { containsText } from '../../../../src/core/search/textSearch';
 
 const KEY = '-----BEGIN EC PRIVATE KEY-----\nMC4C\n-----END EC PRIVATE KEY-----\n';
 
@@ -8,7 +9,7 @@ const KEY = '-----BEGIN EC PRIVATE KEY-----\nMC4C\n-----END EC PRIVATE KEY-----\
 function outcomeOf(content: string, text: string, secrets = false) {
   const bytes = Buffer.from(content);
   const outcomes = [1, 2, 7, 31, 101, bytes.length].map((size) => {
-    const search = new FileSearch([Buffer.from(text)], secrets);
+    const search = new FileSearch(Buffer.from(text), secrets);
     for (let at = 0; at < bytes.length; at += size) search.push(bytes.subarray(at, at + size));
     return search.outcome;
   });
@@ -21,6 +22,30 @@ describe('Searching a streamed file', () => {
     const long = 'ab'.repeat(150);
     assert.equal(outcomeOf(`one ${long} two`, `${long} t`), 'match');
     assert.equal(outcomeOf(`one ${long} two`, 'three'), 'noMatch');
+  });
+
+  it('finds a text in all escapes of JSON, also in nested JSON', () => {
+    const text = 'a&<"\\/ü\n😀z';
+    const escaped = (characters: RegExp, hex = (digits: string) => digits) =>
+      JSON.stringify(text).replace(
+        characters,
+        (one) => `\\u${hex(one.charCodeAt(0).toString(16).padStart(4, '0'))}`,
+      );
+    const forms = [
+      JSON.stringify(text),
+      escaped(/[&<]/g),
+      escaped(/[^ -~]/g),
+      escaped(/[^ -~]/g).replace('/', '\\/'),
+      escaped(/[&<az]|[^ -~]/g, (digits) => digits.toUpperCase()).replace('\\"', '\\u0022'),
+    ];
+    for (let form of forms) {
+      assert.equal(JSON.parse(form), text);
+      for (let level = 1; level <= 4; level++, form = JSON.stringify({ inner: form })) {
+        assert.equal(outcomeOf(`\\ ${form}`, text), 'match', form);
+        assert.equal(outcomeOf(form, text.replace('\\', '\\\\\\')), 'noMatch', form);
+        assert.ok(containsText(Buffer.from(form), Buffer.from(text)), form);
+      }
+    }
   });
 
   it('searches private keys only on request, and the text around them always', () => {

@@ -1,6 +1,7 @@
 import type { FileVisitor, WalkedFile } from '../ports';
-import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from './storedFile';
+import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from '../contents/storedFile';
 import type { SearchOutcome, SkipReason } from './search';
+import { TextSearch } from './textSearch';
 
 /** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
 const BINARY_PROBE_BYTES = 8000;
@@ -20,8 +21,9 @@ export function skipReasonOf({
 
 /** Searches one file while its bytes are streamed, in constant memory. */
 export class FileSearch {
-  private readonly overlap: number;
-  /** The end of the bytes so far, because a match can span two blocks. */
+  /** Searches the bytes since the last private key. */
+  private shown: TextSearch;
+  /** The end of the bytes so far, because the line of a key can span two blocks. */
   private tail: Buffer = Buffer.alloc(0);
   private bytes = 0;
   private skipped: 'binary' | 'large' | undefined;
@@ -29,15 +31,12 @@ export class FileSearch {
   private isInKey = false;
   private hasKey = false;
 
-  /**
-   * @param needles the file matches if it contains one of them
-   * @param secrets also searches private keys
-   */
+  /** @param secrets also searches private keys */
   constructor(
-    private readonly needles: readonly Buffer[],
+    private readonly text: Buffer,
     private readonly secrets: boolean,
   ) {
-    this.overlap = Math.max(KEY_LINE_BYTES, ...needles.map(({ length }) => length));
+    this.shown = new TextSearch(text);
   }
 
   /** The rest of the file is not needed. */
@@ -60,19 +59,22 @@ export class FileSearch {
 
   private search(window: Buffer): void {
     let rest = window;
+    let searched = this.tail.length;
     for (;;) {
       const line = this.secrets ? undefined : findKeyLine(rest, this.isInKey ? KEY_END : KEY_BEGIN);
       if (!this.isInKey) {
-        const shown = rest.subarray(0, line?.end);
-        this.isFound ||= this.needles.some((needle) => shown.includes(needle));
+        this.shown.push(rest.subarray(searched, line?.end));
+        this.isFound ||= this.shown.isFound;
       }
       if (line === undefined) break;
       // The first and the last line of a key are not masked.
       rest = rest.subarray(this.isInKey ? line.start : line.end);
+      searched = 0;
+      this.shown = new TextSearch(this.text);
       this.isInKey = !this.isInKey;
       this.hasKey = true;
     }
-    this.tail = rest.subarray(-this.overlap);
+    this.tail = rest.subarray(-KEY_LINE_BYTES);
   }
 }
 
@@ -94,12 +96,12 @@ export class StreamedFilesSearch implements FileVisitor {
   private current: FileSearch | undefined;
 
   constructor(
-    private readonly needles: readonly Buffer[],
+    private readonly text: Buffer,
     private readonly secrets: boolean,
   ) {}
 
   fileBytes(bytes: Buffer): void {
-    (this.current ??= new FileSearch(this.needles, this.secrets)).push(bytes);
+    (this.current ??= new FileSearch(this.text, this.secrets)).push(bytes);
   }
 
   file(file: WalkedFile): void {

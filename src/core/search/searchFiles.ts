@@ -26,7 +26,7 @@ export async function searchFiles(
   const left = { binary: 0, large: 0 };
   if (files === undefined || by === 'path') return { found: [], left };
   const lower = text.toLowerCase();
-  const needles = [Buffer.from(text)];
+  const bytes = Buffer.from(text);
   const block = Buffer.allocUnsafe(FILE_BLOCK_BYTES);
   let next: string | undefined;
   /** The result for the last file that was read. Its hard links follow it in the list. */
@@ -44,7 +44,7 @@ export async function searchFiles(
       if (by !== 'value' && path.toLowerCase().includes(lower)) continue;
       if (!file.isCurrent()) continue;
       seen ??=
-        skipReasonOf(file) ?? (yield* searchFile(file, new FileSearch(needles, secrets), block));
+        skipReasonOf(file) ?? (yield* searchFile(file, new FileSearch(bytes, secrets), block));
       if (seen === 'binary' || seen === 'large') left[seen]++;
       if (seen === 'match') found.set(path, { path, kind: 'file', by: 'value' });
     }

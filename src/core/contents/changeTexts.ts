@@ -1,0 +1,79 @@
+import { hasCode } from '../errors';
+import type { Content, ContentsObject } from '../ports';
+import { formatValue } from './formatValue';
+
+/** One version of an object, as it is shown. */
+export interface ShownVersion extends Pick<ContentsObject, 'kind' | 'size' | 'attributes'> {
+  /** Absent if it is too large to show, or a sparse file. */
+  content?: Content | undefined;
+}
+
+/** Larger contents are not shown in a diff. */
+const MAX_SHOWN_BYTES = 1 << 20;
+
+export const MASKED_CHANGE = '(changed; the difference is masked)';
+
+/** Reads an object for a diff. Its secrets are masked. */
+export async function shownVersionOf(
+  object: ContentsObject,
+  maxBytes = MAX_SHOWN_BYTES,
+): Promise<ShownVersion> {
+  const { kind, size, attributes } = object;
+  const content =
+    size > maxBytes
+      ? undefined
+      : await object.content(false).catch((error: unknown) => {
+          if (hasCode(error, 'contents.tooLarge')) return undefined;
+          throw error;
+        });
+  return { kind, size, attributes, content };
+}
+
+/**
+ * Returns the texts for a diff of two versions that differ. The texts then differ too: whatever the formatted contents
+ * don't show follows them in parentheses.
+ *
+ * @param before undefined if the object did not exist
+ */
+export function changeTexts(
+  before: ShownVersion | undefined,
+  after: ShownVersion | undefined,
+): [before: string, after: string] {
+  if (before === undefined || after === undefined) return [textOf(before), textOf(after)];
+  const [was, is] = [attributesOf(before), attributesOf(after)];
+  const names = [...new Set([...was.keys(), ...is.keys()])].filter(
+    (name) => was.get(name) !== is.get(name),
+  );
+  const lines = (values: typeof was) =>
+    names.map((name) => `(${name}: ${values.get(name) ?? 'none'})`);
+  const [oldText, newText] = [textOf(before), textOf(after)];
+  const [oldBytes, newBytes] = [before.content?.bytes, after.content?.bytes];
+  const differs = oldBytes && newBytes && Buffer.compare(oldBytes, newBytes) !== 0;
+  const notes: string[] = [];
+  // Formatting JSON hides white space, and so does a diff editor.
+  if (differs === true && withoutSpace(oldText) === withoutSpace(newText)) {
+    notes.push('(changed; only white space differs)');
+  } else if (oldText === newText && names.length === 0) {
+    notes.push(after.content === undefined ? '(changed)' : MASKED_CHANGE);
+  }
+  return [withLines(oldText, lines(was)), withLines(newText, [...lines(is), ...notes])];
+}
+
+function textOf(version: ShownVersion | undefined): string {
+  if (version === undefined) return '';
+  const { content, size } = version;
+  return content ? formatValue(Buffer.from(content.bytes)).text : `(${size} bytes, not shown)\n`;
+}
+
+function attributesOf({ kind, attributes = {} }: ShownVersion): Map<string, string | number> {
+  return new Map([['type', kind], ...Object.entries(attributes)]);
+}
+
+function withoutSpace(text: string): string {
+  return text.replace(/\s+/g, '');
+}
+
+function withLines(text: string, lines: readonly string[]): string {
+  if (lines.length === 0) return text;
+  return `${text}${text === '' || text.endsWith('\n') ? '' : '\n'}${lines.join('\n')}\n`;
+}
