@@ -1,3 +1,6 @@
+import { locationText } from '../core/copies/copyAddress';
+import type { Comparison } from '../core/contents/compare';
+import { applicableEntries } from '../core/sheet';
 import type { HistoryMatch, NotSearched } from '../core/search/searchResults';
 import { counted } from '../text/figures';
 
@@ -16,6 +19,16 @@ export function notSearchedText(part: NotSearched): string {
       return `${counted(part.paths.length, 'file')} over 256 MiB`;
     case 'masked':
       return `masked secrets in ${counted(part.paths.length, 'object')}`;
+    case 'noValue':
+      return `the values of ${counted(part.paths.length, 'secret')}, which not all backups contain`;
+    case 'notImported':
+      return `${counted(part.paths.length, 'file')} waiting for import`;
+    case 'onlyCopies':
+      return `${counted(part.backups.length, 'backup')} stored only as copies`;
+    case 'vanished':
+      return counted(part.backups.length, 'vanished backup');
+    case 'location':
+      return `copies at ${locationText(part.location)}`;
     case 'locked':
     case 'unreadable':
       return part.backups.length === 0
@@ -28,6 +41,22 @@ export function notSearchedText(part: NotSearched): string {
     case 'noBackups':
       return 'no backups in the backup folder';
   }
+}
+
+/** Why something was not searched, or how to search it. */
+export function notSearchedHint(part: NotSearched): string | undefined {
+  if (part.reason === 'onlyCopies') return 'To search one, run "cluster-backup find ID TEXT".';
+  return part.reason === 'location' ? part.message : undefined;
+}
+
+/** One sentence for each kind of object that a comparison leaves out. */
+export function notComparedTexts({ notCompared, valuesNotCompared = 0 }: Comparison): string[] {
+  return applicableEntries([
+    notCompared > 0 &&
+      `${counted(notCompared, 'object')} not compared: only one side contains them, and the other is a partial backup.`,
+    valuesNotCompared > 0 &&
+      `The values of ${counted(valuesNotCompared, 'secret')} were not compared: only one side contains them.`,
+  ]);
 }
 
 /** The paths, or the IDs of the backups, that were not searched. */

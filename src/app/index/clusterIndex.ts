@@ -1,6 +1,6 @@
+import type { StoredBackup } from '../../core/backups/backup';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { listingOf } from '../../core/index/listing';
 import type { Listing } from '../../core/index/listing';
@@ -8,6 +8,7 @@ import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
+import { isUsable } from '../../core/retention/guards';
 import { counted } from '../../text/figures';
 import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
@@ -45,7 +46,7 @@ export async function openClusterIndex(
 /** The index of a cluster, and the means to add the backups that it lacks. */
 export class ClusterIndex {
   /** The backups that can't be kept in the index, since this was last reported. */
-  #notKept: BackupFile[] = [];
+  #notKept: StoredBackup[] = [];
 
   constructor(
     private readonly index: StoredIndex,
@@ -53,8 +54,8 @@ export class ClusterIndex {
     private readonly context: RunContext,
   ) {}
 
-  /** The backups that have a file, oldest first. */
-  get backups(): readonly BackupFile[] {
+  /** The backups that can be read: those without a known time, then the others, oldest first. */
+  get backups(): readonly StoredBackup[] {
     return this.index.backups;
   }
 
@@ -62,8 +63,13 @@ export class ClusterIndex {
     return this.index.table;
   }
 
+  /** Finds a backup by any ID that it has had. */
+  find(id: string | undefined): StoredBackup | undefined {
+    return this.backups.find(({ ids }) => id !== undefined && ids.includes(id));
+  }
+
   /** Adds a backup that the caller has read. */
-  async add(backup: BackupFile, read: Contents | Listing): Promise<void> {
+  async add(backup: StoredBackup, read: Contents | Listing): Promise<void> {
     const listing = 'walk' in read ? await listingOf(read, this.context.signal) : read;
     if (!(await this.index.add(backup, listing))) this.#notKept.push(backup);
   }
@@ -71,12 +77,12 @@ export class ClusterIndex {
   /** Reads the backups that are not in the index, and saves the index, also if it is cancelled. */
   async complete(backups = this.backups): Promise<{ unread: UnreadBackup[] }> {
     const { context, location } = this;
-    const missing = backups.filter(({ manifest }) => !this.table.has(manifest.id));
+    const missing = backups.filter(({ id }) => !this.table.has(id));
     const unread: UnreadBackup[] = [];
     let saved = performance.now();
     try {
       for (const [done, backup] of missing.entries()) {
-        const { id, file } = backup.manifest;
+        const { id, file } = backup.files[0].manifest;
         const isOne = missing.length === 1;
         if (!isOne) context.progress({ phase: `Reading ${file}`, done, total: missing.length });
         const reading = isOne ? context : { ...context, progress: () => undefined };
@@ -102,9 +108,7 @@ export class ClusterIndex {
 
   async save(): Promise<void> {
     await this.index.save();
-    const others = this.#notKept
-      .splice(0)
-      .filter(({ manifest }) => manifest.verification?.result !== 'damaged');
+    const others = this.#notKept.splice(0).filter(isUsable);
     // For one or two backups, the index would save little time.
     if (others.length <= 2 || !this.index.isUnlocked) return;
     this.context.log.warn(

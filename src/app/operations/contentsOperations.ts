@@ -1,5 +1,7 @@
 import { randomInt } from 'node:crypto';
+import { shownVersionOf } from '../../core/contents/changeTexts';
 import { compareContents } from '../../core/contents/compare';
+import { isSameVersion } from '../../core/contents/fingerprint';
 import { pathNotFoundError } from '../../core/contents/errors';
 import { readLiveContents } from '../../core/contents/liveContents';
 import { searchContents } from '../../core/search/search';
@@ -100,13 +102,30 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       return searchFiles(sessionContents(session), text, query, context);
     },
 
-    /** Returns the differences between two sessions. `notCompared` is as in `compare`. */
+    /** Returns the differences between two sessions. */
     async contentsCompare(
       p: ContentsQuery & { before: number; after: number },
       { signal }: RunContext,
     ) {
       const { before, after, ...query } = p;
       return compareContents(sessionContents(before), sessionContents(after), query, signal);
+    },
+
+    /**
+     * Reads one object in two sessions, for `changeTexts`. A side without the object is undefined.
+     *
+     * @param p.maxBytes as in `shownVersionOf`
+     */
+    async contentsVersions(
+      p: { before: number; after: number; path: string; maxBytes?: number },
+      _: RunContext,
+    ) {
+      const [was, is] = [p.before, p.after].map((one) => sessionContents(one).find(p.path));
+      return {
+        isSame: was && is ? isSameVersion(was, is) : was === is,
+        before: was && (await shownVersionOf(was, p.maxBytes)),
+        after: is && (await shownVersionOf(is, p.maxBytes)),
+      };
     },
 
     /** Returns all objects below a folder as text. @param p.secrets shows secrets unmasked */

@@ -1,4 +1,5 @@
-import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { shownVersionOf } from '../../core/contents/changeTexts';
+import { countByKind, isCovered, totalDifferences } from '../../core/contents/compare';
 import { contentsErrors } from '../../core/contents/errors';
 import { ObjectHistory } from '../../core/contents/history';
 import type { ObjectVersion } from '../../core/contents/history';
@@ -7,9 +8,7 @@ import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors'
 import type { Differences } from '../../core/model';
 import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { isCompleteBackup } from '../../core/retention/guards';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { withClusterDependencies } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
@@ -18,9 +17,6 @@ import { openClusterIndex, readListing } from '../index/clusterIndex';
 import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
-
-/** The history includes no content of objects larger than this. */
-const MAX_TEXT_BYTES = 1 << 20;
 
 interface StoredSide {
   source: SourceRef;
@@ -66,16 +62,16 @@ export function createIndexOperations({ options }: Runtime) {
         };
       }
       const index = own?.backupFolder === backupFolder ? own?.index : undefined;
-      const backup = index?.backups.find(({ manifest }) => manifest.id === id);
+      const backup = index?.find(id);
       if (index === undefined || backup === undefined) {
         other(await readListing(source, decryption, context));
         continue;
       }
-      if (!index.table.has(backup.manifest.id)) {
+      if (!index.table.has(backup.id)) {
         await index.add(backup, await readListing(source, decryption, context));
       }
       await index.save();
-      ids.push(backup.manifest.id);
+      ids.push(backup.id);
     }
     let table = own?.index.table ?? new IndexTable();
     for (const [id, listing] of listings) table = table.withTemporary(id, listing);
@@ -89,7 +85,7 @@ export function createIndexOperations({ options }: Runtime) {
     unread: UnreadBackup[],
     context: RunContext,
   ): Promise<void> {
-    const shown = versions.filter(({ size }) => size !== undefined && size <= MAX_TEXT_BYTES);
+    const shown = versions.filter(({ size }) => size !== undefined);
     const quiet = { ...context, progress: () => undefined };
     for (const [done, version] of shown.entries()) {
       const { id } = version;
@@ -97,8 +93,12 @@ export function createIndexOperations({ options }: Runtime) {
       try {
         const source = { kind: 'backup', backupFolder, id } as const;
         const { contents, close } = await openBackupContents(source, decryption, options, quiet);
-        const content = await Promise.resolve(contents.find(path)?.content(false)).finally(close);
-        if (content !== undefined) version.content = content;
+        try {
+          const object = contents.find(path);
+          if (object !== undefined) version.shown = await shownVersionOf(object);
+        } finally {
+          close();
+        }
       } catch (error) {
         throwIfCancelled(context.signal);
         unread.push({ id, error: toErrorInfo(error) });
@@ -113,7 +113,7 @@ export function createIndexOperations({ options }: Runtime) {
       return table.tree(ids[0] ?? '').list(path, { limit: Infinity }).entries;
     },
 
-    /** Returns all differences. `notCompared` is as in `compareContents`. */
+    /** Returns all differences, as `compareContents` does. */
     async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
       const { table, ids } = await tableOf([p.before, p.after], context);
       const [before = '', after = ''] = ids;
@@ -134,13 +134,10 @@ export function createIndexOperations({ options }: Runtime) {
       const index = await openClusterIndex(p, context);
       const { unread } = await index.complete();
       const spans = index.table.spans(path);
-      const byId = new Map(index.backups.map((backup) => [backup.manifest.id, backup]));
       const history = new ObjectHistory();
-      for (const [position, { id, created }] of index.table.backups.entries()) {
-        const backup = byId.get(id);
-        const isComplete = backup !== undefined && isCompleteBackup(toPolicyBackup(backup));
+      for (const [position, backup] of index.table.backups.entries()) {
         const object = spans.find(({ first, last }) => first <= position && position <= last);
-        history.add({ id, created, isComplete, object });
+        history.add({ ...backup, isCovered: isCovered(backup.coverage, path), object });
       }
       const { versions } = history;
       if (p.texts) await readContents(p, versions, unread, context);
@@ -155,29 +152,27 @@ export function createIndexOperations({ options }: Runtime) {
     },
 
     /**
-     * Counts the differences between each backup and the next in the list.
+     * Counts the differences within each pair of backups, in the paths that both cover.
      *
-     * @param p.ids newest first
+     * @param p.pairs IDs
      * @param p.maxBytes larger backups are not read, and count only if they are in the index
-     * @returns one entry fewer than `ids`; undefined if one of the two backups is not in the index
+     * @returns undefined for a pair with a backup that is not in the index
      */
     async contentsChanges(
-      p: IndexLocation & { ids: readonly string[]; maxBytes?: number },
+      p: IndexLocation & { pairs: readonly { before: string; after: string }[]; maxBytes?: number },
       context: RunContext,
     ): Promise<(Differences | undefined)[]> {
-      const { ids, maxBytes = Infinity } = p;
+      const { pairs, maxBytes = Infinity } = p;
+      const ids = pairs.flatMap(({ before, after }) => [before, after]);
       const index = await openClusterIndex(p, context);
       const { unread } = await index.complete(
-        index.backups.filter(
-          ({ manifest }) => ids.includes(manifest.id) && manifest.bytes <= maxBytes,
-        ),
+        index.backups.filter(({ id, bytes }) => ids.includes(id) && bytes <= maxBytes),
       );
       for (const { id, error } of unread)
         context.log.debug(`${id} was not compared: ${error.message}`);
       const { table } = index;
       const changes: (Differences | undefined)[] = [];
-      for (const [at, before] of ids.slice(1).entries()) {
-        const after = ids[at] ?? '';
+      for (const { before, after } of pairs) {
         const hasBoth = table.has(before) && table.has(after);
         const compared = hasBoth ? await table.compare(before, after, context.signal) : undefined;
         changes.push(compared && totalDifferences(countByKind(compared.differences)));

@@ -1,7 +1,7 @@
+import type { StoredBackup } from '../../core/backups/backup';
 import { countByKind } from '../../core/contents/compare';
 import { readLiveListing } from '../../core/contents/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
@@ -13,6 +13,7 @@ import { isDamageCode } from '../../core/operations/verify/verifySource';
 import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
 import type { RunContext } from '../../core/ports';
+import { isVerified } from '../../core/retention/guards';
 import { openClusterIndex } from '../index/clusterIndex';
 import type { ClusterIndex } from '../index/clusterIndex';
 
@@ -46,7 +47,7 @@ export async function planWithDifferences(
   const location = { backupFolder: backupFolder.location, cluster: name, decryption };
   // The backup folder may be lost.
   const index = await openClusterIndex(location, context).catch(() => undefined);
-  const isIndexed = index?.table.has(source.backup?.manifest.id ?? '') === true;
+  const isIndexed = index?.table.has(index.find(source.backup?.manifest.id)?.id ?? '') === true;
   const lister = isIndexed ? undefined : new Lister(format, { limit: MAX_OBJECTS_ON_THE_WAY });
   const reading = lister ? { ...deps, format: { ...format, checker: () => lister } } : deps;
   const plan = await planRestore(source, reading, options, context).finally(() =>
@@ -71,7 +72,7 @@ async function compareWithCluster(
   deps: ClusterDependencies,
   context: RunContext,
 ): Promise<Pick<RestorePlan, 'differences' | 'differingPaths' | 'comparedWith'>> {
-  const own = index?.backups.find(({ manifest }) => manifest.id === source.backup?.manifest.id);
+  const own = index?.find(source.backup?.manifest.id);
   const isLive = deps.definition.capabilities.inside?.live !== undefined;
   const newest = isLive || index === undefined ? undefined : newestVerified(index);
   if (!isLive && (newest === undefined || newest === own)) return {};
@@ -82,7 +83,7 @@ async function compareWithCluster(
   let table = index?.table ?? new IndexTable();
   if (!own && lister) table = table.withTemporary('source', lister.listing());
   if (isLive) table = table.withTemporary('now', await readLiveListing(deps, context));
-  const [before, after] = [newest?.manifest.id ?? 'now', own?.manifest.id ?? 'source'];
+  const [before, after] = [newest?.id ?? 'now', own?.id ?? 'source'];
   const { differences } = await table.compare(before, after, context.signal);
   const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };
   for (const { change, path } of differences) {
@@ -91,14 +92,14 @@ async function compareWithCluster(
   return {
     differences: countByKind(differences),
     differingPaths,
-    ...(newest && { comparedWith: newest.manifest.created }),
+    ...(newest && { comparedWith: new Date(newest.created).toISOString() }),
   };
 }
 
 /** Returns the backup that represents a cluster whose live contents can't be read. */
-function newestVerified({ backups, table }: ClusterIndex): BackupFile | undefined {
-  const newest = backups.findLast(({ manifest }) => manifest.verification?.result === 'ok');
+function newestVerified({ backups, table }: ClusterIndex): StoredBackup | undefined {
+  const newest = backups.findLast((one) => isVerified(one) && !one.undated);
   if (newest === undefined) return undefined;
-  const { id, bytes } = newest.manifest;
+  const { id, bytes } = newest;
   return table.has(id) || bytes <= MAX_COMPARED_BYTES ? newest : undefined;
 }

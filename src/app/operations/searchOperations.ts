@@ -1,18 +1,18 @@
-import { basename, dirname } from 'node:path';
+import { covers } from '../../core/backups/covers';
+import type { PolicyConfig } from '../../core/config/policy';
 import { HistorySearch } from '../../core/search/historySearch';
 import type { HistoryQuery, SearchableBackups } from '../../core/search/historySearch';
-import { unreadPart } from '../../core/search/searchResults';
+import { notSearchedIn } from '../../core/search/notSearched';
+import { datedBackup, unreadPart } from '../../core/search/searchResults';
 import type { FoundMatches, NotSearched } from '../../core/search/searchResults';
-import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Listing } from '../../core/index/listing';
-import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
-import { isCompleteBackup } from '../../core/retention/guards';
+import { defined } from '../../core/util/defined';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { systemById } from '../../systems/registry';
-import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { backupsOfCluster } from '../clusterBackups';
 import { openClusterIndex, readListing } from '../index/clusterIndex';
-import { backupFolderOptions } from '../backupFolderOptions';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
@@ -22,6 +22,8 @@ export interface SearchedCluster {
   cluster: string;
   /** The ID of the cluster type. */
   system: string;
+  /** For its locations. */
+  policy?: PolicyConfig | undefined;
   decryption: DecryptionSecrets;
 }
 
@@ -34,40 +36,25 @@ interface SearchParams extends HistoryQuery {
 
 /** The search in all backups. It is not recorded as an activity, and its text is never logged. */
 export function createSearchOperations({ options }: Runtime) {
-  /** Returns what is left out before any backup is read, and whether there is anything to search. */
-  async function surveyCluster(
-    { backupFolder, cluster, system }: SearchedCluster,
-    { log }: RunContext,
-  ) {
+  /** Returns what is not in the backup folder, or can't be read there. A location may take seconds to respond. */
+  async function listNotSearched(
+    { cluster: name, system, backupFolder, policy }: Omit<SearchedCluster, 'decryption'>,
+    context: RunContext,
+  ): Promise<NotSearched[]> {
     const definition = systemById(system);
     const parts: NotSearched[] =
       definition?.capabilities.hosted === undefined ? [] : [{ reason: 'onPlatform' }];
     if (definition?.capabilities.inside === undefined) {
-      if (!isHostedByDefault(definition)) parts.push({ reason: 'notBrowsable' });
-      return { parts, hasBackups: false };
+      return isHostedByDefault(definition) ? parts : [...parts, { reason: 'notBrowsable' }];
     }
-    const folder = openBackupFolder(backupFolderOptions(backupFolder, log));
-    const backups = await folder.list(cluster);
-    const problems = folder
-      .problems()
-      .filter(({ path }) => [path, dirname(path)].some((one) => basename(one) === cluster));
-    parts.push(...problems.map(({ error }) => unreadPart(error)));
-    const missing = backups
-      .filter(({ state }) => state !== 'present')
-      .map(({ manifest }) => manifest.id);
-    if (missing.length > 0) {
-      const error = coreErrors.unknownBackup({
-        message: 'Their files are missing from the backup folder.',
-        next: 'If they have copies, search each one with "cluster-backup find".',
-      });
-      parts.push(unreadPart(toErrorInfo(error), missing));
-    }
-    if (backups.length + problems.length === 0) parts.push({ reason: 'noBackups' });
-    return { parts, hasBackups: backups.length > missing.length };
+    const listed = { name, system, backupFolder, ...defined({ policy }) };
+    const list = await backupsOfCluster(listed, 'always', context);
+    const isEmpty = list.backups.length + list.vanished.length + list.unknown.length === 0;
+    return [...parts, ...(isEmpty ? [{ reason: 'noBackups' } as const] : notSearchedIn(list))];
   }
 
   async function openBackups(
-    { backupFolder, cluster, decryption }: SearchedCluster,
+    { backupFolder, cluster, system, decryption }: SearchedCluster,
     context: RunContext,
   ) {
     const index = await openClusterIndex({ backupFolder, cluster, decryption }, context);
@@ -82,14 +69,15 @@ export function createSearchOperations({ options }: Runtime) {
       return { ref: { kind: 'backup', backupFolder, id } as const, reading };
     };
     const addToIndex = async (id: string, read: Contents | Listing) => {
-      const backup = index.backups.find(({ manifest }) => manifest.id === id);
+      const backup = index.find(id);
       if (backup !== undefined && !index.table.has(id)) await index.add(backup, read);
     };
+    const definition = systemById(system);
     const source: SearchableBackups = {
-      backups: index.backups.map((backup) => {
-        const { id, created } = backup.manifest;
-        return { id, created, isComplete: isCompleteBackup(toPolicyBackup(backup)) };
-      }),
+      backups: index.backups.map((backup) => ({
+        ...datedBackup(backup),
+        covers: (path) => backup.files.every(({ manifest }) => covers(manifest, definition, path)),
+      })),
       indexed: () => index.table.backups,
       objects: (matchesPath) => index.table.objects(matchesPath),
       async addToIndex(id) {
@@ -113,6 +101,8 @@ export function createSearchOperations({ options }: Runtime) {
   }
 
   return {
+    listNotSearched,
+
     /**
      * Searches all backups of these clusters: first the paths of every cluster, which need no backup to be read, and
      * then the rest. A cluster that fails is reported to `onNotSearched`, and does not stop the others.
@@ -130,9 +120,7 @@ export function createSearchOperations({ options }: Runtime) {
       const started: { at: number; search: HistorySearch; save: () => Promise<unknown> }[] = [];
       for (const [at, cluster] of clusters.entries()) {
         await attempt(at, async () => {
-          const { parts, hasBackups } = await surveyCluster(cluster, context);
-          if (parts.length > 0) await onNotSearched(at, parts);
-          if (!hasBackups) return [];
+          if (systemById(cluster.system)?.capabilities.inside === undefined) return [];
           const { source, save } = await openBackups(cluster, context);
           const search = new HistorySearch(source, query, (found) => onFound(at, found), signal);
           await search.searchIndex();
@@ -144,6 +132,10 @@ export function createSearchOperations({ options }: Runtime) {
       for (const { at, search, save } of started) {
         await attempt(at, () => search.searchBackups().finally(save));
       }
+      // Last, so that a location that does not respond delays no match.
+      await Promise.all(
+        clusters.map((cluster, at) => attempt(at, () => listNotSearched(cluster, context))),
+      );
     },
   };
 }

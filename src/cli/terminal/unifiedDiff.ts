@@ -1,4 +1,6 @@
 import { createTwoFilesPatch } from 'diff';
+import { changeTexts } from '../../core/contents/changeTexts';
+import type { ShownVersion } from '../../core/contents/changeTexts';
 
 export function unifiedDiff(
   before: { name: string; text: string },
@@ -14,4 +16,14 @@ export function unifiedDiff(
   );
   // Removes the library's leading line of "=", which neither diff nor git prints.
   return patch.replace(/^=+\n/, '');
+}
+
+/** Formats the change of an object. A side is undefined if the object does not exist there. */
+export function changePatch(
+  path: string,
+  before: ShownVersion | undefined,
+  after: ShownVersion | undefined,
+): string {
+  const [oldText, newText] = changeTexts(before, after);
+  return unifiedDiff({ name: path, text: oldText }, { name: path, text: newText, state: '' });
 }

@@ -1,5 +1,6 @@
 import { hasCode } from '../errors';
 import type { Content, ContentsObject } from '../ports';
+import { applicableEntries } from '../sheet';
 import { formatValue } from './formatValue';
 
 /** One version of an object, as it is shown. */
@@ -11,7 +12,7 @@ export interface ShownVersion extends Pick<ContentsObject, 'kind' | 'size' | 'at
 /** Larger contents are not shown in a diff. */
 const MAX_SHOWN_BYTES = 1 << 20;
 
-export const MASKED_CHANGE = '(changed; the difference is masked)';
+const MASKED_CHANGE = '(changed; the difference is masked)';
 
 /** Reads an object for a diff. Its secrets are masked. */
 export async function shownVersionOf(
@@ -46,20 +47,28 @@ export function changeTexts(
   );
   const lines = (values: typeof was) =>
     names.map((name) => `(${name}: ${values.get(name) ?? 'none'})`);
-  const [oldText, newText] = [textOf(before), textOf(after)];
-  const [oldBytes, newBytes] = [before.content?.bytes, after.content?.bytes];
-  const differs = oldBytes && newBytes && Buffer.compare(oldBytes, newBytes) !== 0;
-  const notes: string[] = [];
-  // Formatting JSON hides white space, and so does a diff editor.
-  if (differs === true && withoutSpace(oldText) === withoutSpace(newText)) {
-    notes.push('(changed; only white space differs)');
-  } else if (oldText === newText && names.length === 0) {
-    notes.push(after.content === undefined ? '(changed)' : MASKED_CHANGE);
-  }
-  return [withLines(oldText, lines(was)), withLines(newText, [...lines(is), ...notes])];
+  const [texts, note] = contentTexts(before, after);
+  const isHidden = texts[0] === texts[1] && names.length === 0;
+  const hidden = before.content && after.content ? MASKED_CHANGE : '(changed)';
+  const notes = applicableEntries([note, isHidden && hidden]);
+  return [withLines(texts[0], lines(was)), withLines(texts[1], [...lines(is), ...notes])];
 }
 
-function textOf(version: ShownVersion | undefined): string {
+/** Formatting JSON hides a change of white space, and a diff editor may ignore it. */
+function contentTexts(
+  before: ShownVersion,
+  after: ShownVersion,
+): [[string, string], note?: string] {
+  const [oldText, newText] = [textOf(before), textOf(after)];
+  const [was, is] = [before, after].map(({ content }) => content && Buffer.from(content.bytes));
+  if (!was || !is || was.equals(is) || withoutSpace(oldText) !== withoutSpace(newText)) {
+    return [[oldText, newText]];
+  }
+  return [[was.toString(), is.toString()], '(changed; only white space differs)'];
+}
+
+/** Returns the formatted content of a version. */
+export function textOf(version: ShownVersion | undefined): string {
   if (version === undefined) return '';
   const { content, size } = version;
   return content ? formatValue(Buffer.from(content.bytes)).text : `(${size} bytes, not shown)\n`;

@@ -25,7 +25,11 @@ export interface FileRecord extends WalkedFile {
 /** The size counts too, because the checksum of a sparse file leaves out its holes. */
 export function fileFingerprint({ kind, size, checksum, attributes }: WalkedFile): string {
   // All names of a file are equal. Which of them a tar stores as links is chance.
-  return fingerprintOf(checksum, { type: kind === 'hardlink' ? 'file' : kind, size, ...attributes });
+  return fingerprintOf(checksum, {
+    type: kind === 'hardlink' ? 'file' : kind,
+    size,
+    ...attributes,
+  });
 }
 
 /** Adds the next bytes of a file. */

@@ -1,8 +1,13 @@
 import { randomBytes } from 'node:crypto';
+import { backupsOf } from '../backups/backup';
+import type { StoredBackup } from '../backups/backup';
+import { covers } from '../backups/covers';
 import { toErrorInfo } from '../errors';
 import type { BackupFile } from '../model';
 import type { ClusterDependencies } from '../operations/clusterDependencies';
 import type { Log } from '../ports';
+import { isReadable } from '../search/notSearched';
+import { datedBackup } from '../search/searchResults';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
 import type { BackupSecret } from './backupSecret';
 import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from './encryptedIndex';
@@ -18,6 +23,7 @@ export type IndexDependencies = Pick<
 const MAX_KEYS = 32;
 /** Each attempt may derive a key. */
 const MAX_ATTEMPTS = 3;
+const NO_PATH = [{ prefix: '', depth: 0, isCovered: false }];
 
 /**
  * The index of one cluster: a cache, so no failure to read or save it is an error. It is as protected as the newest
@@ -33,21 +39,17 @@ export class StoredIndex {
   readonly #onlyInMemory = new Set<string>();
   #isChanged = false;
 
-  /** @param backups those that have a file, oldest first */
+  /** @param backups those that have a file or a copy, in the order of the table */
   private constructor(
     private readonly deps: IndexDependencies,
-    readonly backups: readonly BackupFile[],
+    readonly backups: readonly StoredBackup[],
     private readonly log: Log,
   ) {}
 
   /** @throws if the backup folder can't be listed */
   static async open(deps: IndexDependencies, log: Log): Promise<StoredIndex> {
     const all = await deps.backupFolder.list(deps.name);
-    const index = new StoredIndex(
-      deps,
-      all.filter(({ state }) => state === 'present').reverse(),
-      log,
-    );
+    const index = new StoredIndex(deps, backupsOf(all).filter(isReadable).reverse(), log);
     await index.#load().catch((error: unknown) => {
       log.debug(`The index of "${deps.name}" was not read: ${toErrorInfo(error).message}`);
     });
@@ -64,10 +66,17 @@ export class StoredIndex {
    *
    * @returns whether `save` keeps it
    */
-  async add(backup: BackupFile, listing: Listing): Promise<boolean> {
-    const { id, created, sha256 } = backup.manifest;
-    this.table = this.table.with({ id, created, sha256: sha256.stored }, listing);
-    const secret = isIntact(backup) ? await this.#secretOf(backup) : undefined;
+  async add(backup: StoredBackup, listing: Listing): Promise<boolean> {
+    const {
+      id,
+      files: [file],
+    } = backup;
+    // Without rules from the walker, it is not known which paths a partial backup lacks.
+    const coverage =
+      listing.coverage ?? (covers(file.manifest, undefined, '') ? undefined : NO_PATH);
+    const indexed = { ...datedBackup(backup), sha256: file.manifest.sha256.stored };
+    this.table = this.table.with(indexed, { ...listing, coverage });
+    const secret = isIntact(file) ? await this.#secretOf(file) : undefined;
     const isSameProtection = secret && secret.protection === this.#secret?.protection;
     if (isSameProtection) this.#keys.set(id, wrapKey(this.#fileKey, secret.bytes));
     else if (secret?.protection !== UNPROTECTED) {
@@ -83,7 +92,7 @@ export class StoredIndex {
     if (!this.#isChanged || !this.isUnlocked) return;
     this.#isChanged = false;
     const { backupFolder, name } = this.deps;
-    const keys = this.backups.toReversed().flatMap(({ manifest: { id } }) => {
+    const keys = this.backups.toReversed().flatMap(({ id }) => {
       const key = this.#keys.get(id);
       return key === undefined ? [] : { id, key };
     });
@@ -100,8 +109,9 @@ export class StoredIndex {
 
   async #load(): Promise<void> {
     const { backupFolder, name, decryption } = this.deps;
-    const intact = new Map(this.backups.filter(isIntact).map((one) => [one.manifest.id, one]));
-    const newest = [...intact.values()].at(-1);
+    const files = this.backups.map(({ files: [file] }) => file).filter(isIntact);
+    const intact = new Map(files.map((file) => [file.manifest.id, file]));
+    const newest = files.at(-1);
     if (backupFolder.index === undefined || newest === undefined) return;
     const secret = (this.#secret = await readBackupSecret(newest, this.deps, decryption));
     try {
@@ -131,9 +141,17 @@ export class StoredIndex {
         for (const one of keys) this.#keys.set(one.id, one.key);
       }
       const isEncrypted = isSameProtection && secret.protection !== UNPROTECTED;
+      // An import gets its time when it is verified.
+      const times = new Map(this.backups.map((one) => [one.id, datedBackup(one)]));
       const stale = table.backups.filter((indexed) => {
         const { sha256, encryption } = intact.get(indexed.id)?.manifest ?? {};
-        return sha256?.stored !== indexed.sha256 || (!isEncrypted && encryption?.kind !== 'none');
+        const time = times.get(indexed.id);
+        return (
+          sha256?.stored !== indexed.sha256 ||
+          time?.created !== indexed.created ||
+          time.undated !== indexed.undated ||
+          (!isEncrypted && encryption?.kind !== 'none')
+        );
       });
       this.table = table.without(stale.map((indexed) => indexed.id));
       this.#isChanged = stale.length > 0 || !isSameProtection;
@@ -148,7 +166,8 @@ export class StoredIndex {
   }
 }
 
-function isIntact({ manifest: { verification, origin, encryption } }: BackupFile): boolean {
+function isIntact({ state, manifest: { verification, origin, encryption } }: BackupFile): boolean {
+  if (state === 'missing') return false;
   // A plain file is verified when it is imported, and loses that result when another program overwrites it.
   if (verification === undefined) return origin.kind !== 'adopted' || encryption.kind !== 'none';
   return verification.result !== 'damaged';

@@ -6,17 +6,14 @@ import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
 import { withPauses } from '../contents/withPauses';
 import type { Contents, CoverageRule } from '../ports';
+import type { DatedBackup } from '../search/searchResults';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
 import type { Listing } from './listing';
 import { ABSENT, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
 import type { Run, State } from './rows';
 
 /** A backup in the index. */
-export interface IndexedBackup {
-  id: string;
-  /** The time of its state, in ISO 8601. If `undated`, when it was imported. */
-  created: string;
-  undated?: true | undefined;
+export interface IndexedBackup extends DatedBackup {
   /** Of the stored file, so that the index is never used for other bytes. */
   sha256: string;
   coverage?: readonly CoverageRule[] | undefined;

@@ -59,7 +59,8 @@ export async function addToIndex(
   try {
     const listing = lister.listing();
     const index = await StoredIndex.open(deps, log);
-    await index.add(backup, listing);
+    const state = index.backups.find(({ ids }) => ids.includes(backup.manifest.id));
+    if (state !== undefined) await index.add(state, listing);
     await index.save();
   } catch (error) {
     log.info(`${backup.manifest.file} is not in the index yet. ${toErrorInfo(error).message}`);

@@ -55,7 +55,10 @@ export interface WalkedObject {
 
 export type ObjectFacts = Readonly<Record<string, string | number>>;
 
-export interface WalkedFile extends Pick<WalkedObject, 'path' | 'kind' | 'attributes' | 'facts' | 'changed'> {
+export interface WalkedFile extends Pick<
+  WalkedObject,
+  'path' | 'kind' | 'attributes' | 'facts' | 'changed'
+> {
   size: number;
   /** The SHA-256 of its bytes, in base64. */
   checksum: string;

@@ -1,18 +1,14 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import type { Contents, ContentsObject, FileVisitor } from '../ports';
+import type { IndexedBackup, Span } from '../index/table';
+import type { Contents, FileVisitor } from '../ports';
 import { StreamedFilesSearch } from './fileSearch';
+import { Timeline } from './periods';
+import type { SearchedBackup } from './periods';
+import { searchValue } from './search';
 import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
-import type { DatedBackup, FoundMatches, HistoryMatch, NotSearched, Period } from './searchResults';
-
-/** One version of an object, in the indexed backups from `first` to `last`. */
-interface Span {
-  first: number;
-  last: number;
-  kind: string;
-  fingerprint: string;
-}
+import type { DatedBackup, FoundMatches, HistoryMatch, NotSearched } from './searchResults';
 
 interface IndexedObject {
   path: string;
@@ -22,9 +18,9 @@ interface IndexedObject {
 /** The backups of one cluster, with their index. */
 export interface SearchableBackups {
   /** Oldest first. */
-  readonly backups: readonly (DatedBackup & { isComplete: boolean })[];
+  readonly backups: readonly SearchedBackup[];
   /** The backups in the index, oldest first. Spans refer to this list. */
-  indexed(): readonly DatedBackup[];
+  indexed(): readonly IndexedBackup[];
   objects(matchesPath: (path: string) => boolean): Iterable<IndexedObject>;
   /** Reads a backup, and adds it to the index. */
   addToIndex(id: string): Promise<void>;
@@ -57,9 +53,9 @@ export class HistorySearch {
     binary: [] as string[],
     large: [] as string[],
     masked: [] as string[],
+    noValue: [] as string[],
   };
   private readonly unindexed: DatedBackup[];
-  private readonly completeIds: Set<string>;
 
   constructor(
     private readonly source: SearchableBackups,
@@ -72,7 +68,6 @@ export class HistorySearch {
     this.needle = Buffer.from(text);
     const indexed = new Set(source.indexed().map(({ id }) => id));
     this.unindexed = source.backups.filter(({ id }) => !indexed.has(id));
-    this.completeIds = new Set(source.backups.filter((one) => one.isComplete).map(({ id }) => id));
   }
 
   /** Reports the matching paths of the indexed backups. Reads no backup. */
@@ -89,7 +84,7 @@ export class HistorySearch {
     }
     if (this.unindexed.length > 0) await this.report(this.pathMatches(), true);
     await this.searchValues();
-    const skipped = (['masked', 'binary', 'large'] as const)
+    const skipped = (['masked', 'noValue', 'binary', 'large'] as const)
       .map((reason) => ({ reason, paths: this.skipped[reason].sort() }))
       .filter(({ paths }) => paths.length > 0);
     return [...unreadParts(this.unread), ...skipped];
@@ -155,7 +150,10 @@ export class HistorySearch {
         throwIfCancelled(this.signal);
         const version = wanted.get(object.path);
         if (version === undefined) continue;
-        const outcome = this.searchValue(object, files);
+        const outcome =
+          object.stream === undefined
+            ? searchValue(object, needle, query.secrets)
+            : files.outcomeOf(object.path);
         outcomes.set(version.key, outcome);
         if (outcome === 'match') matching.push(version.candidate);
       }
@@ -171,13 +169,6 @@ export class HistorySearch {
       this.unread.push({ id, error: toErrorInfo(error) });
     }
     return matching;
-  }
-
-  private searchValue(object: ContentsObject, files: StreamedFilesSearch): SearchOutcome {
-    const { secrets } = this.query;
-    if (object.stream !== undefined) return files.outcomeOf(object.path);
-    if (object.contains(this.needle, secrets)) return 'match';
-    return !secrets && object.secret ? 'masked' : 'noMatch';
   }
 
   private recordSkipped({ path, spans }: IndexedObject): void {
@@ -204,46 +195,28 @@ export class HistorySearch {
 
   /** Reports those of the objects that match. */
   private async report(objects: readonly IndexedObject[], isFinal: boolean): Promise<void> {
-    const indexed = this.source.indexed().map(({ id, created }) => ({ id, created }));
-    const all = objects.flatMap((object) => this.matchOf(object, indexed) ?? []);
+    const timeline = new Timeline(this.source.backups, this.source.indexed());
+    const all = objects.flatMap((object) => this.matchOf(object, timeline) ?? []);
     for (let from = 0; from < all.length; from += MATCHES_PER_REPORT) {
       throwIfCancelled(this.signal);
       await this.onFound({ matches: all.slice(from, from + MATCHES_PER_REPORT), isFinal });
     }
   }
 
-  private matchOf(
-    { path, spans }: IndexedObject,
-    indexed: DatedBackup[],
-  ): HistoryMatch | undefined {
+  private matchOf({ path, spans }: IndexedObject, timeline: Timeline): HistoryMatch | undefined {
     const by = this.isPathMatch(path) ? 'path' : 'value';
     const outcomeOf = (span: Span) =>
       by === 'path' ? 'match' : this.outcomes.get(versionKey(path, span));
-    const newestMatch = spans.findLast((span) => outcomeOf(span) === 'match');
-    if (newestMatch === undefined) return undefined;
-    // Only a complete backup proves that an object did not exist.
-    const isMissingBetween = (after: number, before: number) =>
-      indexed.slice(after + 1, before).some(({ id }) => this.completeIds.has(id));
-    const periods: Period[] = [];
-    let previous: Span | undefined;
-    for (const span of spans) {
-      const [first, last, period] = [indexed[span.first], indexed[span.last], periods.at(-1)];
-      if (first !== undefined && last !== undefined && outcomeOf(span) === 'match') {
-        const continues =
-          previous !== undefined &&
-          outcomeOf(previous) === 'match' &&
-          !isMissingBetween(previous.last, span.first);
-        if (continues && period !== undefined) period.last = last;
-        else periods.push({ first, last });
-      }
-      previous = span;
-    }
-    const newestId = this.source.backups.at(-1)?.id;
-    const lastSpan = previous ?? newestMatch;
-    const isGone = outcomeOf(lastSpan) === 'noMatch' || isMissingBetween(lastSpan.last, Infinity);
-    const isKnownGone = isGone && indexed.at(-1)?.id === newestId;
-    const inNewest = periods.at(-1)?.last.id === newestId ? true : isKnownGone ? false : null;
-    return { path, kind: newestMatch.kind, by, periods, inNewest };
+    const kind = spans.findLast((span) => outcomeOf(span) === 'match')?.kind;
+    if (kind === undefined) return undefined;
+    const versions = { path, spans, outcomeOf };
+    return {
+      path,
+      kind,
+      by,
+      periods: timeline.periods(versions),
+      inNewest: timeline.inNewest(versions),
+    };
   }
 }
 

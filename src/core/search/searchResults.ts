@@ -1,13 +1,20 @@
 import type { ErrorInfo } from '../errors';
+import type { PolicyBackup } from '../policy/policyBackup';
 import type { SearchMatch, SkipReason } from './search';
 
 export interface DatedBackup {
   id: string;
-  /** ISO 8601. */
+  /** The time of its state, in ISO 8601. If `undated`, when it was imported. */
   created: string;
+  /** The time of its state is not known, so it is neither before nor after another backup. */
+  undated?: true | undefined;
 }
 
-/** Backups in a row that contain a text. A partial backup that lacks the object does not end a period. */
+export function datedBackup({ id, created, undated }: PolicyBackup): DatedBackup {
+  return { id, created: new Date(created).toISOString(), ...(undated && { undated }) };
+}
+
+/** Backups in a row that contain a text. One that does not cover the object, or lacks its value, does not end a period. */
 export interface Period {
   first: DatedBackup;
   last: DatedBackup;
@@ -17,7 +24,7 @@ export interface Period {
 export interface HistoryMatch extends SearchMatch {
   /** Oldest first. */
   periods: Period[];
-  /** Null if the newest backup does not tell: it is partial, or the object was not searched in it. */
+  /** In the newest backup that covers the path. Null if the object was not searched in that backup. */
   inNewest: boolean | null;
 }
 
@@ -33,6 +40,11 @@ export type NotSearched =
   | { reason: SkipReason; paths: string[] }
   /** `backups` has IDs. It is empty if they are not known. */
   | { reason: 'locked' | 'unreadable'; backups: string[]; error: ErrorInfo }
+  /** Backups that are not in the backup folder. */
+  | { reason: 'onlyCopies' | 'vanished'; backups: string[] }
+  /** A location, or a copy there, that could not be listed. */
+  | { reason: 'location'; location: string; message: string }
+  | { reason: 'notImported'; paths: string[]; error: ErrorInfo }
   | { reason: 'onPlatform' | 'notBrowsable' | 'noBackups' };
 
 const LOCKED_CODES = /^(core\.needs(Passphrase|Key)|openpgp\.wrongPassphrase)$/;

@@ -3,14 +3,19 @@ import * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
 import { defined } from '../../core/util/defined';
 import type { SourceRef } from '../../app/createClusterDependencies';
+import { changeTexts, textOf } from '../../core/contents/changeTexts';
+import type { ShownVersion } from '../../core/contents/changeTexts';
 import { formatValue } from '../../core/contents/formatValue';
+import type { FormattedValue } from '../../core/contents/formatValue';
 import { countByKind, totalDifferences } from '../../core/contents/compare';
-import type { Difference } from '../../core/contents/compare';
+import { versionBefore } from '../../core/contents/history';
 import type { ObjectVersion } from '../../core/contents/history';
 import { coreErrors, isClusterBackupError } from '../../core/errors';
 import { parseSelector } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
 import { changesText } from '../../sheets/backup';
+import { notSearchedIn } from '../../core/search/notSearched';
+import { notComparedTexts, notSearchedText } from '../../sheets/search';
 import { counted } from '../../text/figures';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import {
@@ -42,8 +47,6 @@ const MAX_DIFFERENCES = 200;
 /** The maximum number of objects in one exported document. */
 const MAX_EXPORTED_OBJECTS = 5_000;
 const SHOW_SECRETS = 'Show Secrets';
-/** Added to the newer side if masking hides the whole difference. */
-const MASKED_CHANGE = '\n(changed; the difference is masked)';
 
 /** The browsable contents of a backup or a cluster. */
 export interface BrowsableContents {
@@ -179,33 +182,31 @@ export async function reloadObjectText(
 
 async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
   const { client, ui } = services;
-  const { differences, next } = await client.call('contentsCompare', {
+  const compared = await client.call('contentsCompare', {
     before: before.session,
     after: after.session,
     limit: MAX_DIFFERENCES,
   });
+  const { differences, next } = compared;
+  const leftOut = notComparedTexts(compared).join(' ');
   if (differences.length === 0) {
-    void ui.info(`${before.name} and ${after.name} are identical.`);
+    const result = leftOut === '' ? 'are identical.' : `have no differences. ${leftOut}`;
+    void ui.info(`${before.name} and ${after.name} ${result}`);
     return;
   }
+  if (leftOut !== '') void ui.info(leftOut);
   const texts = new Map<string, string>();
   const documents: ComparedDocument[] = [];
-  const loadSide = async ({ path, kind }: Difference, of: OpenContents, exists: boolean) => {
-    const object = exists ? await readObject(services, of, path) : undefined;
-    if (object === undefined) return undefined;
-    texts.set(object.uri.toString(), object.text);
-    documents.push({ uri: object.uri, kind });
-    return object;
-  };
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
-  for (const one of differences) {
-    const left = await loadSide(one, before, one.change !== 'added');
-    const right = await loadSide(one, after, one.change !== 'removed');
-    if (right?.isMasked && right.text === left?.text) {
-      texts.set(right.uri.toString(), right.text + MASKED_CHANGE);
-    }
+  for (const { path, kind } of differences) {
+    const [left, right] = (await readChange(services, before, after, path)).map((side) => {
+      if (side === undefined) return undefined;
+      texts.set(side.uri.toString(), side.text);
+      documents.push({ uri: side.uri, kind });
+      return side.uri;
+    });
     const label = right ?? left;
-    if (label !== undefined) changes.push([label.uri, left?.uri, right?.uri]);
+    if (label !== undefined) changes.push([label, left, right]);
   }
   cacheComparisonTexts(texts);
   const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
@@ -291,15 +292,7 @@ async function compareObjectWithLive(
 ): Promise<void> {
   const now = await openLiveContents(services, entry);
   try {
-    const [before, after] = [
-      await readObject(services, contents, path),
-      await readObject(services, now, path),
-    ];
-    if (after?.isMasked && after.text === before?.text) {
-      const plain = async (of: BrowsableContents) =>
-        (await readObject(services, of, path, true))?.text;
-      if ((await plain(contents)) !== (await plain(now))) after.text += MASKED_CHANGE;
-    }
+    const [before, after] = await readChange(services, contents, now, path);
     const open = (object: typeof before, { name }: BrowsableContents) =>
       object === undefined
         ? openReadOnlyText(`${path} (not in ${name})`, { of: 'nothing' }, '')
@@ -335,10 +328,14 @@ async function exportFolderAsJson(
 /** Lists the versions of an object, newest first, and compares the selected one with the version before it. */
 async function showHistory(
   { client, ui }: Services,
-  { config: { backupFolder, name: cluster }, backups }: ClusterEntry,
+  entry: ClusterEntry,
   decryption: DecryptionSecrets,
   path: string,
 ): Promise<void> {
+  const {
+    config: { backupFolder, name: cluster },
+    backups,
+  } = entry;
   const { versions, unread } = await withReadProgress(path, (options) =>
     client.call(
       'contentsHistory',
@@ -350,39 +347,40 @@ async function showHistory(
     .map((version, at) => ({
       icon: VERSION_ICONS[version.change],
       label: versionText(version),
-      description: `in the backup of ${shortTimeText(version.created, new Date())}`,
+      description: version.undated
+        ? ''
+        : `in the backup of ${shortTimeText(version.created, new Date())}`,
       version,
-      before: versions[at - 1],
+      before: versionBefore(versions, at),
     }))
     .reverse();
   const missing =
     unread.length === 0 ? '' : `, ${counted(unread.length, 'backup')} could not be read`;
+  const leftOut = notSearchedIn(entry).map(notSearchedText).join(', ');
   const picked = await ui.pick(items, {
-    title: `${path}: ${counted(versions.length, 'version')}${missing}`,
+    title: `${path}: ${counted(versions.length, 'version')}${missing}${leftOut && `; not searched: ${leftOut}`}`,
     placeHolder: 'Select a change to see the difference',
   });
   if (picked === undefined) return;
   const { version, before } = picked;
-  const isChangeMasked =
-    version.content?.masked === true &&
-    before?.content !== undefined &&
-    Buffer.compare(version.content.bytes, before.content.bytes) === 0;
+  const [oldText, newText] = changeTexts(before?.shown, version.shown);
   const fileOf = (id = '') => backups.find(({ ids }) => ids.includes(id))?.files[0].path;
-  const loadSide = async (one: ObjectVersion | undefined, note = '') => {
-    if (one?.content === undefined)
-      return openReadOnlyText(`${path} (does not exist)`, { of: 'nothing' }, '');
-    const { text, form } = formatValue(Buffer.from(one.content.bytes));
-    const query = { of: 'object', path, form, ...defined({ file: fileOf(one.id) }) } as const;
-    return openReadOnlyText(
-      `${path} (${shortTimeText(one.created, new Date())})`,
-      query,
-      text + note,
-    );
+  const loadSide = (one: ObjectVersion | undefined, text: string) => {
+    if (one?.shown === undefined) {
+      const state = one?.kind === undefined ? 'does not exist' : 'could not be read';
+      return openReadOnlyText(`${path} (${state})`, { of: 'nothing' }, '');
+    }
+    const source = {
+      name: shortTimeText(one.created, new Date()),
+      ...defined({ file: fileOf(one.id) }),
+    };
+    const { title, query } = objectDocument(source, path, formOf(one.shown));
+    return openReadOnlyText(title, query, text);
   };
   await vscode.commands.executeCommand(
     'vscode.diff',
-    await loadSide(before),
-    await loadSide(version, isChangeMasked ? MASKED_CHANGE : ''),
+    await loadSide(before, oldText),
+    await loadSide(version, newText),
     registerComparison(
       `${path}: ${versionText(version)}, ${shortTimeText(version.created, new Date())}`,
       { files: [fileOf(version.after?.id), fileOf(version.id)], path },
@@ -393,10 +391,46 @@ async function showHistory(
 const VERSION_ICONS = { added: 'diff-added', changed: 'diff-modified', removed: 'diff-removed' };
 
 /** `deleted after 3 December, 03:00`. */
-function versionText({ change, after }: ObjectVersion): string {
+function versionText({ change, after, undated }: ObjectVersion): string {
+  if (undated) return 'in a backup of an unknown time';
   if (after === undefined) return 'already in the oldest backup';
   const words = { added: 'added', changed: 'changed', removed: 'deleted' } as const;
   return `${words[change]} after ${shortTimeText(after.created, new Date())}`;
+}
+
+function objectDocument(
+  { file, name }: Pick<BrowsableContents, 'file' | 'name'>,
+  path: string,
+  form: FormattedValue['form'],
+  secrets?: true,
+) {
+  const query = { ...({ of: 'object', path, form } as const), ...defined({ file, secrets }) };
+  const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
+  // The URI has the same name on both sides, or the diff would show a renamed file.
+  return { title, query, uri: definitionUri(path, query) };
+}
+
+function formOf({ content }: ShownVersion): FormattedValue['form'] {
+  return content === undefined ? 'text' : formatValue(Buffer.from(content.bytes)).form;
+}
+
+/** Reads both sides of a diff. A side is undefined if the object does not exist there. */
+async function readChange(
+  { client }: Services,
+  left: BrowsableContents,
+  right: BrowsableContents,
+  path: string,
+) {
+  const { before, after, isSame } = await left.withSession((before) =>
+    right.withSession((after) =>
+      client.call('contentsVersions', { before, after, path, maxBytes: Infinity }),
+    ),
+  );
+  const [oldText, newText] = isSame ? [textOf(before), textOf(after)] : changeTexts(before, after);
+  return [
+    before && { ...objectDocument(left, path, formOf(before)), text: oldText },
+    after && { ...objectDocument(right, path, formOf(after)), text: newText },
+  ];
 }
 
 /** Reads an object as text. Returns undefined if it does not exist. */
@@ -408,19 +442,11 @@ async function readObject(
 ) {
   try {
     const query = { path, secrets: secrets === true };
-    const { file, name } = contents;
     const { bytes, masked } = await contents.withSession((session) =>
       client.call('contentsRead', { session, ...query }),
     );
     const { form, text } = formatValue(Buffer.from(bytes));
-    const documentQuery = {
-      ...({ of: 'object', path, form } as const),
-      ...defined({ file, secrets }),
-    };
-    const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
-    const isMasked = masked === true;
-    // The URI has the same name on both sides, or the diff would show a renamed file.
-    return { text, title, isMasked, query: documentQuery, uri: definitionUri(path, documentQuery) };
+    return { ...objectDocument(contents, path, form, secrets), text, isMasked: masked === true };
   } catch (error) {
     if (isClusterBackupError(error) && error.code === 'contents.notThere') return undefined;
     throw error;

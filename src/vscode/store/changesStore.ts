@@ -1,5 +1,5 @@
 import type * as vscode from 'vscode';
-import { isCompleteBackup, isUsable } from '../../core/retention/guards';
+import { isUsable } from '../../core/retention/guards';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { Differences } from '../../core/model';
@@ -44,13 +44,12 @@ export class ChangesStore extends Observable<ClusterEntry> {
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
-    const pairs = comparablePairs(entry);
-    const isNew = (pair: Pair) =>
-      this.#cache[pairKey(pair)] === undefined && !this.#tried.has(pairKey(pair));
-    const [first, last] = [pairs.findIndex(isNew), pairs.findLastIndex(isNew)];
-    if (first < 0 || this.#running.has(entry.key)) return;
+    const pairs = comparablePairs(entry).filter(
+      (pair) => this.#cache[pairKey(pair)] === undefined && !this.#tried.has(pairKey(pair)),
+    );
+    if (pairs.length === 0 || this.#running.has(entry.key)) return;
     const stop = new AbortController();
-    const done = this.#compare(entry, pairs.slice(first, last + 1), stop.signal).finally(() =>
+    const done = this.#compare(entry, pairs, stop.signal).finally(() =>
       this.#running.delete(entry.key),
     );
     this.#running.set(entry.key, { stop, done });
@@ -68,14 +67,13 @@ export class ChangesStore extends Observable<ClusterEntry> {
   async #compare(entry: ClusterEntry, pairs: readonly Pair[], signal: AbortSignal): Promise<void> {
     for (const pair of pairs) this.#tried.add(pairKey(pair));
     try {
-      const backups = [...pairs.map(([after]) => after), ...pairs.slice(-1).map(([, b]) => b)];
       const changes = await this.client.call(
         'contentsChanges',
         {
           backupFolder: entry.config.backupFolder,
           cluster: entry.config.name,
           maxBytes: MAX_BACKUP_BYTES,
-          ids: backups.map(({ id }) => id),
+          pairs: pairs.map(([after, before]) => ({ before: before.id, after: after.id })),
           decryption: await this.decryptionOf(entry),
         },
         { own: true, signal },
@@ -97,13 +95,22 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 }
 
-/** Pairs each of the newest backups with the one before it. Only complete backups in the backup folder are compared. */
+/**
+ * Pairs each of the newest backups in the backup folder with the last one before it that covers its paths. A count for
+ * a backup that lacks some objects of its parts would look like that of the whole cluster.
+ */
 function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
   if (definition.capabilities.inside === undefined) return [];
   const comparable = backups
     .slice(0, MAX_COMPARED_BACKUPS + 1)
-    .filter((one) => isUsable(one) && isCompleteBackup(one) && !one.copyOnly && !one.undated);
-  return comparable.slice(1).map((before, at) => [comparable[at] as StoredBackup, before]);
+    .filter((one) => isUsable(one) && !one.copyOnly && !one.undated)
+    .filter(({ singleObjects, incomplete }) => !singleObjects && incomplete === undefined);
+  return comparable.flatMap((after, at): Pair[] => {
+    const before = comparable
+      .slice(at + 1)
+      .find(({ parts }) => parts === undefined || after.parts?.every((one) => parts.includes(one)));
+    return before === undefined ? [] : [[after, before]];
+  });
 }
 
 function pairKey([after, before]: Pair): string {

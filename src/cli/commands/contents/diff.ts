@@ -1,11 +1,14 @@
 import type { Command } from 'commander';
 import { STDIN } from '../../../app/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
+import type { Comparison, Difference } from '../../../core/contents/compare';
+import { throwIfCancelled } from '../../../core/errors';
+import { defined } from '../../../core/util/defined';
 import { changesText } from '../../../sheets/backup';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
-import { counted } from '../../../text/figures';
+import { notComparedTexts } from '../../../sheets/search';
 import type { ComparedSide } from '../../../app/operations/indexOperations';
 import { resolveClusterSecrets } from '../../secrets';
 import {
@@ -19,6 +22,7 @@ import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 
 interface Options extends DecryptionOptions {
   to?: string;
+  patch?: boolean;
 }
 
 const SIGNS = { added: '+', removed: '-', changed: '~' } as const;
@@ -30,7 +34,8 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       .description('show the differences between two backups, or between a backup and the cluster')
       .argument('<before>', SOURCE_HELP)
       .argument('[after]', 'second backup (default: the current contents of the cluster)')
-      .option('--to <cluster>', 'cluster to compare with (default: the cluster of the backup)'),
+      .option('--to <cluster>', 'cluster to compare with (default: the cluster of the backup)')
+      .option('-p, --patch', 'also show each change as a diff'),
   ).action(
     withCli<Options>(async (cli, [first = '', second], options) => {
       if (second !== undefined && options.to !== undefined) {
@@ -51,8 +56,9 @@ export function diffCommand(program: Command, withCli: WithCli): void {
           ? await liveSide(cli, before.source, options.to)
           : await storedSide(cli, second, options);
       const sides = { before: before.side, after: after.side };
-      const operations = await cli.operations();
-      const { differences, notCompared } = await operations.contentsDiff(sides, cli.context);
+      const compared =
+        options.patch === true ? await compareValues(cli, sides) : await comparePaths(cli, sides);
+      const { differences, notCompared, valuesNotCompared } = compared;
       const counts = countByKind(differences);
       cli.out.document({
         before: sourceDocument(before.source),
@@ -61,24 +67,58 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         counts,
         differences,
         ...(notCompared !== 0 && { notCompared }),
+        ...defined({ valuesNotCompared }),
       });
-      if (notCompared > 0) {
-        const objectCount = counted(notCompared, 'object');
-        cli.out.warn(
-          `${objectCount} not compared: only one side contains them, and the other is a partial backup.`,
-        );
-      }
+      for (const text of notComparedTexts(compared)) cli.out.warn(text);
       if (differences.length === 0) {
         cli.out.text(`${before.source.name} and ${after.name} have the same contents.\n`);
         return;
       }
-      cli.out.text(differences.map(({ change, path }) => `${SIGNS[change]} ${path}\n`).join(''));
+      await compared.print();
       const kinds = Object.entries(counts).map(([kind, one]) => `${kind} ${changesText(one)}`);
       throw cliErrors.different({
         message: `${after.name} differs from ${before.source.name}: ${kinds.join('; ')}.`,
       });
     }),
   );
+}
+
+type Sides = Record<'before' | 'after', ComparedSide>;
+
+interface PrintableComparison extends Comparison {
+  print(): Promise<void> | void;
+}
+
+const lineOf = ({ change, path }: Difference) => `${SIGNS[change]} ${path}\n`;
+
+/** Uses the index, if it has the backups. */
+async function comparePaths(cli: Cli, sides: Sides): Promise<PrintableComparison> {
+  const compared = await (await cli.operations()).contentsDiff(sides, cli.context);
+  return { ...compared, print: () => cli.out.text(compared.differences.map(lineOf).join('')) };
+}
+
+/** Reads both sides. They stay open until the process exits. */
+async function compareValues(cli: Cli, sides: Sides): Promise<PrintableComparison> {
+  const operations = await cli.operations();
+  const open = (side: ComparedSide) =>
+    'cluster' in side
+      ? operations.contentsOpenLive(side, cli.context)
+      : operations.contentsOpen(side, cli.context);
+  const sessions = { before: await open(sides.before), after: await open(sides.after) };
+  const compared = await operations.contentsCompare({ ...sessions, limit: Infinity }, cli.context);
+  const print = async () => {
+    const { changePatch } = await import('../../terminal/unifiedDiff');
+    for (const difference of compared.differences) {
+      throwIfCancelled(cli.context.signal);
+      const { path } = difference;
+      const { before, after } = await operations.contentsVersions(
+        { ...sessions, path },
+        cli.context,
+      );
+      cli.out.text(lineOf(difference) + changePatch(path, before, after));
+    }
+  };
+  return { ...compared, print };
 }
 
 /** A backup or a cluster, with its names for people and for `--json`. */

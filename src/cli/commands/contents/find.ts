@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { comparePaths } from '../../../core/contents/pathIndex';
-import { skippedFilesText } from '../../../text/figures';
+import { counted, skippedFilesText } from '../../../text/figures';
 import { readAllPages, openContents } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
@@ -38,10 +38,11 @@ export function findCommand(program: Command, withCli: WithCli): void {
       const { source, operations, session } = await openContents(cli, text, options);
       const { by, showSecrets: secrets = false } = options;
       const request = { session, text: searchText, by, secrets };
-      const backupHas = { files: false };
+      const backupHas = { files: false, secretsLeft: 0 };
       const inObjects = await readAllPages(async (query) => {
         const page = await operations.contentsFind({ ...request, ...query }, cli.context);
         backupHas.files = page.files !== undefined && by !== 'path';
+        backupHas.secretsLeft += page.secretsLeft ?? 0;
         return { ...page, items: page.found };
       });
       // No paging, because each page would read the whole backup again.
@@ -59,6 +60,13 @@ export function findCommand(program: Command, withCli: WithCli): void {
       if (found.length === 0) cli.out.note(`No matches in ${source.name}.`);
       const skippedText = skippedFilesText(skipped);
       if (skippedText !== '') cli.out.note(`Not searched: ${skippedText}.`);
+      if (backupHas.secretsLeft > 0) cli.out.note(secretsLeftText(backupHas.secretsLeft, secrets));
     }),
   );
+}
+
+function secretsLeftText(count: number, areSecretsSearched: boolean): string {
+  return areSecretsSearched
+    ? `Not searched: the values of ${counted(count, 'secret')}, which the backup does not contain.`
+    : `Not searched: masked secrets in ${counted(count, 'object')}. To search them, add --show-secrets.`;
 }

@@ -9,15 +9,16 @@ import { toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { untilCancelled } from '../../../core/util/untilCancelled';
-import { newestText, notSearchedNames, notSearchedText } from '../../../sheets/search';
+import { newestText } from '../../../sheets/search';
 import { counted, truncatedListText } from '../../../text/figures';
-import { utcTimeText } from '../../../text/terminal';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { invalidConfigError, requireCluster } from '../../configuration';
+import { importWaitingFiles } from '../../lookup/clusterBackups';
 import { backupSource, resolveIndexDecryption } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
+import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
 
 export interface FindOptions extends DecryptionOptions {
   all?: boolean;
@@ -58,9 +59,10 @@ export async function findInAllBackups(
   const results: ClusterResult[] = [];
   const clusters: SearchedCluster[] = [];
   for (const config of configs) {
-    const { name, backupFolder, system } = config;
+    const { name, backupFolder, system, policy } = config;
+    await importWaitingFiles(cli, backupFolder);
     const { decryption, ...locked } = await findDecryption(cli, config, options);
-    clusters.push({ backupFolder, cluster: name, system, decryption });
+    clusters.push({ backupFolder, cluster: name, system, policy, decryption });
     results.push({ ...emptyResult(name), ...locked });
   }
   for (const problem of only === undefined ? configuration.problems : []) {
@@ -167,8 +169,9 @@ async function findDecryption(
 function printMatches({ out }: Cli, { name, found }: ClusterResult, matches: HistoryMatch[]): void {
   found.push(...matches);
   const texts = new Map<string, string>();
-  const backupText = ({ id, created }: DatedBackup) => {
-    const text = texts.get(id) ?? `${utcTimeText(created)} (${id.slice(-6).toLowerCase()})`;
+  const backupText = (backup: DatedBackup) => {
+    const { id } = backup;
+    const text = texts.get(id) ?? `${backupTimeText(backup)} (${id.slice(-6).toLowerCase()})`;
     texts.set(id, text);
     return text;
   };
@@ -192,11 +195,4 @@ function announceMatches(
   const paths = matches.map(({ path }) => path).filter((path) => !announced.has(path));
   for (const path of paths) announced.add(path);
   if (paths.length > 0) out.note(`Found in ${name}, dates follow: ${truncatedListText(paths, 20)}`);
-}
-
-function printNotSearched({ out }: Cli, cluster: string, part: NotSearched): void {
-  const names = truncatedListText(notSearchedNames(part), 3);
-  const text = `Not searched in ${cluster}: ${notSearchedText(part)}${names && ` (${names})`}.`;
-  if ('error' in part) out.alert(`${text} ${part.error.message} ${part.error.next}`);
-  else out.note(part.reason === 'masked' ? `${text} To search them, add --show-secrets.` : text);
 }

@@ -1,15 +1,19 @@
 import type { Command } from 'commander';
-import { formatValue } from '../../../core/contents/formatValue';
+import { isStored } from '../../../core/backups/backup';
+import { versionBefore } from '../../../core/contents/history';
 import type { ObjectVersion } from '../../../core/contents/history';
+import { hasCode } from '../../../core/errors';
+import { isReadable } from '../../../core/search/notSearched';
 import type { Table } from '../../../core/sheet';
 import { bytesText } from '../../../text/figures';
-import { listBackups } from '../../lookup/folderBackups';
+import { listBackupsOf } from '../../lookup/clusterBackups';
 import { requireCluster } from '../../configuration';
 import type { WithCli } from '../../cli';
 import { backupSource, resolveIndexDecryption, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { utcTimeText } from '../../../text/terminal';
-import { unifiedDiff } from '../../terminal/unifiedDiff';
+import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
+import { changePatch } from '../../terminal/unifiedDiff';
 
 interface Options extends DecryptionOptions {
   patch?: boolean;
@@ -29,41 +33,59 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       .option('-p, --patch', 'show each change as a diff'),
   ).action(
     withCli<Options>(async (cli, [name = '', path = ''], options) => {
-      const { backupFolder, name: cluster } = requireCluster(await cli.configuration(), name);
-      const { found } = await listBackups(cli, { cluster, adopt: false });
-      const encryptedBackup = found.find(
-        ({ backup }) => backup.state === 'present' && backup.manifest.encryption.kind !== 'none',
-      );
-      const decryption =
-        encryptedBackup === undefined
-          ? {}
-          : await resolveIndexDecryption(cli, backupSource(encryptedBackup), options);
+      const config = requireCluster(await cli.configuration(), name);
+      const { backupFolder, name: cluster, system, policy } = config;
+      const { backups } = await listBackupsOf(cli, config, { locations: 'never' });
+      const encrypted = backups
+        .filter(isStored)
+        .find((one) => isReadable(one) && one.files[0].manifest.encryption.kind !== 'none');
+      const source = encrypted && backupSource({ backupFolder, backup: encrypted.files[0] });
+      const decryption = source ? await resolveIndexDecryption(cli, source, options) : {};
       const { patch: withPatches = false } = options;
-      const { versions, unread } = await (
-        await cli.operations()
-      ).contentsHistory(
-        { backupFolder, cluster, path, texts: withPatches, decryption },
-        cli.context,
-      );
-      cli.out.document({ cluster, path, versions: versions.map(versionDocument), unread });
+      const operations = await cli.operations();
+      const reportNotSearched = async () => {
+        const searched = { backupFolder, cluster, system, policy };
+        const parts = await operations.listNotSearched(searched, cli.context);
+        for (const part of parts) printNotSearched(cli, cluster, part);
+        return parts;
+      };
+      const { versions, unread } = await operations
+        .contentsHistory(
+          { backupFolder, cluster, path, texts: withPatches, decryption },
+          cli.context,
+        )
+        .catch(async (error: unknown) => {
+          if (hasCode(error, 'contents.notThere')) await reportNotSearched();
+          throw error;
+        });
       const patch = (version: ObjectVersion, at: number) =>
-        patchText(path, version, versions[at - 1]);
+        patchText(path, version, versionBefore(versions, at));
       if (withPatches) cli.out.text(versions.map(patch).join('\n'));
       else cli.out.sheet({ tables: [versionsTable(versions)] });
       for (const { id, error } of unread) cli.out.warn(`${id} could not be read: ${error.message}`);
+      // Last, so that a location that does not respond does not delay the versions.
+      const notSearched = await reportNotSearched();
+      cli.out.document({
+        cluster,
+        path,
+        versions: versions.map(versionDocument),
+        unread,
+        ...(notSearched.length > 0 && { notSearched }),
+      });
     }),
   );
 }
 
 function versionsTable(versions: readonly ObjectVersion[]): Table {
   const titles = ['First seen in backup of', 'What', 'Size', 'After', 'Backup'];
-  const rows = versions.map(({ change, id, created, after, size }) => {
+  const rows = versions.map((version) => {
+    const { change, id, after, size } = version;
     const [changeLabel, since] = after
       ? [CHANGE_LABELS[change], utcTimeText(after.created)]
       : ['there', ''];
     return {
       cells: [
-        utcTimeText(created),
+        backupTimeText(version),
         changeLabel,
         size === undefined ? '' : bytesText(size),
         since,
@@ -75,7 +97,7 @@ function versionsTable(versions: readonly ObjectVersion[]): Table {
   return { id: 'versions', title: '', noun: ['version', 'versions'], columns, rows };
 }
 
-function versionDocument({ content: _, ...version }: ObjectVersion): object {
+function versionDocument({ shown: _, ...version }: ObjectVersion): object {
   return version;
 }
 
@@ -85,24 +107,12 @@ function patchText(
   version: ObjectVersion,
   before: ObjectVersion | undefined,
 ): string {
-  const { change, created, after, id } = version;
+  const { change, after, id } = version;
   const since = after === undefined ? '' : `, after ${utcTimeText(after.created)}`;
   const changeLabel = after === undefined ? 'there' : CHANGE_LABELS[change];
-  const head = `${changeLabel} in the backup of ${utcTimeText(created)}${since} (${id})\n`;
-  const [oldText, newText] = [versionText(before), versionText(version)];
-  if (oldText === undefined || newText === undefined) return `${head}Too long to show.\n`;
-  if (oldText === newText && version.content?.masked === true) {
-    return `${head}The difference is masked. To see a version, use "cluster-backup cat --show-secrets".\n`;
+  const head = `${changeLabel} in the backup of ${backupTimeText(version)}${since} (${id})\n`;
+  if ([before, version].some((one) => one?.kind !== undefined && one.shown === undefined)) {
+    return `${head}A backup could not be read.\n`;
   }
-  const patch = unifiedDiff(
-    { name: path, text: oldText },
-    { name: path, text: newText, state: '' },
-  );
-  return head + patch;
-}
-
-/** Returns undefined if the content is too long. */
-function versionText(version: ObjectVersion | undefined): string | undefined {
-  if (version === undefined || version.change === 'removed') return '';
-  return version.content && formatValue(Buffer.from(version.content.bytes)).text;
+  return head + changePatch(path, before?.shown, version.shown);
 }

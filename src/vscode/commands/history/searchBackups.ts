@@ -101,6 +101,7 @@ async function runSearch(
           backupFolder: config.backupFolder,
           cluster: config.name,
           system: definition.id,
+          policy: config.policy,
           decryption,
         })),
         onFound: (at, found) => update(() => results.addMatches(at, found)),

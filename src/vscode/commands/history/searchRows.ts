@@ -8,7 +8,12 @@ import type {
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
 import type { RowSheet } from '../../../sheets/row';
-import { newestText, notSearchedNames, notSearchedText } from '../../../sheets/search';
+import {
+  newestText,
+  notSearchedHint,
+  notSearchedNames,
+  notSearchedText,
+} from '../../../sheets/search';
 import { capitalised, counted, countText } from '../../../text/figures';
 import { shortTimeText } from '../../../text/localTime';
 import type { ClusterEntry } from '../../../app/clusterEntry';
@@ -154,6 +159,7 @@ function stateIcon({ isFinal, inNewest }: ShownMatch): string {
 
 /** `3 May 10:00 to 9 May 10:00`. */
 function periodText({ first, last }: Period, isFinal: boolean): string {
+  if (first.undated) return 'At an unknown time';
   const [from, to] = [first, last].map(({ created }) => shortTimeText(created, new Date()));
   return first.id === last.id ? `${isFinal ? 'Only ' : ''}${from}` : `${from} to ${to}`;
 }
@@ -165,7 +171,7 @@ function notSearchedRow(
   const title = `${name}: ${notSearchedText(part)}`;
   const names = notSearchedNames(part);
   if ('error' in part) {
-    const backupId = part.backups.at(-1) ?? cluster?.entry.backups[0]?.id;
+    const backupId = names.at(-1) ?? cluster?.entry.backups[0]?.id;
     const action = part.reason === 'locked' &&
       cluster &&
       backupId !== undefined && { cluster, backupId };
@@ -179,11 +185,14 @@ function notSearchedRow(
     };
     return { id, sheet, ...(action && { action }) };
   }
-  const next = 'To search them, search again and select "Paths, values and secrets".';
+  const next =
+    part.reason === 'masked'
+      ? 'To search them, search again and select "Paths, values and secrets".'
+      : notSearchedHint(part);
   const sheet: RowSheet = {
     icon: 'circle-slash',
     title,
-    notices: [part.reason === 'masked' && { tone: 'info', title: next }],
+    notices: [next !== undefined && { tone: 'info', title: next }],
   };
   const pathRow = (path: string) => ({ id: `${id} ${path}`, sheet: { icon: 'file', title: path } });
   return {

@@ -218,7 +218,7 @@ describe('Browsing a backup', function () {
     });
     assert.deepEqual(await Promise.all(texts), [
       '********',
-      '********\n(changed; the difference is masked)',
+      '********\n(changed; the difference is masked)\n',
     ]);
   });
 

@@ -125,7 +125,7 @@ describe('the index of a cluster', () => {
 
   it('is written during the backup, and answers without reading it again', async () => {
     const backups = [await backUpValue('a'), await backUpValue('a'), await backUpValue('bb')];
-    const [first, , last] = backups as [BackupFile, BackupFile, BackupFile];
+    const [first, middle, last] = backups as [BackupFile, BackupFile, BackupFile];
     for (const backup of backups) await spoil(backup);
 
     assert.deepEqual(await history(), [1, 2]);
@@ -138,7 +138,10 @@ describe('the index of a cluster', () => {
       backupFolder,
       cluster: 'prod',
       decryption: {},
-      ids: idsOf(...backups).reverse(),
+      pairs: [
+        { before: middle.manifest.id, after: last.manifest.id },
+        { before: first.manifest.id, after: middle.manifest.id },
+      ],
     };
     const changes = await operations.contentsChanges(request, context);
     assert.deepEqual(

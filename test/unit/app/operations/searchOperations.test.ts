@@ -125,13 +125,12 @@ describe('Searching all backups', () => {
         else open[1] = at + 1;
       }
       if (periods.length === 0) return [];
-      const inNewest = open === undefined ? false : open[1] === states.length || null;
       const words = [
         `kv/${key}`,
         isPath ? 'path' : 'value',
         ...periods.map((one) => one.join('-')),
       ];
-      return [[...words, String(inNewest)].join(' ')];
+      return [[...words, String(open !== undefined)].join(' ')];
     });
     return lines.sort();
   }

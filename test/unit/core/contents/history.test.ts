@@ -9,7 +9,7 @@ describe('The history of an object', () => {
       history.add({
         id: `backup ${day}`,
         created: `day ${day}`,
-        isComplete: state !== '?',
+        isCovered: state !== '?',
         object: /[-?]/.test(state) ? undefined : { kind: 'key', size: day, fingerprint: state },
       }),
     );
@@ -25,9 +25,37 @@ describe('The history of an object', () => {
     );
   });
 
+  /** `a1`: the definition `a` with the value 1. `a`: without its value. `*`: an unknown time. */
+  function changesOf(states: string): string[] {
+    const history = new ObjectHistory();
+    for (const [day, state] of states.split(' ').entries()) {
+      const fingerprint = state.replace('*', '');
+      history.add({
+        id: String(day),
+        created: '',
+        ...(state.endsWith('*') && { undated: true }),
+        isCovered: true,
+        object:
+          fingerprint === ''
+            ? undefined
+            : { kind: 'secret', size: 0, fingerprint, baseFingerprint: state.charAt(0) },
+      });
+    }
+    return history.versions.map(({ change, id, after }) => `${change} ${after?.id ?? ''}-${id}`);
+  }
+
+  it('has no version for a value that a backup lacks', () => {
+    assert.deepEqual(changesOf('a a1 a a1 a'), ['added -0']);
+    assert.deepEqual(changesOf('a1 a a2 b b3'), ['added -0', 'changed 0-2', 'changed 2-3']);
+  });
+
+  it('concludes no change from a backup without a known time', () => {
+    assert.deepEqual(changesOf('a1* * a2 a2'), ['added -0', 'added -2']);
+  });
+
   it('is empty if the object never existed', () => {
     const history = new ObjectHistory();
-    history.add({ id: 'a', created: '', isComplete: true, object: undefined });
+    history.add({ id: 'a', created: '', isCovered: true, object: undefined });
     assert.deepEqual(history.versions, []);
   });
 });

@@ -1,0 +1,39 @@
+import type { BackupList } from '../backups/backupList';
+import { coreErrors, toErrorInfo } from '../errors';
+import type { PolicyBackup } from '../policy/policyBackup';
+import { unreadPart } from './searchResults';
+import type { NotSearched } from './searchResults';
+
+/** Whether search and history read a backup: it is in the backup folder, or a copy replaces its missing file. */
+export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean {
+  return copyOnly === undefined && (!missing || copies !== undefined);
+}
+
+/** Returns what search and history leave out of a cluster's backups, before any of them is read. */
+export function notSearchedIn({
+  backups,
+  vanished,
+  unknown,
+}: BackupList<PolicyBackup>): NotSearched[] {
+  const parts = unknown.flatMap(({ what, where, error }): NotSearched[] => {
+    if (what === 'manifest') return [unreadPart(error)];
+    if (what === 'import') return [{ reason: 'notImported', paths: [where], error }];
+    // A backup folder that can't be listed fails the search itself.
+    if (what === 'backupFolder' || what === 'platform') return [];
+    return [{ reason: 'location', location: where, message: error.message }];
+  });
+  const idsOf = (some: readonly { id: string }[]) => some.map(({ id }) => id);
+  const missing = idsOf(backups.filter((one) => !isReadable(one) && !one.copyOnly));
+  if (missing.length > 0) {
+    const error = coreErrors.unknownBackup({
+      message: 'Their files are missing from the backup folder.',
+      next: 'If they have copies, search each one with "cluster-backup find".',
+    });
+    parts.push(unreadPart(toErrorInfo(error), missing));
+  }
+  const copies = idsOf(backups.filter(({ copyOnly }) => copyOnly));
+  if (copies.length > 0) parts.push({ reason: 'onlyCopies', backups: copies });
+  const gone = idsOf(vanished).filter((id) => !copies.includes(id));
+  if (gone.length > 0) parts.push({ reason: 'vanished', backups: gone });
+  return parts;
+}
