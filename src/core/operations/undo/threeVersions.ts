@@ -1,6 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { compareContents, isCovered } from '../../contents/compare';
 import type { Difference } from '../../contents/compare';
+import { isSameVersion } from '../../contents/fingerprint';
 import { throwIfCancelled } from '../../errors';
 import type { Contents, ContentsObject, Undoer, UndoRequest, UndoWrite } from '../../ports';
 import { defined } from '../../util/defined';
@@ -96,7 +97,7 @@ export async function areSame(
   other: ContentsObject | undefined,
 ): Promise<boolean> {
   if (one === undefined || other === undefined) return one === other;
-  return one.fingerprint === other.fingerprint || ((await undoer.same?.(one, other)) ?? false);
+  return isSameVersion(one, other) || ((await undoer.same?.(one, other)) ?? false);
 }
 
 /** An object that is missing from a partial backup may have existed. */

@@ -22,16 +22,12 @@ import {
 import type { SwarmState } from './swarmState';
 import { UndoRun } from './undoRun';
 
-const COMPARED_KINDS = ['service', 'secret'];
-
 /** Undoes changes of a swarm's services and configs. */
 export function createUndoer(connections: ClusterEngines): Undoer {
   return {
     version: (now) => versionOf(definitionOf(now), stateOf(now)),
     same: (one, other) =>
-      Promise.resolve(
-        COMPARED_KINDS.includes(one.kind) && isSameAt(one.path, stateOf(one), stateOf(other)),
-      ),
+      Promise.resolve(one.kind === 'service' && isSameAt(one.path, stateOf(one), stateOf(other))),
     otherKindReason,
     prepare: (request, context) => prepare(connections, request, context),
   };
@@ -48,15 +44,12 @@ export function versionOf(definition: Definition, { names }: SwarmState): string
 }
 
 /**
- * Whether an object is the same in two states, although its fingerprints differ: only some backups have the values of
- * secrets, a partial backup has no names for nodes, and an undo may have moved the service in `one` to a new config
- * with the value in `other`.
+ * Whether a service is the same in two states, although its fingerprints differ: a partial backup has no names for
+ * nodes, and an undo may have moved the service in `one` to a new config with the value in `other`.
  */
 export function isSameAt(path: string, one: SwarmState, other: SwarmState): boolean {
   const [first, second] = [one.at(path), other.at(path)];
-  if (first === undefined || second === undefined) return false;
-  if (first.kind === 'secret')
-    return idOf(first) !== undefined && versionOf(first, one) === versionOf(second, other);
+  if (first?.kind !== 'service' || second === undefined) return false;
   const oldNames = new Map<string, string>();
   for (const name of other.configsOf(second)) {
     const [config, kept] = [other.config(name), one.config(name)];

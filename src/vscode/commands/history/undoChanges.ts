@@ -11,7 +11,7 @@ import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName, hasFile } from '../../tree/backupItem';
-import { backupPick, chooseBackup, chooseCluster } from '../choose';
+import { backupPicks, chooseBackup, chooseCluster } from '../choose';
 import { runOperation } from '../runOperation';
 
 /**
@@ -43,15 +43,14 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
     icon: 'pulse',
     label: `${entry.config.name} now`,
     detail: 'The cluster as it is now: all changes since the backup',
-    to: undefined,
+    backup: undefined,
   };
-  const later = entry.backups.filter((backup) => hasFile(backup) && newerFirst(backup, from) < 0);
-  const items = [now, ...later.map((backup) => ({ ...backupPick(backup), to: backup.id }))];
-  const picked = await services.ui.pick(items, {
+  const later = backupPicks(entry, (backup) => hasFile(backup) && newerFirst(backup, from) < 0);
+  const picked = await services.ui.pick([now, ...later], {
     placeHolder: 'Select a state from after the changes',
     matchOnDescription: true,
   });
-  return picked && { entry, from: from.id, to: picked.to, choices: {} };
+  return picked && { entry, from: from.id, to: picked.backup?.id, choices: {} };
 }
 
 /** Returns undefined if a backup is encrypted and the user cancels. */

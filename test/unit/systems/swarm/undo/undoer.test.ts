@@ -7,7 +7,7 @@ import {
 } from '../../../../../src/systems/swarm/undo/restoreChecks';
 import { newNameOf } from '../../../../../src/systems/swarm/undo/swarmState';
 import { isSameAt, versionOf } from '../../../../../src/systems/swarm/undo/undoer';
-import { definition, definitionsOf } from '../../../../support/swarm/definitions';
+import { definition } from '../../../../support/swarm/definitions';
 import { config, inputOf, service, state } from './states';
 
 describe('swarm undo: versions and plan lines', () => {
@@ -33,13 +33,6 @@ describe('swarm undo: versions and plan lines', () => {
     // The move is itself a change that can be undone.
     assert.equal(isSameAt('service/web', before, after), false);
     assert.equal(isSameAt('service/web', after, before), false);
-  });
-
-  it('does not count a secret as changed if only one backup has its value', () => {
-    const secret = (ID: string) =>
-      state(definitionsOf({ secrets: [{ ID, Spec: { Name: 'db' } }] }));
-    assert.equal(isSameAt('secret/db', secret('x'), secret('x')), true);
-    assert.equal(isSameAt('secret/db', secret('x'), secret('y')), false);
   });
 
   it('has the lines of a restore: no swarm, another swarm, ports that change, deleted data', () => {
