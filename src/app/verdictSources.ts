@@ -13,12 +13,11 @@ import type { ResolvedCluster } from './config/resolvedCluster';
 export interface VerdictSources {
   cluster: ListedCluster;
   /** Set if the platform's backups count: the connection, or why there is none. */
-  platform?: ResolvedCluster | { error: ErrorInfo };
+  platform?: ResolvedCluster | { error: ErrorInfo } | undefined;
 }
 
 /** Whether backups on the platform count for a cluster's verdict: its type or its policy stores them there. */
-export function dependsOnPlatform({ system, policy }: ListedCluster): boolean {
-  const definition = systemById(system);
+export function dependsOnPlatform({ system, policy }: ListedCluster, definition = systemById(system)): boolean {
   if (definition === undefined) return false;
   return isHostedByDefault(definition) || isHostedMode({ definition }, policy?.mode);
 }
@@ -42,12 +41,16 @@ export async function verdictSourcesOf(
   }
 }
 
-/** Returns what `verdictOf` needs of a cluster. */
-export function judgedCluster(cluster: ListedCluster): JudgedCluster {
-  const { name, system, policy } = cluster;
+/** Whether a cluster's policy makes exports, which can't be restored, instead of backups. */
+export function schedulesExports({ system, policy }: ListedCluster): boolean {
   const definition = systemById(system);
-  const schedulesExports =
-    definition?.capabilities.exports !== undefined && !isHostedMode({ definition }, policy?.mode);
-  // A schedule of exports says nothing about how recent a backup must be.
-  return { name, key: policyKey(cluster), policy: schedulesExports ? undefined : policy };
+  return (
+    definition?.capabilities.exports !== undefined && !isHostedMode({ definition }, policy?.mode)
+  );
+}
+
+/** Returns what `verdictOf` needs of a cluster. A schedule of exports says nothing about how recent a backup must be. */
+export function judgedCluster(cluster: ListedCluster): JudgedCluster {
+  const policy = schedulesExports(cluster) ? undefined : cluster.policy;
+  return { name: cluster.name, key: policyKey(cluster), policy };
 }

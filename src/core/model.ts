@@ -1,3 +1,4 @@
+import type { ErrorInfo } from './errors';
 import { truncatedListText } from '../text/figures';
 import type { Manifest } from './manifest';
 
@@ -197,6 +198,8 @@ export interface HostedListing {
   backups: HostedBackup[];
   /** Why backups may be missing from the list, e.g. an environment that could not be queried. */
   warnings: string[];
+  /** Of several groups, the one whose backups protect the cluster, and why they could not be listed. */
+  mainGroup?: { id: string; error?: ErrorInfo };
 }
 
 /** One object of a cluster, for the tree. */

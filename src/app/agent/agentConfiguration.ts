@@ -59,6 +59,8 @@ interface LoadedFile {
 export function createAgentConfiguration(options: AgentConfigurationOptions): AgentConfiguration {
   const { defaultBackupFolder, log } = options;
   let loadedFiles = new Map<string, LoadedFile>();
+  /** Also of removed clusters, whose hooks may still run. */
+  const namedVariables = new Set<string>();
   const all = () => [...loadedFiles.values()].flatMap(({ clusters }) => clusters);
   const withPolicy = () => all().filter(({ policy }) => policy !== undefined);
 
@@ -123,6 +125,7 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
       const now = new Map<string, LoadedFile>();
       for (const file of await options.files()) now.set(file, await read(file));
       loadedFiles = now;
+      for (const name of referencedVariables(all())) namedVariables.add(name);
       return withPolicy().map((config) => ({
         key: policyKey(config),
         name: config.name,
@@ -144,7 +147,7 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
     },
     secretVariables() {
       const read = systems.flatMap(({ secretVariables = [] }) => secretVariables);
-      return new Set([...referencedVariables(all()), ...read]);
+      return new Set([...namedVariables, ...read]);
     },
   };
 }

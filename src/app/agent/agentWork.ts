@@ -1,6 +1,6 @@
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { systemById } from '../../systems/registry';
+import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentWork } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -8,12 +8,13 @@ import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
 import { isHostedMode } from '../../core/policy/hostedPolicy';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { backupFolderErrors } from '../../backupFolder/errors';
+import { defined } from '../../core/util/defined';
+import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
-import type { PolicyLocation, BackupFolderLocation } from '../operations/policyOperations';
+import type { PolicyLocation } from '../operations/policyOperations';
 import { resolveCluster } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
+import { schedulesExports, verdictSourcesOf } from '../verdictSources';
 import type { AgentConfiguration } from './agentConfiguration';
 import { ListingGuard } from './listingGuard';
 import type { RunnerKind } from '../../backupFolder/runners';
@@ -28,7 +29,7 @@ export type AgentOperations = Pick<
   | 'copyBackups'
   | 'rehearse'
   | 'cleanUpBackupFolder'
-  | 'policyBackups'
+  | 'verdictBackups'
   | 'resume'
 >;
 
@@ -43,6 +44,9 @@ export interface AgentWorkOptions {
   /** Recorded in the backup folder, for `doctor`. */
   runner?: RunnerKind;
 }
+
+/** How long a notification waits for the locations that its verdict depends on. */
+const VERDICT_TIMEOUT_MS = 60_000;
 
 /** The default read rate for verification. */
 const DEFAULT_VERIFY_MB_PER_SECOND = 50;
@@ -85,25 +89,39 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         // During a long backup, nothing lists the backups.
         if (config && unreachable === undefined && clustersWithBackups.has(cluster.key))
           recordRunnerIfDue?.(config);
-        return unreachable === undefined ? cluster : { ...cluster, unreachable };
+        const schedulesMake = config && scheduleResultOf(config);
+        return { ...cluster, ...defined({ unreachable, schedulesMake, file: config?.file }) };
       });
     },
 
     watch: (changed) => listings.watch(() => configuration.backupFolders().keys(), changed),
 
-    async backups(cluster) {
-      if (cluster.unread) return backupsOfInvalidEntry(cluster);
-      const config = configOf(cluster);
-      const location = await policyLocationOf(config);
-      if ('backupFolder' in location) await listings.probe(location.backupFolder);
-      const backups = await listings.listWithTimeout(locationNameOf(config), (signal) =>
-        operations.policyBackups(location, context(signal)),
+    async backups(cluster, forVerdict) {
+      const config = configuration.find(cluster.key) ?? configOf(cluster);
+      // An entry that was never valid has no connection, so `configOf` throws.
+      const resolve = () => resolveWithSecrets(configOf(cluster));
+      const { platform, ...sources } = await verdictSourcesOf(config, resolve);
+      if (!isHosted(config)) await listings.probe(config.backupFolder);
+      if (forVerdict !== undefined) {
+        // A slow location must not make the backup folder count as unresponsive.
+        const signal = AbortSignal.any([forVerdict.signal, AbortSignal.timeout(VERDICT_TIMEOUT_MS)]);
+        const listing = operations.verdictBackups({ ...sources, platform }, context(signal));
+        return untilCancelled(listing, signal).catch((error: unknown) => {
+          if (forVerdict.signal.aborted || !signal.aborted) throw error;
+          const message = `The backups of "${config.name}" and their copies were not listed within ${VERDICT_TIMEOUT_MS / 1000} seconds.`;
+          throw agentErrors.vaultSilent({ message });
+        });
+      }
+      const list = await listings.listWithTimeout(locationNameOf(config), (signal) =>
+        operations.verdictBackups(
+          { ...sources, platform: isHosted(config) ? platform : undefined, locations: 'never' },
+          context(signal),
+        ),
       );
+      if (cluster.unread || list.unknown.some(({ what }) => what === 'backupFolder')) return list;
       recordRunnerIfDue?.(config);
-      if (!('backupFolder' in location)) return backups;
-      if (backups.length > 0) clustersWithBackups.add(cluster.key);
-      else if (clustersWithBackups.has(cluster.key)) await assertClusterFolderExists(location);
-      return backups;
+      if (!isHosted(config) && list.backups.length > 0) clustersWithBackups.add(cluster.key);
+      return list;
     },
 
     async backUp(cluster, { schedule, since, before, reportProgress }, signal) {
@@ -228,16 +246,6 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     await Promise.all(clusters.filter(({ unread }) => unread !== true).map(resume));
   }
 
-  /** Lists the backup folder only, because listing a platform needs a valid connection. */
-  async function backupsOfInvalidEntry({ key, name }: AgentCluster): Promise<PolicyBackup[]> {
-    const backupFolder = configuration.find(key)?.backupFolder;
-    if (backupFolder === undefined) return [];
-    await listings.probe(backupFolder);
-    return listings.listWithTimeout(backupFolder, (signal) =>
-      operations.policyBackups({ backupFolder, cluster: name }, context(signal)),
-    );
-  }
-
   /** Looks up only the secrets that decrypt a cluster's backups. Returns none if they are missing on this machine. */
   async function decryptionOf(config: ClusterConfig): Promise<DecryptionSecrets> {
     try {
@@ -248,27 +256,6 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       throw error;
     }
   }
-}
-
-/**
- * Detects an unmounted backup folder, which looks like an empty one: a cluster's folder remains even after its last
- * backup is deleted.
- *
- * @throws `vault.notMounted`
- */
-async function assertClusterFolderExists({
-  backupFolder,
-  cluster,
-}: BackupFolderLocation): Promise<void> {
-  const exists = await stat(join(backupFolder, cluster)).then(
-    () => true,
-    () => false,
-  );
-  if (exists) return;
-  throw backupFolderErrors.notMounted({
-    next: 'Mount the disk or share. The agent then continues automatically.',
-    message: `The backups of "${cluster}" in ${backupFolder} are missing, and their folder too.`,
-  });
 }
 
 function systemOf({ name, system }: ClusterConfig): SystemDefinition {
@@ -292,7 +279,13 @@ function locationNameOf(config: ClusterConfig): string {
 
 /** Whether the policy's backups stay on the platform. */
 function isHosted(config: ClusterConfig): boolean {
-  return isHostedMode({ definition: systemOf(config) }, config.policy?.mode);
+  const definition = systemById(config.system);
+  return definition !== undefined && isHostedMode({ definition }, config.policy?.mode);
+}
+
+function scheduleResultOf(config: ClusterConfig): AgentCluster['schedulesMake'] {
+  if (isHosted(config)) return 'platformBackups';
+  return schedulesExports(config) ? 'exports' : undefined;
 }
 
 const RUNNER_RENEW_MS = 50_000;

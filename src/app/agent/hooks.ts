@@ -97,7 +97,7 @@ export function createHooks(options: HooksOptions): AgentHooks {
       return;
     }
     const secretVariables = configuration.secretVariables();
-    const file = configuration.find(cluster.key)?.file;
+    const file = configuration.find(cluster.key)?.file ?? cluster.file;
     await runHookCommand(
       {
         command: hook.command,
@@ -221,6 +221,8 @@ export function hookEnvironment(
     CLUSTER_BACKUP_SCHEDULE: event.schedule ?? '',
     CLUSTER_BACKUP_BACKUP_ID: event.backupId ?? '',
     CLUSTER_BACKUP_ERROR_CODE: event.error?.code ?? '',
+    CLUSTER_BACKUP_VERDICT: event.verdict?.state ?? '',
+    CLUSTER_BACKUP_VERDICT_BACKUP_ID: event.verdict?.backupId ?? '',
     CLUSTER_BACKUP_MESSAGE: messageText(event.text),
   };
 }

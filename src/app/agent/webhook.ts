@@ -13,7 +13,7 @@ import type { Environment, HttpSettings } from '../../systems/shared/http/settin
 
 /** Returns the body of a webhook request. It is a documented interface (docs/server.md). */
 export function webhookBody(event: AgentEvent): string {
-  const { kind, cluster, at, text, schedule, backupId, error } = event;
+  const { kind, cluster, at, text, schedule, backupId, error, verdict } = event;
   return JSON.stringify({
     event: kind,
     cluster,
@@ -25,6 +25,16 @@ export function webhookBody(event: AgentEvent): string {
         code: error.code,
         message: messageText(error.message),
         next: messageText(error.next),
+      },
+    }),
+    ...(verdict !== undefined && {
+      verdict: {
+        ...verdict,
+        reasons: verdict.reasons.map((reason) => ({
+          code: reason.code,
+          text: messageText(reason.text),
+          next: messageText(reason.next),
+        })),
       },
     }),
     version: VERSION,

@@ -12,6 +12,13 @@ const CLUSTER_LABEL = '{{ $labels.cluster }}';
 
 const ALERTS: readonly Alert[] = [
   {
+    name: 'BackupVerdict',
+    expr: 'cluster_backup_verdict{state!="restorable"} == 1',
+    // A new cluster needs time for its first backup.
+    for: '15m',
+    summary: `The verdict of ${CLUSTER_LABEL} is {{ $labels.state }}. For the reason, run "cluster-backup doctor".`,
+  },
+  {
     name: 'BackupOverdue',
     expr: 'cluster_backup_overdue == 1',
     for: '5m',

@@ -1,4 +1,5 @@
 import type { AgentClusterState } from '../../core/agent/ports';
+import { VERDICT_TITLES } from '../../core/backups/verdictReport';
 import { locationText } from '../../core/copies/copyAddress';
 import { VERSION } from '../../core/version';
 import { SEVERITY, worstState, type ReportedState } from './readiness';
@@ -17,8 +18,13 @@ const seconds = (milliseconds: number | undefined) =>
 
 const GAUGES: readonly Metric[] = [
   {
+    name: 'verdict_backup_timestamp_seconds',
+    help: 'Time of the state in the backup that the verdict rests on.',
+    value: ({ verdict: { takenAt } }) => (takenAt === undefined ? undefined : Date.parse(takenAt) / 1000),
+  },
+  {
     name: 'last_success_timestamp_seconds',
-    help: 'Start time of the newest good backup, including backups made by hand.',
+    help: 'Start time of the newest complete, restorable backup, including backups made by hand.',
     value: ({ lastSuccess }) => seconds(lastSuccess),
   },
   {
@@ -132,8 +138,23 @@ export async function renderMetrics(state: ReportedState): Promise<{ type: strin
     'Backup status of the cluster: 1 for the current state, 0 for the others.',
     ['cluster', 'state'],
   );
+  const verdictGauge = gauge(
+    'verdict',
+    'Whether the cluster could be restored: 1 for the current verdict, 0 for the others.',
+    ['cluster', 'state'],
+  );
+  const verdictBackup = gauge(
+    'verdict_backup_info',
+    'The ID of the backup that the verdict rests on. The value is 1.',
+    ['cluster', 'backup'],
+  );
   for (const cluster of state.clusters) {
     const labels = { cluster: cluster.name };
+    const { state: verdict, backupId } = cluster.verdict;
+    for (const one of Object.keys(VERDICT_TITLES)) {
+      verdictGauge.set({ ...labels, state: one }, Number(verdict === one));
+    }
+    if (backupId !== undefined) verdictBackup.set({ ...labels, backup: backupId }, 1);
     runs.inc({ ...labels, result: 'done' }, cluster.runs.done);
     runs.inc({ ...labels, result: 'incomplete' }, cluster.runs.incomplete);
     runs.inc({ ...labels, result: 'failed' }, cluster.runs.failed);
@@ -191,7 +212,7 @@ export async function renderMetrics(state: ReportedState): Promise<{ type: strin
     'agent_problem',
     '1 if a problem prevents the agent from working, or from restarting.',
     [],
-  ).set(Number(state.error !== undefined || state.programGone !== undefined));
+  ).set(Number((state.error ?? state.programGone ?? state.noClusters) !== undefined));
   gauge(
     'agent_last_turn_timestamp_seconds',
     'Time when the agent last looked for due work.',

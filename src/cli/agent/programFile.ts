@@ -9,6 +9,8 @@ import type {
   AgentState,
 } from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
+import { withVerdict } from '../../core/agent/verdictTracker';
+import type { VerdictReport } from '../../core/backups/verdictReport';
 
 /**
  * How often to check that the program file exists. It must be missing twice in a row, because an update takes a moment.
@@ -30,7 +32,7 @@ export class ProgramFileWatcher {
   constructor(
     private readonly program: string,
     private readonly deps: Pick<AgentDependencies, 'hooks' | 'log' | 'clock'>,
-    private readonly clusters: () => Promise<AgentCluster[]>,
+    private readonly clusters: () => Promise<(AgentCluster & { verdict?: VerdictReport | undefined })[]>,
     intervalMs = CHECK_INTERVAL_MS,
   ) {
     this.timer = setInterval(() => this.check(), intervalMs);
@@ -74,7 +76,8 @@ export class ProgramFileWatcher {
     );
     const at = clock.now().toISOString();
     for (const cluster of targets.values()) {
-      void hooks.notice(cluster, { ...event, cluster: cluster.name, at });
+      const notice = { ...event, cluster: cluster.name, at };
+      void hooks.notice(cluster, cluster.verdict ? withVerdict(notice, cluster.verdict) : notice);
     }
   }
 }

@@ -1,5 +1,6 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { createAgent } from '../../core/agent/agent';
+import { scheduleBackupsOf } from '../../core/agent/nextBackup';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
 import { formatIntervalText } from '../../core/retention/interval';
@@ -39,7 +40,11 @@ export async function runAgent(
   const { log, clock } = deps;
   const script = await programFile();
   const agent = createAgent(deps);
-  const programWatcher = new ProgramFileWatcher(script, deps, () => deps.work.clusters());
+  const programWatcher = new ProgramFileWatcher(script, deps, async () => {
+    const { clusters } = agent.state();
+    const verdicts = new Map(clusters.map(({ key, verdict }) => [key, verdict]));
+    return (await deps.work.clusters()).map((one) => ({ ...one, verdict: verdicts.get(one.key) }));
+  });
   const readiness = new ReadinessMonitor(
     () =>
       listen
@@ -106,7 +111,7 @@ async function logSchedules({ work, log, clock }: AgentDependencies, file: strin
   }
 
   async function nextRunText(cluster: AgentCluster): Promise<string> {
-    const backups = await work.backups(cluster);
+    const backups = scheduleBackupsOf(cluster, await work.backups(cluster));
     const due = backupDueOf(cluster.policy, cluster.key, backups, clock.now());
     const countText = counted(backups.length, 'backup');
     if (due === undefined) return countText;

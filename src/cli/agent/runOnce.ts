@@ -12,6 +12,7 @@ const NON_FAILURE_EVENTS: ReadonlySet<AgentEvent['kind']> = new Set([
   'done',
   'missed',
   'incomplete',
+  'verdictWorse',
   'recovered',
 ]);
 
@@ -19,9 +20,13 @@ const NON_FAILURE_EVENTS: ReadonlySet<AgentEvent['kind']> = new Set([
  * Does the work that is due and returns, for external schedulers such as cron. If the worst result is an incomplete
  * backup, the command exits with `EXIT.incomplete`.
  *
- * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup; `core.cancelled`
+ * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup, or if backups have
+ *   vanished; `agent.noClusters`; `core.cancelled`
  */
 export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
+  const { file, clusters, problems: invalid } = await cli.configuration();
+  if (clusters.length === 0 && invalid.length === 0)
+    throw agentErrors.noClusters({ message: `${file} has no cluster, so no backups are made.` });
   const deps = prepared.deps('once');
   const { hooks, log } = deps;
   const events: AgentEvent[] = [];
@@ -40,6 +45,8 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
   await prepared.warnOfMissingSecrets();
   await agent.runOnce(signal);
   throwIfCancelled(signal);
+  const { noClusters } = agent.state();
+  if (noClusters !== undefined) log.warn(noClusters.message);
   const failed = events.filter(({ kind }) => !NON_FAILURE_EVENTS.has(kind)).map(({ text }) => text);
   const problems = [...failed, ...skippedWorkMessages(agent.state())];
   if (problems.length > 0) {

@@ -7,6 +7,7 @@ import type { Clock, Log } from '../../core/ports';
 import { listenAddressText, isHostAllowed } from './listenAddress';
 import type { ListenAddress } from './listenAddress';
 import type { AgentState } from '../../core/agent/ports';
+import type { VerdictReport } from '../../core/backups/verdictReport';
 import { locationText } from '../../core/copies/copyAddress';
 
 export interface ServerOptions {
@@ -163,6 +164,8 @@ export interface Health {
     status: 'ok' | 'degraded' | 'stalled' | 'notConfigured';
     /** The backup status of each cluster. It does not affect the agent's health, because a restart would not help. */
     clusters: Record<string, string>;
+    /** By cluster. The texts of the reasons are left out, because they may contain paths and addresses. */
+    verdicts: Record<string, Omit<VerdictReport, 'reasons'> & { reasons: { code: string }[] }>;
     problems?: HealthProblem[];
     /** What `doctor` reports, by cluster. It does not change the status. */
     readiness?: Record<string, Readiness>;
@@ -189,14 +192,20 @@ export function agentHealth(state: ReportedState, now: Date): Health {
     body: {
       status,
       clusters: states,
+      verdicts: Object.fromEntries(
+        clusters.map(({ name, verdict }) => [
+          name,
+          { ...verdict, reasons: verdict.reasons.map(({ code }) => ({ code })) },
+        ]),
+      ),
       ...(problems.length > 0 && { problems }),
       ...(readiness && { readiness }),
     },
   };
 }
 
-function healthProblems({ clusters, error, programGone }: AgentState): HealthProblem[] {
-  const agentProblems = [error, programGone].flatMap((problem) =>
+function healthProblems({ clusters, error, programGone, noClusters }: AgentState): HealthProblem[] {
+  const agentProblems = [error, programGone, noClusters].flatMap((problem) =>
     problem ? [{ code: problem.code }] : [],
   );
   const clusterProblems = clusters.flatMap(({ name, problem, copies = [] }) => [

@@ -284,7 +284,7 @@ async function checkRehearsals(
   const message = `The last restore rehearsal succeeded ${when}${took}.`;
   const isOverdue =
     policy?.drill !== undefined &&
-    rehearsalState(policy.drill, backups.map(toPolicyBackup), now)?.isOverdue === true;
+    rehearsalState(policy, backups.map(toPolicyBackup), now)?.isOverdue === true;
   return [
     isOverdue ? { ...check, state: 'warning', message, next } : { ...check, state: 'ok', message },
   ];

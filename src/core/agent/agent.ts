@@ -7,6 +7,7 @@ import { VerificationQueue } from './verificationQueue';
 import { ClusterRunner } from './clusterRunner';
 import type { StopSignals } from './clusterRunner';
 import { CopyQueues } from './copyQueues';
+import { EmptyConfiguration } from './emptyConfiguration';
 import type { Failure } from './clusterNotifier';
 import { RunSlots } from './runSlots';
 import type { Agent, AgentCluster, AgentEvent, AgentDependencies, AgentState } from './ports';
@@ -46,6 +47,7 @@ class AgentLoop implements Agent {
   private readonly verifications: VerificationQueue;
   private readonly copies: CopyQueues;
   private readonly rehearsals: BackgroundQueue;
+  private readonly emptyConfiguration: EmptyConfiguration;
   private isOnce = false;
   private readonly runs = new Map<string, ClusterRunner>();
   /** Running work that is awaited before the agent exits. */
@@ -72,6 +74,7 @@ class AgentLoop implements Agent {
     this.stopTimeoutMs = stopTimeoutMs;
     this.stallTimeoutMs = stallTimeoutMs;
     this.verifications = new VerificationQueue(deps);
+    this.emptyConfiguration = new EmptyConfiguration(deps.log);
     this.copies = new CopyQueues(deps, stallTimeoutMs);
     this.rehearsals = new BackgroundQueue(
       deps,
@@ -145,7 +148,7 @@ class AgentLoop implements Agent {
         ...run.state(current?.key === run.cluster.key ? { since: current.since } : undefined),
         ...this.copies.stateOf(run),
       })),
-      ...defined({ error: this.error }),
+      ...defined({ error: this.error, noClusters: this.emptyConfiguration.problem }),
     };
   }
 
@@ -167,7 +170,7 @@ class AgentLoop implements Agent {
     const checkAll = this.shouldCheckAll;
     this.shouldCheckAll = false;
     this.shouldSkipSleep = false;
-    if (checkAll) await this.readClusters();
+    if (checkAll) await this.readClusters(stops.soft);
     this.lastTurn = this.now();
     for (const run of this.runs.values()) {
       if (run.isBusy) run.watch();
@@ -180,7 +183,7 @@ class AgentLoop implements Agent {
   }
 
   /** Reloads the configuration. If it can't be read, the previous clusters stay in use. */
-  private async readClusters(): Promise<void> {
+  private async readClusters(signal: AbortSignal): Promise<void> {
     let clusters: AgentCluster[];
     try {
       clusters = await this.deps.work.clusters();
@@ -204,15 +207,18 @@ class AgentLoop implements Agent {
     for (const cluster of clusters) {
       const known = this.runs.get(cluster.key);
       if (known !== undefined) known.cluster = cluster;
-      else this.runs.set(cluster.key, this.createRunner(cluster));
+      else this.runs.set(cluster.key, this.createRunner(cluster, signal));
     }
     this.copies.update([...this.runs.values()].map((run) => run.cluster));
+    const configured = clusters.flatMap(({ key }) => this.runs.get(key) ?? []);
+    this.emptyConfiguration.update(configured, this.now());
   }
 
-  private createRunner(cluster: AgentCluster): ClusterRunner {
+  private createRunner(cluster: AgentCluster, signal: AbortSignal): ClusterRunner {
     return new ClusterRunner(cluster, this.deps, {
       slots: this.slots,
       notify: (to, event) => this.notify(to, event),
+      track: (work) => this.track(work(signal)),
       isOnce: this.isOnce,
       stallTimeoutMs: this.stallTimeoutMs,
     });
@@ -256,7 +262,7 @@ class AgentLoop implements Agent {
     const runs = [...this.runs.values()];
     const idle = runs.filter(({ isBusy }) => !isBusy);
     return Math.min(
-      now + (this.error === undefined ? DAY : MINUTE),
+      this.error === undefined ? Math.min(now + DAY, this.emptyConfiguration.dueAt) : now + MINUTE,
       ...idle.map((run) => run.wakeAt),
       ...runs.filter(({ isBusy }) => isBusy).map((run) => run.watchAt()),
       ...this.queues.map((queue) => queue.wakeAt(idle)),
@@ -267,10 +273,7 @@ class AgentLoop implements Agent {
   private async drain(hard: AbortController): Promise<void> {
     const { clock, log } = this.deps;
     const ended = new AbortController();
-    const rest = Promise.allSettled([...this.active]).then(() =>
-      Promise.allSettled([...this.notices]),
-    );
-    const whenEnded = rest.then(() => ended.abort());
+    const whenEnded = this.allWorkEnded().then(() => ended.abort());
     const until = this.now() + this.stopTimeoutMs;
     // The sleep may end early. The number of sleeps is limited, because the clock may be set back.
     for (let times = 0; times < 100 && !ended.signal.aborted && this.now() < until; times += 1) {
@@ -279,6 +282,12 @@ class AgentLoop implements Agent {
     hard.abort();
     if (!ended.signal.aborted)
       log.warn('Some running work did not stop in time. The agent stops without waiting for it.');
+  }
+
+  /** Work that ends may start a listing for its notification. */
+  private async allWorkEnded(): Promise<void> {
+    while (this.active.size > 0) await Promise.allSettled([...this.active]);
+    await Promise.allSettled([...this.notices]);
   }
 
   private now(): number {

@@ -94,6 +94,7 @@ export class BackgroundQueue {
       state.error = undefined;
       // Pause after a success too, so that a job that still looks due does not run in a loop.
       state.pause.begin(this.now(), firstRetryDelay(Infinity));
+      run.verdict.markOutdated();
       if (isDone) job.done(run);
     } catch (thrown) {
       if (signal.aborted) return;
@@ -102,6 +103,7 @@ export class BackgroundQueue {
       state.failures += 1;
       state.error = error;
       state.pause.begin(this.now(), retryDelay(state.failures, Infinity, random()));
+      run.verdict.markOutdated();
       job.failed(run, error);
     }
     // Make the runner list its backups again.

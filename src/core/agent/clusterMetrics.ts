@@ -1,4 +1,6 @@
 import { defined } from '../util/defined';
+import { newerFirst } from '../backups/backup';
+import { isProtection } from '../backups/restorable';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { policyStatusOf } from '../policy/policyStatus';
 import type { PolicyStatus } from '../policy/policyStatus';
@@ -27,7 +29,7 @@ export function backupMetricsOf(
   run: { failure?: Failure; problem?: Failure; running: boolean },
 ): BackupMetrics {
   const standing = withProblem(policyStatusOf(policy, key, backups, now, run), run.problem, unread);
-  const newest = newestBackupOf(backups);
+  const [newest] = backups.filter((one) => isProtection(one) && !one.missing).sort(newerFirst);
   const { verify } = policy;
   let [bytes, damaged, checksOverdue, oldestCheck] = [0, 0, 0, Infinity];
   for (const backup of backups) {
@@ -61,12 +63,4 @@ function withProblem(
   const code = unread ? 'noBackup' : 'failed';
   const line = { severity: 'bad', code, text, next } as const;
   return { ...standing, state: 'bad', lines: [line, ...standing.lines] };
-}
-
-function newestBackupOf(backups: readonly PolicyBackup[]): PolicyBackup | undefined {
-  const present = backups.filter(({ missing, failed }) => !missing && failed !== true);
-  return present.reduce<PolicyBackup | undefined>(
-    (newest, backup) => (newest && newest.created >= backup.created ? newest : backup),
-    undefined,
-  );
 }

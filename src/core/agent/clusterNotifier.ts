@@ -1,4 +1,7 @@
 import { defined } from '../util/defined';
+import type { BackupList } from '../backups/backupList';
+import { isMissingFromFolder } from '../backups/verdict';
+import type { Verdict, VerdictReason } from '../backups/verdict';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
@@ -10,9 +13,11 @@ export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 /** An event without its cluster and time. */
 export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
 
+const VERDICT_RANKS = { restorable: 0, atRisk: 1, unknown: 2, notRestorable: 3 };
+
 /**
  * Sends the notifications of one cluster, each only once: for the first failure and for the last retry, for a missed
- * backup until a backup succeeds, for each damaged backup, and when a problem is solved.
+ * backup until a backup succeeds, for each damaged or vanished backup, for a worse verdict, and when a problem is solved.
  */
 export class ClusterNotifier {
   private failures = 0;
@@ -23,6 +28,10 @@ export class ClusterNotifier {
   private isRehearsalReported = false;
   /** The missing objects of the last incomplete backup that was reported. */
   private reportedIncomplete = '';
+  private isVerdictReported = false;
+  /** The verdict that the recipients can assume. The first one is no change, so it is not reported. */
+  private knownVerdict: Verdict['state'] | undefined;
+  private reportedLost = new Set<string>();
   private readonly reportedDamaged = new Set<string>();
   private readonly reportedUnverified = new Set<string>();
   /** Addresses of locations that backups could not be copied to. */
@@ -88,7 +97,51 @@ export class ClusterNotifier {
     }
     if (this.reportedUnverified.size === 0) return;
     const existingIds = new Set(backups.map(({ id }) => id));
-    for (const id of [...this.reportedUnverified]) if (!existingIds.has(id)) this.verified(id);
+    for (const id of this.reportedUnverified) {
+      if (!existingIds.has(id)) this.reportedUnverified.delete(id);
+    }
+    if (this.reportedUnverified.size > 0) return;
+    this.recovered(`The backups of "${this.name}" that could not be verified no longer exist.`);
+  }
+
+  /** Reports backups that were deleted from the backup folder by something else, or whose file was. */
+  lossesListed({ backups, vanished }: BackupList<PolicyBackup>): void {
+    const lost = [...vanished, ...backups.filter(isMissingFromFolder)].map(({ id }) => id);
+    const before = this.reportedLost;
+    this.reportedLost = new Set(lost);
+    const backupId = lost.find((id) => !before.has(id));
+    if (backupId !== undefined) {
+      this.notify({ kind: 'vanished', text: `Backups of "${this.name}" have vanished.`, backupId });
+    } else if (lost.length === 0 && before.size > 0) {
+      this.recovered(
+        `The vanished backups of "${this.name}" are back, or their loss was acknowledged.`,
+      );
+    }
+  }
+
+  /** Called with the verdict that a notification carried. */
+  verdictSent(state: Verdict['state']): void {
+    this.knownVerdict = state;
+  }
+
+  /** Reports a verdict that got worse, unless other notifications have reported its reasons. */
+  verdictFound({ state, reasons }: Verdict): void {
+    const known = this.knownVerdict ?? state;
+    this.knownVerdict = state;
+    if (state === 'restorable' && this.isVerdictReported) {
+      this.isVerdictReported = false;
+      if (known !== state) this.recovered(`"${this.name}" is restorable again.`);
+    }
+    if (VERDICT_RANKS[state] <= VERDICT_RANKS[known]) return;
+    if (state !== 'notRestorable' && reasons.every((reason) => this.hasReported(reason))) return;
+    this.isVerdictReported = true;
+    this.notify({ kind: 'verdictWorse', text: `The verdict of "${this.name}" got worse.` });
+  }
+
+  private hasReported({ code }: VerdictReason): boolean {
+    if (code === 'overdue') return this.failures > 0 || this.isMissedReported;
+    if (code === 'notCopied') return this.reportedLocations.size > 0;
+    return code === 'unreadable' && this.isBlockedReported;
   }
 
   /** Reports a problem that blocks the agent, once for as long as it lasts. */
@@ -103,6 +156,10 @@ export class ClusterNotifier {
     if (!this.isBlockedReported) return;
     this.isBlockedReported = false;
     this.recovered(`The agent's problem with "${this.name}" is solved.`);
+  }
+
+  configuredAgain(): void {
+    this.recovered(`The configuration has a cluster with a policy again: "${this.name}".`);
   }
 
   /** Reports an incomplete backup, unless the previous one was missing the same objects. */
@@ -144,7 +201,7 @@ export class ClusterNotifier {
     this.notify({ kind: 'checkFailed', text, backupId: id, error });
   }
 
-  /** Called when a backup was verified, with any result, or no longer exists. */
+  /** Called when a backup was verified, with any result. */
   verified(id: string): void {
     if (!this.reportedUnverified.delete(id) || this.reportedUnverified.size > 0) return;
     this.recovered(`Backups of "${this.name}" can be verified again.`);
@@ -195,6 +252,7 @@ export class ClusterNotifier {
       this.isBlockedReported ? 'the agent has a problem' : '',
       this.failures > 0 || this.isMissedReported ? 'a backup is missing' : '',
       this.reportedDamaged.size > 0 ? `${this.reportedDamaged.size} damaged` : '',
+      this.reportedLost.size > 0 ? `${this.reportedLost.size} vanished` : '',
       this.reportedUnverified.size > 0 ? `${this.reportedUnverified.size} not verified` : '',
       this.reportedLocations.size > 0 ? 'copies are missing' : '',
       this.isRehearsalReported ? 'a restore rehearsal failed' : '',

@@ -3,7 +3,7 @@ import type { Failure, ClusterNotifier } from './clusterNotifier';
 import type { AgentCluster } from './ports';
 
 /** An unreadable entry is reported only after this time, because someone may still be editing it. */
-const EDIT_GRACE_MS = 30_000;
+export const EDIT_GRACE_MS = 30_000;
 
 /** Tracks what blocks the agent for a cluster: its entry can't be read, or its backups can't be listed. */
 export class ClusterProblem {
@@ -107,9 +107,14 @@ export const agentErrors = errorTable('agent', {
     category: 'failed',
     next: 'Check that the cluster and the backup folder respond. The agent will try again.',
   },
+  /** The configuration has no cluster with a policy, for example because its file is empty. No backups are made. */
+  noClusters: {
+    category: 'failed',
+    next: 'Restore the configuration file, or add a cluster with a "policy". If no backups are wanted, stop the agent.',
+  },
   /**
    * Work that was due for `agent --once` is not done: it failed, the cluster's entry can't be read, a secret is
-   * missing, or another run had the cluster's lock. The message names each case.
+   * missing, another run had the cluster's lock, or backups have vanished. The message names each case.
    */
   runsFailed: { category: 'failed', next: 'The messages above show the reason and what to do.' },
 });

@@ -1,4 +1,5 @@
 import { defined } from '../util/defined';
+import type { BackupList } from '../backups/backupList';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
@@ -10,13 +11,14 @@ import type { VerifySchedule } from '../schedule/verificationDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
 import { backupMetricsOf } from './clusterMetrics';
-import { NextBackup } from './nextBackup';
+import { NextBackup, scheduleBackupsOf } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import type { ClusterNotice } from './clusterNotifier';
 import type { RunSlot, RunSlots } from './runSlots';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } from './ports';
 import { ClusterProblem } from './clusterProblem';
 import { StallGuard } from './stallGuard';
+import { VerdictTracker, withVerdict } from './verdictTracker';
 
 /** The minimum time between two turns, which prevents a busy loop. */
 const MIN_TURN_GAP_MS = 100;
@@ -31,6 +33,8 @@ export interface StopSignals {
 export interface RunnerDependencies {
   slots: RunSlots;
   notify: (cluster: AgentCluster, event: AgentEvent) => void;
+  /** Runs work in the background, until the agent stops. */
+  track: (work: (signal: AbortSignal) => Promise<void>) => void;
   /** Only one backup is attempted, even if another becomes due. */
   isOnce: boolean;
   /** How long a run may make no progress. */
@@ -47,7 +51,9 @@ export class ClusterRunner {
   private isBackingUp = false;
   /** The latest time for the next turn, in milliseconds since 1970. */
   wakeAt = -Infinity;
+  /** Those where the schedules make them: in the backup folder, or on the platform. */
   backups: readonly PolicyBackup[] = [];
+  readonly verdict: VerdictTracker;
   readonly notices: ClusterNotifier;
   private readonly next: NextBackup;
   private readonly prunes: PruneScheduler;
@@ -63,9 +69,8 @@ export class ClusterRunner {
     private readonly agent: RunnerDependencies,
   ) {
     this.next = new NextBackup(agent.isOnce);
-    this.notices = new ClusterNotifier(cluster.name, (notice) =>
-      agent.notify(this.cluster, this.eventOf(notice)),
-    );
+    this.verdict = new VerdictTracker(() => this.cluster, deps, agent.track);
+    this.notices = new ClusterNotifier(cluster.name, (notice) => this.notify(this.eventOf(notice)));
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
     this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
     this.verifyStallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
@@ -86,6 +91,9 @@ export class ClusterRunner {
       // Don't report a missed backup that is about to be made.
       if (due?.missedSince !== undefined && !this.isDueNow())
         this.notices.missed(due.schedule, due.missedSince);
+      // The next backup may improve the verdict, and another process that has the lock is making one.
+      if (!this.isDueNow() && this.record.state().locked === undefined)
+        this.verdict.whenCurrent(() => this.notices.verdictFound(this.verdict.current));
     } catch (error) {
       this.deps.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
     } finally {
@@ -109,7 +117,7 @@ export class ClusterRunner {
 
   /** The backup whose restore is due for a rehearsal. */
   get backupToRehearse(): PolicyBackup | undefined {
-    const state = rehearsalState(this.cluster.policy.drill, this.backups, this.deps.clock.now());
+    const state = rehearsalState(this.cluster.policy, this.backups, this.deps.clock.now());
     return this.canWork && state?.isDue === true ? state.newest : undefined;
   }
 
@@ -132,6 +140,7 @@ export class ClusterRunner {
     const checked = Date.parse(at);
     const before = this.backups.find((backup) => backup.id === id);
     this.backups = this.backups.map((b) => (b.id === id ? { ...b, check: result, checked } : b));
+    if (before?.check !== result) this.verdict.markOutdated();
     this.notices.backupsListed(this.backups);
     if (before?.check === result) return;
     // The new result may unblock pruning.
@@ -154,6 +163,7 @@ export class ClusterRunner {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
+      verdict: this.verdict.report,
       ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
         running,
         ...defined({ failure, problem }),
@@ -164,12 +174,16 @@ export class ClusterRunner {
   private async listBackups(): Promise<void> {
     const before = this.problem.listError;
     this.isListing = true;
+    let list: BackupList<PolicyBackup> | undefined;
     try {
-      this.backups = await this.deps.work.backups(this.cluster);
+      list = await this.deps.work.backups(this.cluster);
+      this.verdict.listed(list);
+      this.backups = scheduleBackupsOf(this.cluster, list);
       this.problem.listError = undefined;
     } catch (thrown) {
       // Keep the previous list. If a backup is due, its run reports the problem.
       const error = failureOf(thrown);
+      if (list === undefined) this.verdict.listingFailed(error);
       this.problem.listError = error;
       const { message, code } = error;
       if (message === before?.message) return;
@@ -181,9 +195,13 @@ export class ClusterRunner {
     if (before !== undefined) {
       this.deps.log.info(`${this.cluster.name}: its backups can be read again.`);
     }
+    this.notices.lossesListed(list);
     this.notices.backupsListed(this.backups);
     const { copies = [] } = this.cluster.policy;
-    this.notices.copiesListed(copies.map(({ to }) => ({ to, isMissing: this.lacksCopyAt(to) })));
+    // Without any backup, no location lacks one, but that does not show that copying works.
+    const isMissing = (to: string) =>
+      this.lacksCopyAt(to) || !this.backups.some((backup) => backup.copies?.includes(to));
+    this.notices.copiesListed(copies.map(({ to }) => ({ to, isMissing: isMissing(to) })));
     this.detectOtherBackup();
   }
 
@@ -225,6 +243,7 @@ export class ClusterRunner {
     });
     this.isBackingUp = false;
     this.record.backupEnded(this.now());
+    if (error === undefined) this.verdict.markOutdated();
     if (error !== undefined) this.recordFailure(due, error);
     else if (!soft.aborted || id !== undefined) {
       this.next.done(due);
@@ -233,7 +252,7 @@ export class ClusterRunner {
     if (error === undefined) await this.listBackups();
     const afterEvent = id === undefined ? after : this.recordBackup(due.schedule, id, after);
     if (afterEvent !== undefined) {
-      const notify = (event: AgentEvent) => this.agent.notify(cluster, event);
+      const notify = (event: AgentEvent) => this.notify(event);
       await slot.keepDuring(runHooksAfter(this.deps, cluster, eventOf(afterEvent), notify, hard));
     }
   }
@@ -315,6 +334,14 @@ export class ClusterRunner {
 
   private now(): number {
     return this.deps.clock.now().getTime();
+  }
+
+  private notify(event: AgentEvent): void {
+    this.verdict.whenCurrent(() => {
+      const { report } = this.verdict;
+      this.notices.verdictSent(report.state);
+      this.agent.notify(this.cluster, withVerdict(event, report));
+    });
   }
 
   private eventOf(notice: ClusterNotice): AgentEvent {

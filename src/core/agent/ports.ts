@@ -1,3 +1,5 @@
+import type { BackupList } from '../backups/backupList';
+import type { VerdictReport } from '../backups/verdictReport';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
@@ -13,6 +15,10 @@ export interface AgentCluster {
   key: string;
   name: string;
   policy: PolicyConfig;
+  /** The configuration file that has its entry. */
+  file?: string;
+  /** Unless they make backups in the backup folder. */
+  schedulesMake?: 'platformBackups' | 'exports';
   /** Why the cluster's entry can't be read now. The last readable entry stays in use. */
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** The entry was never read completely. The cluster is only listed and reported; nothing runs for it. */
@@ -32,8 +38,12 @@ export interface AgentWork {
    * @returns a function that stops watching
    */
   watch?(changed: () => void): () => void;
-  /** Lists the backups of a cluster in its backup folder or on the platform, in any order. */
-  backups(cluster: AgentCluster): Promise<PolicyBackup[]>;
+  /**
+   * Lists the backups of a cluster in its backup folder, and on the platform if its schedules make them there.
+   *
+   * @param forVerdict also lists whatever else the verdict depends on, such as locations, which may be slow
+   */
+  backups(cluster: AgentCluster, forVerdict?: { signal: AbortSignal }): Promise<BackupList<PolicyBackup>>;
   /**
    * Runs `scheduledBackup`. Returns undefined if another agent has already made the backup.
    *
@@ -104,6 +114,8 @@ export interface AgentEvent {
     | 'failed'
     | 'missed'
     | 'damaged'
+    | 'vanished'
+    | 'verdictWorse'
     | 'checkFailed'
     | 'copyFailed'
     | 'rehearsalFailed'
@@ -115,8 +127,10 @@ export interface AgentEvent {
   cluster: string;
   /** ISO 8601. */
   at: string;
-  /** One sentence for people. */
+  /** For people. */
   text: string;
+  /** Set in notifications. */
+  verdict?: VerdictReport;
   schedule?: string;
   backupId?: string;
   /** The requested objects that the backup lacks. */
@@ -170,7 +184,7 @@ export interface AgentClusterState {
   /** When this agent started its last scheduled backup, and, once that has ended, its duration in milliseconds. */
   lastAttempt?: number;
   lastDuration?: number;
-  /** When the last usable backup was started, by any process. */
+  /** When the newest complete, restorable backup was started, by any process. */
   lastSuccess?: number;
   /** Why the last run failed. Cleared by the next success. */
   lastError?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
@@ -181,6 +195,7 @@ export interface AgentClusterState {
   /** The runs since the agent started. An incomplete backup does not count as done. */
   runs: { done: number; incomplete: number; failed: number };
   failuresInARow: number;
+  verdict: VerdictReport;
   standing: PolicyStatus;
   /** The number of backups, and their total size. */
   backups: number;
@@ -207,6 +222,8 @@ export interface AgentState {
   clusters: AgentClusterState[];
   /** Why the configuration can't be read now. The last readable one stays in use. */
   error?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+  /** Set while no cluster has a policy. */
+  noClusters?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** Set if the agent's program was deleted, so that it could not be restarted. */
   programGone?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 }

@@ -1,12 +1,13 @@
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model';
-import { hostedPolicyBackup } from '../policy/hostedPolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
+import { isDatedBy } from '../retention/guards';
 import { asCopyAt, backupsOf, factsOfBackup, newerFirst } from './backup';
-import type { Backup, PlatformBackup } from './backup';
-import { newestRestorable } from './restorable';
+import type { Backup } from './backup';
+import { platformBackupsOf } from './platformBackups';
+import { hasAllData, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
 
 /** All backups of one cluster, computed from what is stored. */
@@ -86,6 +87,8 @@ export async function listClusterBackups(
   ]);
   const { files: inFolder = [], vanished = [], problems = [], waiting = [] } = folder ?? {};
   addProblems('manifest', problems);
+  const { error } = platform?.mainGroup ?? {};
+  if (error !== undefined) unknown.push({ what: 'platform', where: cluster, error });
   addProblems('import', waiting);
   const listWith = (copies: readonly BackupFile[]): BackupList => {
     const vanishedIds = new Set(vanished.map(({ id }) => id));
@@ -130,14 +133,13 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
   return { files, problems, waiting, vanished: await backupFolder.vanished(cluster, files) };
 }
 
-export function platformBackupsOf({ backups }: HostedListing): PlatformBackup[] {
-  return backups.map((onPlatform) => ({ ...hostedPolicyBackup(onPlatform), onPlatform }));
-}
-
 /** Whether a copy could change which backup is the newest restorable one. */
-function dependsOnCopies(list: BackupList, requirement: Requirement, now: Date): boolean {
+export function dependsOnCopies(list: BackupList<PolicyBackup>, requirement: Requirement, now: Date): boolean {
   const newest = newestRestorable(list.backups, requirement, now);
-  if (newest === undefined || list.vanished.length > 0) return true;
+  if (newest === undefined) return true;
+  // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.
+  const isFlawless = isDatedBy(newest, now.getTime()) && hasAllData(newest, requirement);
+  if (list.vanished.some(({ created }) => !isFlawless || created >= newest.created)) return true;
   const allCopied = list.backups.map((backup) => ({ ...backup, intactCopy: 'anywhere' }));
   return newestRestorable(allCopied, requirement, now)?.id !== newest.id;
 }

@@ -52,6 +52,8 @@ export interface JudgedCluster {
   policy?: PolicyConfig | undefined;
 }
 
+const MIN_RUN_MS = 60_000;
+
 /** Returns a cluster's verdict: a pure function of its backups, its policy and the time. */
 export function verdictOf<B extends PolicyBackup>(
   list: BackupList<B>,
@@ -63,14 +65,14 @@ export function verdictOf<B extends PolicyBackup>(
   const newest = list.backups.find(
     (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
   );
-  const vanished = vanishedReason(list, cluster);
+  const lost = [vanishedReason(list, cluster), missingReason(list, cluster)];
   if (backup === undefined) {
     const unverified = list.backups.find((one) => isProtection(one) && isUsable(one));
     const doubts = [
       ...list.unknown.map(unreadableReason),
       unverified && unverifiedReason(unverified),
     ];
-    const losses = [vanished, newest && lostFileReason(newest, backUp)];
+    const losses = [...lost, newest && damageReason(newest, backUp)];
     const reasons = applicableEntries([...doubts, ...losses]);
     if (doubts.some(Boolean)) return { state: 'unknown', reasons };
     if (reasons.length === 0) reasons.push(noBackupReason(list, backUp));
@@ -79,8 +81,8 @@ export function verdictOf<B extends PolicyBackup>(
   const newer = newest === backup || newest?.undated ? undefined : newest;
   const reasons = applicableEntries([
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
-    vanished,
-    newer && !hasIntactFile(newer) && lostFileReason(newer, backUp),
+    ...lost,
+    newer && !hasIntactFile(newer) && damageReason(newer, backUp),
     onlyCopyReason(backup, backUp),
     rehearsalReason(backup),
     incompleteReason(backup) ?? (newer && incompleteReason(newer)),
@@ -89,6 +91,11 @@ export function verdictOf<B extends PolicyBackup>(
     ...copyReasons(list, cluster, now),
   ]);
   return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
+}
+
+/** Whether the backup folder has a backup's manifest, but not its file. */
+export function isMissingFromFolder({ missing, copyOnly }: PolicyBackup): boolean {
+  return missing && copyOnly === undefined;
 }
 
 /** An unreadable location does not count while there is a backup, because locations are not always listed. Nor does a file that waits for its import. */
@@ -129,27 +136,36 @@ function vanishedReason(
     code: 'vanished',
     label: `${count} vanished`,
     text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${iso(newest.created)}.`,
-    next: `Find out who deleted the files, and put them back. To accept the loss, run "cluster-backup acknowledge ${name}".`,
+    next: lossAdvice(name),
   };
 }
 
-function lostFileReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
-  if (isUsable(backup)) return undefined;
-  return backup.missing
-    ? {
-        code: 'missing',
-        id: backup.id,
-        label: 'backup file missing',
-        text: `The file of ${nameOf(backup)} is missing.`,
-        next,
-      }
-    : {
-        code: 'damaged',
-        id: backup.id,
-        label: 'backup damaged',
-        text: `The file of ${nameOf(backup)} is damaged.`,
-        next,
-      };
+function missingReason(
+  { backups }: BackupList<PolicyBackup>,
+  { name }: JudgedCluster,
+): VerdictReason | undefined {
+  const [newest, ...older] = backups.filter(isMissingFromFolder);
+  if (newest === undefined) return undefined;
+  const others = older.length === 0 ? '' : ` So are those of ${counted(older.length, 'older backup')}.`;
+  return {
+    code: 'missing',
+    id: newest.id,
+    label: 'backup file missing',
+    text: `The file of ${nameOf(newest)} is missing.${others}`,
+    next: lossAdvice(name),
+  };
+}
+
+function lossAdvice(cluster: string): string {
+  return `Find out who deleted the files, and put them back. To accept the loss, run "cluster-backup acknowledge ${cluster}".`;
+}
+
+function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+  if (backup.check !== 'damaged' || backup.missing) return undefined;
+  const text = backup.hosted
+    ? `The platform reports that ${nameOf(backup)} can't be restored.`
+    : `The file of ${nameOf(backup)} is damaged.`;
+  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, next };
 }
 
 function unverifiedReason(backup: PolicyBackup): VerdictReason {
@@ -211,7 +227,9 @@ function ageReason(
     const text = `The age of backup ${backup.id} is not known${backup.undated ? '' : ', because its date is in the future'}.`;
     return { code: 'undated', label: 'age not known', text, next };
   }
-  const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], now);
+  // The next backup is listed only once it has finished, and a healthy one may take longer than the last.
+  const before = new Date(now.getTime() - Math.max(2 * (backup.took ?? 0), MIN_RUN_MS));
+  const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], before);
   if (due?.missedSince === undefined) return undefined;
   return {
     code: 'overdue',
@@ -226,7 +244,7 @@ function copyReasons(
   { name, policy }: JudgedCluster,
   now: Date,
 ): VerdictReason[] {
-  const inFolder = backups.filter(({ copyOnly }) => copyOnly === undefined);
+  const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
   return overdueCopies(policy?.copies, inFolder, now).map(({ text }) => ({
     code: 'notCopied',
     label: 'copy missing',

@@ -1,6 +1,8 @@
 import { defined } from '../util/defined';
+import { newerFirst } from '../backups/backup';
 import type { CopyTarget } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
+import { isDatedBy, isUsable } from '../retention/guards';
 import type { PolicyBackup } from './policyBackup';
 
 /** How long a copy may take before it is overdue. A large backup takes hours on a slow connection. */
@@ -18,11 +20,8 @@ export function locationsWithoutNewest(
   if (copies === undefined || copies.length === 0) return [];
   const time = now.getTime();
   const good = backups
-    .filter(
-      ({ created, undated, missing, check, failed, hosted }) =>
-        created <= time && !undated && !missing && check !== 'damaged' && !failed && !hosted,
-    )
-    .sort((a, b) => b.created - a.created);
+    .filter((one) => isDatedBy(one, time) && isUsable(one) && !one.hosted)
+    .sort(newerFirst);
   const [newest] = good;
   if (newest === undefined) return [];
   return copies.flatMap(({ to }) => {

@@ -8,6 +8,8 @@ export interface PolicyBackup {
   created: number;
   /** The time of the state is not known, so the backup never displaces another one. */
   undated?: true;
+  /** How long the backup took, in milliseconds, if that was more than a minute. */
+  took?: number;
   /** False for manual, imported and safety backups. */
   scheduled: boolean;
   /** Made before a restore. */
@@ -53,10 +55,12 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
   const { format, mode, scope, incomplete, encryption } = manifest;
   const takenAt = takenAtOf(manifest);
+  const took = Date.parse(manifest.finished) - Date.parse(created);
   return {
     id,
     created: Date.parse(takenAt ?? created),
     ...(takenAt === undefined && { undated: true }),
+    ...(took > 60_000 && { took }),
     scheduled: origin.kind === 'schedule',
     ...(origin.kind === 'safety' && { safety: true }),
     ...(isPartialScope(scope) && { part: true }),

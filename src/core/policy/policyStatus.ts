@@ -1,4 +1,6 @@
 import { defined } from '../util/defined';
+import { newerFirst } from '../backups/backup';
+import { newestRestorable } from '../backups/restorable';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
@@ -22,13 +24,13 @@ export interface PolicyStatusLine {
   id?: string;
 }
 
-/** The status of a cluster's backups, for the tree, the status bar, metrics and notifications. */
+/** Whether a cluster's policy is being followed. Whether the cluster could be restored is its `Verdict`. */
 export interface PolicyStatus {
   /** `none`: there is no policy, so nothing can be missed. */
   state: 'good' | 'warning' | 'bad' | 'none';
   /** Worst first. */
   lines: PolicyStatusLine[];
-  /** When the newest complete, verified backup was made, in milliseconds since 1970. */
+  /** When the newest complete, restorable backup was made, in milliseconds since 1970. */
   newest?: number;
   /** When the next backup is scheduled. */
   next?: number;
@@ -60,12 +62,12 @@ export function policyStatusOf(
   if (policy === undefined) return { state: 'none', lines: [] };
   const past = backups
     .filter(({ created }) => created <= now.getTime())
-    .sort((a, b) => b.created - a.created);
+    .sort(newerFirst);
   const due = backupDueOf(policy, key, past, now);
-  const verified = past.find(isLastGood);
+  const verified = lastSuccessOf(policy, past, now);
   const lines = [
     ...runLines(due, past, verified, run),
-    ...fileLines(past),
+    ...fileLines(past, verified),
     ...incompleteLines(past),
     ...verificationLines(policy, past, now),
     ...copyLines(policy, past, now),
@@ -76,13 +78,19 @@ export function policyStatusOf(
   return {
     state: lines[0]?.severity ?? (hasSchedule ? 'good' : 'none'),
     lines,
-    ...defined({ newest: verified?.created, next: due?.next.getTime() }),
+    ...defined({ newest: verified?.undated ? undefined : verified?.created, next: due?.next.getTime() }),
   };
 }
 
-/** Whether a backup is verified, present and complete. */
-function isLastGood({ check, missing, incomplete }: PolicyBackup): boolean {
-  return check === 'ok' && !missing && incomplete === undefined;
+/** Returns the newest restorable backup, if it is complete. For a schedule of exports, an export is a success too. */
+function lastSuccessOf(
+  policy: PolicyConfig,
+  past: readonly PolicyBackup[],
+  now: Date,
+): PolicyBackup | undefined {
+  const results = past.map(({ isExport: _, ...backup }) => backup);
+  const backup = newestRestorable(results, { policy }, now);
+  return backup?.incomplete === undefined ? backup : undefined;
 }
 
 /** Only for the newest backup. Older ones were reported when they were made. */
@@ -127,7 +135,7 @@ function runLines(
     lines.push({
       severity: 'bad',
       code: 'noBackup',
-      text: 'There is no usable backup: all are unverified, damaged, missing or incomplete.',
+      text: 'There is no usable backup: all are unverified, damaged, missing, incomplete, or no backup of the whole cluster.',
       next: 'Verify the newest backup, or make a new one now.',
     });
   }
@@ -138,8 +146,8 @@ function runLines(
  * One line for each damaged or missing backup. It is bad if that is the newest. A backup that failed on the platform
  * was never usable, so a later good backup solves the problem.
  */
-function fileLines(past: readonly PolicyBackup[]): PolicyStatusLine[] {
-  const lastGood = past.find(isLastGood)?.created ?? -Infinity;
+function fileLines(past: readonly PolicyBackup[], verified: PolicyBackup | undefined): PolicyStatusLine[] {
+  const lastGood = verified?.created ?? -Infinity;
   return past.flatMap(({ id, check, missing, created, failed }, index): PolicyStatusLine[] => {
     if (check !== 'damaged' && !missing) return [];
     if (failed && created < lastGood) return [];
@@ -204,11 +212,12 @@ function copyLines(
 }
 
 function rehearsalLines(
-  { drill }: PolicyConfig,
+  policy: PolicyConfig,
   past: readonly PolicyBackup[],
   now: Date,
 ): PolicyStatusLine[] {
-  const state = rehearsalState(drill, past, now);
+  const { drill } = policy;
+  const state = rehearsalState(policy, past, now);
   if (state === undefined || drill === undefined) return [];
   const { last, isOverdue } = state;
   if (last?.rehearsed?.isGood === false) {

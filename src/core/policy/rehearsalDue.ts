@@ -1,3 +1,5 @@
+import { newerFirst } from '../backups/backup';
+import { newestRestorable } from '../backups/restorable';
 import type { PolicyConfig } from '../config/policy';
 import { addInterval, parseInterval } from '../retention/interval';
 import type { PolicyBackup } from './policyBackup';
@@ -7,7 +9,7 @@ const DUE_FRACTION = 3 / 4;
 
 /** The state of a cluster's restore rehearsals. */
 export interface RehearsalState {
-  /** The newest usable backup, which is the one to rehearse. */
+  /** The newest restorable backup, which is the one to rehearse. */
   newest: PolicyBackup;
   isDue: boolean;
   isOverdue: boolean;
@@ -17,23 +19,16 @@ export interface RehearsalState {
 
 /** @returns undefined if no rehearsals are configured, or there is no backup to rehearse */
 export function rehearsalState(
-  rehearsal: PolicyConfig['drill'],
+  policy: PolicyConfig,
   backups: readonly PolicyBackup[],
   now: Date,
 ): RehearsalState | undefined {
-  const every = rehearsal && parseInterval(rehearsal.every, 'backupFolder');
+  const every = policy.drill && parseInterval(policy.drill.every, 'backupFolder');
   if (every === undefined) return undefined;
   const time = now.getTime();
-  const past = backups
-    .filter(({ created }) => created <= time)
-    .sort((a, b) => b.created - a.created);
-  const good = past.filter(
-    ({ missing, check, failed, incomplete }) =>
-      !missing && check !== 'damaged' && !failed && incomplete === undefined,
-  );
-  // A safety backup may be of a cluster that was still empty.
-  const newest = good.find(({ safety }) => safety !== true) ?? good[0];
-  if (newest === undefined) return undefined;
+  const past = backups.filter(({ created }) => created <= time).sort(newerFirst);
+  const newest = newestRestorable(past, { policy }, now);
+  if (newest === undefined || newest.incomplete !== undefined) return undefined;
   const at = ({ rehearsed }: PolicyBackup) => rehearsed?.at ?? -Infinity;
   const last = past
     .filter((one) => at(one) <= time)

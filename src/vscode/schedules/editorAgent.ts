@@ -118,7 +118,7 @@ function createAgentOperations(services: AgentServices): AgentOperations {
     copyBackups: (p, c) =>
       runAsActivity(c, (activityId, o) => client.call('copyBackups', { ...p, activityId }, o)),
     cleanUpBackupFolder: (p, { signal }) => client.call('cleanUpBackupFolder', p, { signal }),
-    policyBackups: (p, { signal }) => client.call('policyBackups', p, { signal }),
+    verdictBackups: (p, { signal }) => client.call('verdictBackups', p, { signal }),
     resume: (p, { signal }) => client.call('resume', p, { signal }),
   };
 }

@@ -7,6 +7,7 @@ import type { AgentCluster, AgentWork } from '../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../src/core/errors';
 import { prune } from '../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduledRuns';
+import { listOf } from '../../support/backupList';
 import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import type { RunContext } from '../../../src/core/ports';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
@@ -136,7 +137,7 @@ class AgentGroup {
       clusters: () => counted(() => Promise.resolve([cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => counted(async () => (await backupFolder.list(CLUSTER)).map(toPolicyBackup)),
+      backups: () => counted(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
       backUp: (_, { schedule, since, before }, signal) =>
         counted(async () => {
           try {

@@ -1,3 +1,4 @@
+import { SAFETY_LABEL } from '../../../core/backups/platformBackups';
 import { toErrorInfo } from '../../../core/errors';
 import type { HostedBackup, HostedRef } from '../../../core/model';
 import type { PlanLine, RemovePlan } from '../../../core/plan';
@@ -128,7 +129,7 @@ export async function planDcosRestore(
       info('dcos.noHistory', 'Backups do not contain the earlier versions of apps'),
       SCOPE_LINE,
     ),
-    safety: { mode: 'service', label: 'before-restore' },
+    safety: { mode: 'service', label: SAFETY_LABEL },
   };
 }
 

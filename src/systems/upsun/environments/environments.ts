@@ -26,7 +26,7 @@ export function selectEnvironments(
 }
 
 /** Returns the environment that is backed up by default: the main one, else production, else the first. */
-function defaultEnvironment(shown: readonly Environment[]): Environment | undefined {
+export function defaultEnvironment(shown: readonly Environment[]): Environment | undefined {
   return (
     shown.find(({ is_main: isMain }) => isMain === true) ??
     shown.find(({ type }) => type === 'production') ??

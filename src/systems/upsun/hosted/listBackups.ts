@@ -1,10 +1,10 @@
 import pLimit from 'p-limit';
-import { isCancellation, unlessCancelled } from '../../../core/errors';
+import { isCancellation, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { HostedBackup, HostedListing } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
 import { toHostedBackup, newestFirst, activityToHostedBackup } from './backupState';
 import type { UpsunConnections } from '../api/connections';
-import { selectEnvironments } from '../environments/environments';
+import { defaultEnvironment, selectEnvironments } from '../environments/environments';
 import type { Environment, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 
 const RUNNING_STATES = ['pending', 'scheduled', 'in_progress'];
@@ -99,7 +99,10 @@ export async function listUpsunBackups(
     )
     .map((activity): HostedBackup => activityToHostedBackup(activity))
     .filter(({ id }) => !listedIds.has(id));
+  const main = defaultEnvironment(environments);
+  const failure = main && listing.failures.get(main.id);
   return {
+    ...(main && { mainGroup: { id: main.id, ...(failure && { error: toErrorInfo(failure) }) } }),
     backups: newestFirst([...inProgress, ...rows]),
     warnings: [...warnings, ...(Array.isArray(running) ? [] : [running])],
   };

@@ -9,6 +9,7 @@ import {
   scheduledVerification,
 } from '../../../../src/core/operations/scheduledRuns';
 import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
+import { listOf } from '../../../support/backupList';
 import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
 import type { BackupFile } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
@@ -162,7 +163,7 @@ export class World {
       clusters: () => work(() => Promise.resolve([this.cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => work(async () => (await backupFolder.list(CLUSTER)).map(toPolicyBackup)),
+      backups: () => work(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
       backUp: (_, run, signal) =>
         work(async () => {
           const created = this.machine.now();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { ListingGuard } from '../../../../src/app/agent/listingGuard';
 import { createAgentWork } from '../../../../src/app/agent/agentWork';
 import type { AgentWorkOptions } from '../../../../src/app/agent/agentWork';
+import { listOf } from '../../../support/backupList';
 import { memoryLog } from './fixtures';
 
 const silent = { code: 'agent.vaultSilent' };
@@ -114,7 +115,7 @@ describe('a backup folder that does not respond', () => {
           ),
       },
       operations: {
-        policyBackups: () => Promise.resolve([]),
+        verdictBackups: () => Promise.resolve(listOf([])),
         scheduledBackup: begin('backup'),
         prune: begin('prune'),
         scheduledCheck: begin('check'),
@@ -141,7 +142,7 @@ describe('a backup folder that does not respond', () => {
     await assert.rejects(work.backUp(dead, run, never), silent);
     await assert.rejects(work.prune(dead, never), silent);
     await assert.rejects(work.check(dead, 'id', never), silent);
-    assert.deepEqual(await work.backups({ ...dead, key: '/alive' }), []);
+    assert.deepEqual(await work.backups({ ...dead, key: '/alive' }), listOf([]));
     const told = (await work.clusters()).map(({ key, unreachable: why }) => [key, why?.code]);
     assert.deepEqual(told, [
       ['/dead', silent.code],

@@ -2,20 +2,29 @@ import assert from 'node:assert/strict';
 import type { Cli } from '../../../../src/cli/cli';
 import { runOnce } from '../../../../src/cli/agent/runOnce';
 import { configErrors } from '../../../../src/core/config/configErrors';
+import type { ClusterConfig } from '../../../../src/core/config/parse';
 import { toErrorInfo } from '../../../../src/core/errors';
-import { MockAgentWorld, failure } from '../../core/agent/mockAgent';
+import { cluster } from '../mocks';
+import { MockAgentWorld, failure, madeAt } from '../../core/agent/mockAgent';
 import { memoryLog } from '../../app/agent/fixtures';
+import { listOf } from '../../../support/backupList';
 
 describe('agent --once', () => {
   let world: MockAgentWorld;
-  let cli: Pick<Cli, 'outcome' | 'context'>;
+  let cli: Pick<Cli, 'outcome' | 'context' | 'configuration'>;
+  let clusters: ClusterConfig[];
 
   beforeEach(() => {
     world = new MockAgentWorld('2026-11-22T09:30:00Z');
     world.add('one');
     world.add('two');
     const { signal } = new AbortController();
-    cli = { outcome: { exit: 0 }, context: { signal } as Cli['context'] };
+    clusters = [cluster()];
+    cli = {
+      outcome: { exit: 0 },
+      context: { signal } as Cli['context'],
+      configuration: () => Promise.resolve({ file: '/c.jsonc', clusters, problems: [], warnings: [], hint: '' }),
+    };
   });
 
   const run = async () => {
@@ -58,10 +67,21 @@ describe('agent --once', () => {
     assert.doesNotMatch(log, /All due tasks/);
   });
 
+  it('fails if the configuration has no cluster', async () => {
+    clusters = [];
+    assert.equal((await run()).error?.code, 'agent.noClusters');
+  });
+
+  it('fails for a vanished backup, and still backs up', async () => {
+    world.backups.set('one', [madeAt('2026-11-22T08:00:00Z', { missing: true })]);
+    assert.match((await run()).error?.message ?? '', /"one" have vanished.*acknowledge one/);
+    assert.equal(world.of('one').length, 2);
+  });
+
   it('exits with 4 if the worst result is an incomplete backup', async () => {
     const backups = world.work.backups.bind(world.work);
-    world.work.backups = async (cluster) =>
-      (await backups(cluster)).map((backup) => ({ ...backup, incomplete: ['volume:data'] }));
+    world.work.backups = async (one) =>
+      listOf((await backups(one)).backups.map((backup) => ({ ...backup, incomplete: ['volume:data'] })));
     const { error, log } = await run();
     assert.equal(error, undefined);
     assert.equal(cli.outcome.exit, 4);

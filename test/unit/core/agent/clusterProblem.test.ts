@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { listOf } from '../../../support/backupList';
 import { MockAgentWorld, HOURLY, failure, madeAt } from './mockAgent';
 
 const MINUTE = 60_000;
@@ -122,11 +123,11 @@ describe('the agent with a problem in a cluster', () => {
     const backups = world.work.backups.bind(world.work);
     let incomplete: string[] | undefined = ['volume:data'];
     world.work.backups = async (cluster) =>
-      (await backups(cluster)).map((backup) =>
+      listOf((await backups(cluster)).backups.map((backup) =>
         incomplete && backup.created > Date.parse('2026-11-22T09:59:00Z')
           ? { ...backup, incomplete }
           : backup,
-      );
+      ));
     await world.start();
     await world.clock.runTo('2026-11-22T12:30:00Z');
     assert.deepEqual(world.made(), [

@@ -11,6 +11,7 @@ import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { ClusterBackupError } from '../../../../src/core/errors';
 import type { ErrorCategory } from '../../../../src/core/errors';
 import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import { listOf } from '../../../support/backupList';
 import { MockClock } from '../../../support/mockClock';
 
 export const HOUR = 3_600_000;
@@ -176,7 +177,7 @@ export class MockAgentWorld {
   private createWork(): AgentWork {
     return {
       clusters: () => Promise.resolve([...this.clusters]),
-      backups: ({ name }) => Promise.resolve([...this.of(name)]),
+      backups: ({ name }) => Promise.resolve(listOf(this.of(name))),
       backUp: async ({ name }, { since, before, reportProgress }, signal) => {
         const created = this.clock.now().getTime();
         this.record(`backup ${name}`);

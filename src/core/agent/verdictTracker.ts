@@ -1,0 +1,103 @@
+import { dependsOnCopies } from '../backups/backupList';
+import type { BackupList } from '../backups/backupList';
+import { verdictOf } from '../backups/verdict';
+import type { Verdict } from '../backups/verdict';
+import { verdictReport, verdictText } from '../backups/verdictReport';
+import type { VerdictReport } from '../backups/verdictReport';
+import type { Failure } from './clusterNotifier';
+import { failureOf } from './runs';
+import type { PolicyBackup } from '../policy/policyBackup';
+import type { AgentCluster, AgentDependencies, AgentEvent } from './ports';
+
+type List = BackupList<PolicyBackup>;
+
+/** Adds a cluster's verdict to a notification, as data and in its text. */
+export function withVerdict(event: AgentEvent, verdict: VerdictReport): AgentEvent {
+  return { ...event, text: `${event.text} Verdict: ${verdictText(verdict)}`, verdict };
+}
+
+/**
+ * Keeps a cluster's verdict current. The list that the schedules use is usually enough. If it is not, the locations are
+ * listed in the background, so that they never delay a backup.
+ */
+export class VerdictTracker {
+  private list: List | undefined;
+  private listing: AbortController | undefined;
+  private isOutdated = false;
+  private waiting: (() => void)[] = [];
+
+  /** @param track makes the agent wait for work before it exits; the signal is aborted when the agent stops */
+  constructor(
+    private readonly cluster: () => AgentCluster,
+    private readonly deps: Pick<AgentDependencies, 'work' | 'clock'>,
+    private readonly track: (work: (signal: AbortSignal) => Promise<void>) => void,
+  ) {}
+
+  get current(): Verdict {
+    const { name, key, policy, schedulesMake, unreachable } = this.cluster();
+    const list = unreachable ? this.unreadable(unreachable) : this.list;
+    if (list === undefined) return { state: 'unknown', reasons: [] };
+    const judged = { name, key, policy: schedulesMake === 'exports' ? undefined : policy };
+    return verdictOf(list, judged, this.deps.clock.now());
+  }
+
+  get report(): VerdictReport {
+    return verdictReport(this.current, this.deps.clock.now());
+  }
+
+  /** @param list of the storage that the schedules use */
+  listed(list: List): void {
+    const { policy, schedulesMake } = this.cluster();
+    const hasCopies = (policy.copies ?? []).length > 0;
+    const needsMore =
+      schedulesMake === 'exports' ||
+      (hasCopies && dependsOnCopies(list, { policy }, this.deps.clock.now()));
+    if (!needsMore) this.settle(list);
+    else if (this.listing === undefined || this.isOutdated) this.listAll();
+  }
+
+  listingFailed(error: Failure): void {
+    this.settle(this.unreadable(error));
+  }
+
+  /** Called after work that may have changed the backups. */
+  markOutdated(): void {
+    this.isOutdated = true;
+  }
+
+  /** Calls back, in order, once the verdict reflects all work that has ended. Usually that is at once. */
+  whenCurrent(callback: () => void): void {
+    if (this.isOutdated || (this.list ?? this.listing) === undefined) this.listAll();
+    if (this.listing === undefined) callback();
+    else this.waiting.push(callback);
+  }
+
+  private listAll(): void {
+    this.listing?.abort();
+    const listing = new AbortController();
+    this.listing = listing;
+    this.isOutdated = false;
+    this.track(async (stopped) => {
+      const signal = AbortSignal.any([stopped, listing.signal]);
+      const list = await this.deps.work
+        .backups(this.cluster(), { signal })
+        .catch((error: unknown) => (stopped.aborted ? this.list : this.unreadable(failureOf(error))));
+      if (!listing.signal.aborted) this.settle(list);
+    });
+  }
+
+  private settle(list: List | undefined): void {
+    this.listing?.abort();
+    this.listing = undefined;
+    this.isOutdated = false;
+    this.list = list;
+    for (const callback of this.waiting.splice(0)) callback();
+  }
+
+  private unreadable(failure: Failure): List {
+    const { name, schedulesMake } = this.cluster();
+    const what = schedulesMake === 'platformBackups' ? 'platform' : 'backupFolder';
+    const error = { ...failure, category: 'failed' } as const;
+    return { backups: [], vanished: [], unknown: [{ what, where: name, error }] };
+  }
+}
