@@ -8,26 +8,28 @@ import { backupsOfCluster } from '../clusterBackups';
 import type { VerdictSources } from '../verdictSources';
 import type { Runtime } from './runtime';
 
+type ListParams = VerdictSources & { locations?: LocationsToList };
+
 export function createVerdictOperations({ onCluster }: Runtime) {
   const listOnPlatform = onCluster((deps, _, c) => listHosted(deps, c));
+
+  function clusterBackups(params: ListParams, context: RunContext): Promise<BackupList> {
+    const { cluster, platform, locations = 'ifNeeded' } = params;
+    const listPlatform =
+      platform &&
+      (() =>
+        'error' in platform
+          ? Promise.reject(fromErrorInfo(platform.error))
+          : listOnPlatform({ cluster: platform }, context));
+    return backupsOfCluster(cluster, locations, context, { listPlatform });
+  }
+
   return {
-    /**
-     * Lists a cluster's backups for `verdictOf`. What can't be read is named in the result.
-     *
-     * @param params from `verdictSourcesOf`
-     */
-    async verdictBackups(
-      params: VerdictSources & { locations?: LocationsToList },
-      context: RunContext,
-    ): Promise<BackupList<PolicyBackup>> {
-      const { cluster, platform, locations = 'ifNeeded' } = params;
-      const listPlatform =
-        platform &&
-        (() =>
-          'error' in platform
-            ? Promise.reject(fromErrorInfo(platform.error))
-            : listOnPlatform({ cluster: platform }, context));
-      return factsOf(await backupsOfCluster(cluster, locations, context, { listPlatform }));
-    },
+    /** Lists a cluster's backups, from the sources of `verdictSourcesOf`. What can't be read is named in the result. */
+    clusterBackups,
+
+    /** As `clusterBackups`, but only the facts that `verdictOf` needs, which are cheap to send to another process. */
+    verdictBackups: async (params: ListParams, context: RunContext): Promise<BackupList<PolicyBackup>> =>
+      factsOf(await clusterBackups(params, context)),
   };
 }

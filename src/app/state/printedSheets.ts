@@ -28,10 +28,10 @@ const keyOf = ({ backupFolder, name }: RecoverySheetCluster): string => `${backu
 const checksumOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, 32);
 const checksumsOf = (cluster: RecoverySheetCluster) => ({
-  sum: checksumOf(stableSheetText(cluster)),
+  sum: checksumOf(stableSheetText(cluster, cluster.printer?.steps)),
   environment: checksumOf(cluster.printer?.environment ?? ''),
   common: checksumOf(
-    stableSheetText({ ...cluster, steps: cluster.printer?.steps ?? cluster.steps }),
+    stableSheetText(cluster, cluster.printer?.commonSteps),
   ),
 });
 

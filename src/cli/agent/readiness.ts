@@ -11,7 +11,7 @@ export const SEVERITY = { ok: 0, warning: 1, bad: 2, unknown: 3 };
 export interface Readiness {
   state: keyof typeof SEVERITY;
   checked?: string;
-  checks: Omit<Check, 'of' | 'message' | 'next'>[];
+  checks: Omit<Check, 'of' | 'message' | 'next' | 'verdict'>[];
 }
 
 export type ReportedState = AgentState & { readiness?: Record<string, Readiness> };
@@ -69,7 +69,8 @@ export class ReadinessMonitor {
   private async checkClustersOfBackupFolder(backupFolder: string): Promise<void> {
     const clusters = this.clusters().filter((one) => one.backupFolder === backupFolder);
     for await (const [name, found] of this.check(backupFolder, clusters)) {
-      const checks = found.map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
+      // The agent reports its own verdict, which is more recent.
+      const checks = found.filter(({ what }) => what !== 'verdict').map(({ what, state, backup, at, seconds, freeBytes, runner }) => ({
         what,
         state,
         backup,

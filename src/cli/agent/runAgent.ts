@@ -1,6 +1,6 @@
 import { unwatchFile, watchFile } from 'node:fs';
 import { createAgent } from '../../core/agent/agent';
-import { scheduleBackupsOf } from '../../core/agent/nextBackup';
+import { scheduleBackupsOf } from '../../core/backups/backupList';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
 import { formatIntervalText } from '../../core/retention/interval';
@@ -111,7 +111,8 @@ async function logSchedules({ work, log, clock }: AgentDependencies, file: strin
   }
 
   async function nextRunText(cluster: AgentCluster): Promise<string> {
-    const backups = scheduleBackupsOf(cluster, await work.backups(cluster));
+    const isHosted = cluster.schedulesMake === 'platformBackups';
+    const backups = scheduleBackupsOf(await work.backups(cluster), isHosted);
     const due = backupDueOf(cluster.policy, cluster.key, backups, clock.now());
     const countText = counted(backups.length, 'backup');
     if (due === undefined) return countText;

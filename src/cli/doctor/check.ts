@@ -1,4 +1,5 @@
 import type { RunnerKind } from '../../backupFolder/runners';
+import type { VerdictReport } from '../../core/backups/verdictReport';
 
 /** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
 export interface Check {
@@ -7,6 +8,7 @@ export interface Check {
   what:
     | 'configuration'
     | 'vault'
+    | 'verdict'
     | 'connection'
     | 'encryption'
     | 'backups'
@@ -20,7 +22,9 @@ export interface Check {
   state: 'ok' | 'warning' | 'bad';
   message: string;
   next?: string | undefined;
-  /** `restore`: the ID of the newest backup that can be restored here. */
+  /** In the check `verdict`. */
+  verdict?: VerdictReport | undefined;
+  /** `verdict`: the ID of its backup. `restore`: that ID, if the backup can be opened here. */
   backup?: string | undefined;
   /** When that backup was made, or the last rehearsal ran: ISO 8601. */
   at?: string | undefined;

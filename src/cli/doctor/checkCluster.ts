@@ -1,15 +1,15 @@
-import { basename, dirname } from 'node:path';
-import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { filesInFolder, isStored } from '../../core/backups/backup';
+import type { BackupList } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
-import { readLiveText, type BackupFile } from '../../core/model';
-import { policyKey } from '../../core/policy/effectivePolicy';
-import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
-import { toPolicyBackup, type PolicyBackup } from '../../core/policy/policyBackup';
+import { isHostedMode } from '../../core/policy/hostedPolicy';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
-import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recoverySheet';
-import { backupDueOf } from '../../core/schedule/backupDue';
-import { ageText, counted, spanText } from '../../text/figures';
+import { ageText, spanText } from '../../text/figures';
+import { checkBackups, checkDamagedBackups, checkVerdict } from './checkBackups';
 import { checkCopies } from './checkCopies';
+import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
+import { scheduleBackupsOf } from '../../core/backups/backupList';
+import { dependsOnPlatform } from '../../app/verdictSources';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import { loadRecoverySheetCluster } from '../lookup/recoverySheetCluster';
@@ -30,43 +30,37 @@ export async function checkCluster(
 ): Promise<Check[]> {
   const { name, system, policy } = cluster;
   const definition = (await cli.services.systems()).find(({ id }) => id === system);
-  const isHosted =
-    definition !== undefined &&
-    (policy === undefined
-      ? isHostedByDefault(definition)
-      : isHostedMode({ definition }, policy.mode));
-  const checks = [checkConnection(name, statusResult, definition)];
-  const addCheck = async (what: Check['what'], finding: Promise<CheckFinding | CheckFinding[]>) => {
-    const found = await finding.catch((error: unknown): CheckFinding => {
+  const isHosted = definition !== undefined && isHostedMode({ definition }, policy?.mode);
+  const judged = await judgeCluster(cli, cluster, { platformError: statusResult.error });
+  const { list, verdict: { backup } } = judged;
+  const now = cli.services.clock.now();
+  const checks: Check[] = [];
+  type Found = CheckFinding | CheckFinding[];
+  const addCheck = async (what: Check['what'], find: () => Found | Promise<Found>) => {
+    let found: Found;
+    try {
+      found = await find();
+    } catch (error) {
       const { message, next } = toErrorInfo(error);
-      return {
-        state: what === 'backups' ? 'bad' : 'warning',
-        message: `Not known: ${message}`,
-        next,
-      };
-    });
+      found = { state: 'warning', message: `Not known: ${message}`, next };
+    }
     throwIfCancelled(cli.context.signal);
     checks.push(...[found].flat().map((one) => ({ of: name, what, ...one })));
   };
-  const backupList = isHosted
-    ? listPlatformBackups(cli, cluster, statusResult)
-    : listFolderBackups(cli, cluster).then((all) => all.map(toPolicyBackup));
-  // The checks that need the list report its failure.
-  await backupList.catch(() => undefined);
-  await addCheck('encryption', checkEncryption(cli, cluster));
-  await addCheck(
-    'backups',
-    isHosted
-      ? backupList.then((all) => checkHostedBackups(cli, cluster, all))
-      : checkFolderBackups(cli, cluster),
-  );
-  if (!isHosted) await addCheck('restore', checkRestore(cli, cluster));
-  await addCheck('copies', checkCopies(cli, cluster));
-  await addCheck('rehearsal', checkRehearsals(cli, cluster, definition));
-  await addCheck('schedules', checkSchedules(cli, cluster, backupList));
-  await addCheck('leftovers', checkInterruptedRuns(cli, cluster, statusResult.error === undefined));
-  await addCheck('leftovers', checkUnfinishedFiles(cluster));
-  await addCheck('sheet', checkRecoverySheet(cli, cluster));
+  const stored = backup && isStored(backup) ? backup : undefined;
+  await addCheck('verdict', () => checkVerdict(judged, now));
+  checks.push(checkConnection(name, statusResult, definition));
+  await addCheck('encryption', () => checkEncryption(cli, cluster));
+  await addCheck('backups', () => [checkBackups(cluster, judged, now), ...checkDamagedBackups(judged)]);
+  if (stored !== undefined || !dependsOnPlatform(cluster, definition))
+    await addCheck('restore', () => checkRestore(cli, cluster, stored));
+  await addCheck('copies', () => checkCopies(cli, cluster, judged));
+  await addCheck('rehearsal', () => checkRehearsals(cluster, definition, list, now));
+  if (policy?.schedules !== undefined)
+    await addCheck('schedules', () => checkSchedules(cli, cluster, scheduleBackupsOf(list, isHosted)));
+  await addCheck('leftovers', () => checkInterruptedRuns(cli, cluster, statusResult.error === undefined));
+  await addCheck('leftovers', () => checkUnfinishedFiles(cluster));
+  await addCheck('sheet', () => checkRecoverySheet(cli, cluster, judged));
   return checks;
 }
 
@@ -87,47 +81,6 @@ export function checkConnection(
     ? `Run "cluster-backup recover ${clusterName}".`
     : 'Check the cluster in the console of its platform.';
   return { ...check, state: health === 'noLeader' ? 'bad' : 'warning', message, next };
-}
-
-async function listFolderBackups(
-  { services, context }: Cli,
-  { backupFolder, name }: ClusterConfig,
-) {
-  return (await services.openFolderOrCopies(backupFolder, context.log)).list(name);
-}
-
-async function listPlatformBackups(cli: Cli, config: ClusterConfig, { error }: StatusResult) {
-  if (error) throw fromErrorInfo(error);
-  const cluster = await resolveClusterSecrets(cli, config, { ask: false });
-  return (await cli.operations()).policyBackups(
-    { cluster, mode: config.policy?.mode },
-    cli.context,
-  );
-}
-
-function checkHostedBackups(
-  cli: Cli,
-  cluster: ClusterConfig,
-  backups: PolicyBackup[],
-): CheckFinding {
-  const { name, policy = {} } = cluster;
-  const next = `Run "cluster-backup create ${name}${policy.mode === undefined ? '' : ` --mode ${policy.mode}`}".`;
-  const [newest] = backups
-    .filter(({ check, missing }) => check === 'ok' && !missing)
-    .sort((a, b) => b.created - a.created);
-  if (newest === undefined)
-    return { state: 'bad', message: 'The platform has no usable backup.', next };
-  const now = cli.services.clock.now();
-  const facts = { backup: newest.id, at: new Date(newest.created).toISOString() };
-  const message = `The newest usable backup on the platform, ${newest.id}, was made ${ageText(newest.created, now)}.`;
-  const missed = backupDueOf(policy, policyKey(cluster), backups, now)?.missedSince;
-  if (missed === undefined) return { state: 'ok', message, ...facts };
-  return {
-    state: 'bad',
-    message: `${message} The next one was due ${ageText(missed, now)} and is missing.`,
-    next,
-    ...facts,
-  };
 }
 
 async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check> {
@@ -172,79 +125,12 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
   }
 }
 
-async function checkFolderBackups(cli: Cli, cluster: ClusterConfig): Promise<Check> {
-  const { name, backupFolder: folder, policy } = cluster;
-  const check = { of: name, what: 'backups' as const };
-  try {
-    const backupFolder = await cli.services.openFolderOrCopies(folder, cli.context.log);
-    const backups = await backupFolder.list(name);
-    const now = cli.services.clock.now();
-    const newest = newestManifest(backups.filter(isFullyRestorable));
-    if (newest === undefined) {
-      const [problem] = backupFolder
-        .problems()
-        .filter(({ path }) => basename(dirname(path)) === name);
-      if (problem !== undefined) throw fromErrorInfo(problem.error);
-      return {
-        ...check,
-        state: 'bad',
-        message:
-          backups.length === 0
-            ? 'There are no backups.'
-            : `None of the ${counted(backups.length, 'backup')} is complete and intact.`,
-        next: `Run "cluster-backup create ${name}".`,
-      };
-    }
-    const isLater = ({ manifest }: BackupFile) => manifest.created > newest.created;
-    const unusableCount = backups.filter((one) => isLater(one) && !isPresentAndIntact(one)).length;
-    const unusable =
-      unusableCount === 0
-        ? ''
-        : `; ${counted(unusableCount, 'newer one')} can't be used (damaged or missing)`;
-    const age = `The newest complete backup was made ${ageText(newest.created, now)}${unusable}`;
-    // A backup with data that was read live still counts as complete.
-    const live = newest.readLive === undefined ? '' : ` ${readLiveText(newest.readLive)}`;
-    if (policy?.schedules === undefined) {
-      const next = 'Add "policy" to the configuration, and run the agent.';
-      return {
-        ...check,
-        state: 'warning',
-        message: `${age}. There is no schedule for further backups.${live}`,
-        next,
-      };
-    }
-    const due = backupDueOf(
-      policy,
-      policyKey({ backupFolder: folder, name }),
-      backups.map(toPolicyBackup),
-      now,
-    );
-    const missed = due?.missedSince;
-    return missed !== undefined
-      ? {
-          ...check,
-          state: 'bad',
-          message: `${age}. The next one was due ${ageText(missed, now)} and is missing.${live}`,
-          next: `Run "cluster-backup create ${name}". Then make sure that the agent is running ("cluster-backup agent"), and check its log.`,
-        }
-      : { ...check, state: 'ok', message: `${age}, on schedule.${live}` };
-  } catch (error) {
-    const { message, next } = toErrorInfo(error);
-    return { ...check, state: 'bad', message, next };
-  }
-}
-
-function newestManifest(backups: readonly BackupFile[]): BackupFile['manifest'] | undefined {
-  const manifests = backups.map(({ manifest }) => manifest);
-  return manifests.sort((a, b) => (a.created < b.created ? 1 : -1))[0];
-}
-
-async function checkRehearsals(
-  cli: Cli,
-  cluster: ClusterConfig,
-  definition?: SystemDefinition,
-): Promise<CheckFinding[]> {
-  const { name, policy } = cluster;
+function checkRehearsals(
+  { name, policy }: ClusterConfig,
+  definition: SystemDefinition | undefined,
+  list: BackupList,
+  now: Date,
+): CheckFinding[] {
   if (definition?.noRehearsalAdvice !== undefined) {
     return [
       {
@@ -264,8 +150,10 @@ async function checkRehearsals(
       },
     ];
   }
-  const backups = await listFolderBackups(cli, cluster);
+  const backups = scheduleBackupsOf(list, false);
   const last = backups
+    .filter(isStored)
+    .flatMap(filesInFolder)
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => (one.at < other.at ? 1 : -1))[0];
   const next = `Run "cluster-backup rehearse ${name}".`;
@@ -274,7 +162,6 @@ async function checkRehearsals(
     return [{ state: policy?.drill === undefined ? 'ok' : 'warning', message, next }];
   }
   const check = { at: last.at, seconds: last.seconds };
-  const now = cli.services.clock.now();
   const when = ageText(last.at, now);
   if (last.result !== 'ok') {
     const message = `The last restore rehearsal failed ${when}. ${last.message ?? ''}`.trim();
@@ -284,17 +171,17 @@ async function checkRehearsals(
   const message = `The last restore rehearsal succeeded ${when}${took}.`;
   const isOverdue =
     policy?.drill !== undefined &&
-    rehearsalState(policy, backups.map(toPolicyBackup), now)?.isOverdue === true;
+    rehearsalState(policy, backups, now)?.isOverdue === true;
   return [
     isOverdue ? { ...check, state: 'warning', message, next } : { ...check, state: 'ok', message },
   ];
 }
 
 /** Checks whether the recovery sheet is up to date, if one was printed. */
-async function checkRecoverySheet(cli: Cli, cluster: ClusterConfig): Promise<Check[]> {
+async function checkRecoverySheet(cli: Cli, cluster: ClusterConfig, judged: JudgedBackups): Promise<Check[]> {
   const { printedSheetStatus } = await import('../../app/state/printedSheets');
   const { state } = await cli.services.folders();
-  const sheet = await printedSheetStatus(state, await loadRecoverySheetCluster(cli, cluster));
+  const sheet = await printedSheetStatus(state, await loadRecoverySheetCluster(cli, cluster, judged));
   if (sheet === undefined) return [];
   const check = { of: cluster.name, what: 'sheet' as const };
   const page = `The recovery sheet of ${sheet.printed.slice(0, 10)}`;

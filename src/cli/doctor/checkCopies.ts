@@ -2,28 +2,28 @@ import { toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { noCopiesReason } from '../../core/policy/hostedPolicy';
-import { isFullyRestorable, isPresentAndIntact } from '../../core/recovery/recoverySheet';
+import { filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
 import type { Cli } from '../cli';
-import type { BackupFile } from '../../core/model';
+import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { BackupFolder } from '../../core/ports';
 
-/** Checks that each location has the newest backup, using the same access as for copying. */
+/** Checks that each location has the verdict's backup, using the same access as for copying. */
 export async function checkCopies(
   cli: Cli,
-  { name, backupFolder, policy, system }: ClusterConfig,
+  { name, policy, system }: ClusterConfig,
+  { list, verdict }: JudgedBackups,
 ): Promise<Check[]> {
   const locations = policy?.copies ?? [];
   const check = { of: name, what: 'copies' as const };
   const { context, services } = cli;
   if (locations.length === 0) return [];
-  const backups = await services
-    .openFolderOrCopies(backupFolder, context.log)
-    .then((one) => one.list(name))
-    // `checkBackupFolder` reports this error.
-    .catch((): BackupFile[] => []);
-  const newest = backups.find(isPresentAndIntact);
+  const stored = list.backups.filter(isStored);
+  const backups = stored.flatMap(filesInFolder);
+  // Exports are copied too, but no verdict rests on them.
+  const wanted = verdict.backup && isStored(verdict.backup) ? verdict.backup : stored.find((one) => filesInFolder(one).some(isUsableFile));
+  const newest = wanted && filesInFolder(wanted).find(isUsableFile);
   const definition = (await services.systems()).find(({ id }) => id === system);
   const notCopiedReason = definition && noCopiesReason(definition, policy?.mode);
   if (newest === undefined && notCopiedReason !== undefined) {
@@ -36,18 +36,14 @@ export async function checkCopies(
         const { copyStatusAt } = await import('../../app/openFolderOrCopies');
         const copyStatus = await copyStatusAt(to, name, newest, context.signal);
         if (newest === undefined) {
-          const copy = (
-            await withCopiesAsBackupFolder(cli, to, (copies) => copies.list(name))
-          ).find(isFullyRestorable);
-          if (copy !== undefined) {
-            const { id, created } = copy.manifest;
-            const message = `${location} has the backup ${id}, made ${ageText(created, services.clock.now())}, which is not available in the backup folder.`;
+          if (wanted?.files.some((file) => file.location === to && isUsableFile(file))) {
+            const message = `${location} has the backup ${wanted.id}, made ${ageText(wanted.created, services.clock.now())}, which is not available in the backup folder.`;
             return { ...check, state: 'ok', message };
           }
           return {
             ...check,
             state: 'warning',
-            message: `${location} responds, but has no complete backup, and there is nothing to copy.`,
+            message: `${location} responds, but has no ${wanted ? `copy of backup ${wanted.id}` : 'complete backup'}, and there is nothing to copy.`,
             next: `Run "cluster-backup create ${name}".`,
           };
         }

@@ -14,11 +14,9 @@ const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent -
 export async function checkSchedules(
   cli: Cli,
   cluster: ClusterConfig,
-  backupList: Promise<PolicyBackup[]>,
+  backups: PolicyBackup[],
 ): Promise<CheckFinding[]> {
-  const { backupFolder, name, policy } = cluster;
-  if (policy?.schedules === undefined) return [];
-  const backups = await backupList;
+  const { backupFolder, name, policy = {} } = cluster;
   const now = cli.services.clock.now();
   const runners = await (
     await import('../../backupFolder/runners')

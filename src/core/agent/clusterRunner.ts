@@ -1,4 +1,5 @@
 import { defined } from '../util/defined';
+import { scheduleBackupsOf } from '../backups/backupList';
 import type { BackupList } from '../backups/backupList';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
@@ -11,7 +12,7 @@ import type { VerifySchedule } from '../schedule/verificationDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
 import { backupMetricsOf } from './clusterMetrics';
-import { NextBackup, scheduleBackupsOf } from './nextBackup';
+import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import type { ClusterNotice } from './clusterNotifier';
 import type { RunSlot, RunSlots } from './runSlots';
@@ -178,7 +179,7 @@ export class ClusterRunner {
     try {
       list = await this.deps.work.backups(this.cluster);
       this.verdict.listed(list);
-      this.backups = scheduleBackupsOf(this.cluster, list);
+      this.backups = scheduleBackupsOf(list, this.cluster.schedulesMake === 'platformBackups');
       this.problem.listError = undefined;
     } catch (thrown) {
       // Keep the previous list. If a backup is due, its run reports the problem.

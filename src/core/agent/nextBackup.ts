@@ -1,5 +1,3 @@
-import type { BackupList } from '../backups/backupList';
-import { fromErrorInfo } from '../errors';
 import type { ErrorCategory } from '../errors';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { backupDueOf } from '../schedule/backupDue';
@@ -64,21 +62,6 @@ export class NextBackup {
     const retries = isPermanent ? 0 : (run.retries ?? DEFAULT_RETRIES);
     return this.attempts.failed(scheduledTimesOf(due), now, { retries, random: run.random });
   }
-}
-
-/**
- * Returns the backups that are where a cluster's schedules make them: in the backup folder, or on the platform.
- *
- * @throws the error of that storage, if it could not be listed
- */
-export function scheduleBackupsOf(
-  { schedulesMake }: AgentCluster,
-  { backups, unknown }: BackupList<PolicyBackup>,
-): PolicyBackup[] {
-  const isHosted = schedulesMake === 'platformBackups';
-  const unread = unknown.find(({ what }) => what === (isHosted ? 'platform' : 'backupFolder'));
-  if (unread !== undefined) throw fromErrorInfo(unread.error);
-  return backups.filter(({ hosted, undated }) => (isHosted ? hosted && !undated : !hosted));
 }
 
 function scheduledTimesOf({ since, next }: BackupDue): { since: number; next: number } {

@@ -1,4 +1,4 @@
-import { throwIfCancelled, toErrorInfo } from '../errors';
+import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';
@@ -123,6 +123,17 @@ export async function listClusterBackups(
 /** See `factsOfBackup`. */
 export function factsOf({ backups, ...rest }: BackupList): BackupList<PolicyBackup> {
   return { ...rest, backups: backups.map(factsOfBackup) };
+}
+
+/**
+ * Returns the backups that are where a cluster's schedules make them: in the backup folder, or on the platform.
+ *
+ * @throws the error of that storage, if it could not be listed
+ */
+export function scheduleBackupsOf<B extends PolicyBackup>({ backups, unknown }: BackupList<B>, isHosted: boolean): B[] {
+  const unread = unknown.find(({ what }) => what === (isHosted ? 'platform' : 'backupFolder'));
+  if (unread !== undefined) throw fromErrorInfo(unread.error);
+  return backups.filter(({ hosted, undated, copyOnly }) => (isHosted ? hosted && !undated : !hosted && !copyOnly));
 }
 
 async function readFolder(backupFolder: BackupFolder, cluster: string) {

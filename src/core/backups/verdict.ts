@@ -61,7 +61,8 @@ export function verdictOf<B extends PolicyBackup>(
   now: Date,
 ): Verdict<B> {
   const backup = newestRestorable(list.backups, cluster, now);
-  const backUp = `Make a backup: run "cluster-backup create ${cluster.name}".`;
+  const mode = cluster.policy?.mode === undefined ? '' : ` --mode ${cluster.policy.mode}`;
+  const backUp = `Make a backup: run "cluster-backup create ${cluster.name}${mode}".`;
   const newest = list.backups.find(
     (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
   );

@@ -2,12 +2,12 @@ import { defined } from '../util/defined';
 import { markdownCode, shellWord } from '../../text/escape';
 import type { EncryptionConfig } from '../config/schema';
 import { locationText, parseCopyAddress } from '../copies/copyAddress';
-import type { BackupFile } from '../model';
-import { copyName } from '../copies/copyNames';
 import type { ManualStep } from '../ports';
+import type { LocationFiles } from './locationFiles';
 
 /** The name of the decrypted backup in the commands. */
 export const PLAIN_FILE_NAME = 'backup.plain';
+const ENCRYPTED_FILE_NAME = 'backup.gpg';
 
 /** Settings without secrets: of rclone's remotes by their names, and of buckets by the address of the copy. */
 export type Remotes = ReadonlyMap<string, Readonly<Record<string, string>>>;
@@ -20,29 +20,38 @@ interface ClusterLocations {
 }
 
 interface KnownBackups {
-  /** The newest complete and intact backup. */
-  newest: BackupFile | undefined;
-  backups: readonly BackupFile[];
+  /** @param location undefined for the backup folder */
+  filesAt: (location: string | undefined) => LocationFiles;
   remotes: Remotes;
   /** The file ending of the backups: `.snap`. */
   ending: string;
 }
 
-/** Commands that get the newest complete backup from the backup folder or a copy, and decrypt it. */
+/**
+ * Commands that get the newest complete backup from the backup folder or a copy, and decrypt it. Places that have the
+ * verdict's backup come first.
+ */
 export function downloadSteps(
   { name, backupFolder, encryption, copies }: ClusterLocations,
-  known: KnownBackups,
+  { filesAt, remotes, ending }: KnownBackups,
 ): ManualStep[] {
-  const { newest } = known;
-  const isUnencrypted = (newest?.manifest.encryption.kind ?? encryption) === 'none';
-  const file = isUnencrypted ? PLAIN_FILE_NAME : 'backup.gpg';
-  const locations = [backupFolder, ...copies].flatMap((location, index) => {
-    const isCopy = index > 0;
-    const from = locationCommands(location, name, `copies${index}`, known.remotes);
-    if (from === undefined) return [];
-    const commands = [...from.setup, ...selectNewestCommands(from, known, isCopy), from.copy(file)];
-    const title = `${isCopy ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${from.needs}`;
-    return [{ title, commands: commands.join('\n') }];
+  const sources = [undefined, ...copies]
+    .flatMap((copy, index) => {
+      const location = copy ?? backupFolder;
+      const from = locationCommands(location, name, `copies${index}`, remotes);
+      return from === undefined ? [] : { location, from, ...filesAt(copy) };
+    })
+    .sort((a, b) => Number(a.lacksBackup) - Number(b.lacksBackup));
+  const isUsuallyEncrypted = sources[0]?.best?.isEncrypted ?? encryption !== 'none';
+  // After a change of the encryption, a location may still have the old file.
+  const isEncrypted = ({ best }: LocationFiles) => best?.isEncrypted ?? isUsuallyEncrypted;
+  const locations = sources.map((source, index): ManualStep => {
+    const { location, from, lacksBackup } = source;
+    const file = isEncrypted(source) ? ENCRYPTED_FILE_NAME : PLAIN_FILE_NAME;
+    const commands = [...from.setup, ...selectNewestCommands(from, source, ending), from.copy(file)];
+    const lacks = lacksBackup ? ', which did not have the backup named above' : '';
+    const title = `${index > 0 ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${lacks}${from.needs}`;
+    return { title, commands: commands.join('\n') };
   });
   return [
     {
@@ -52,7 +61,7 @@ export function downloadSteps(
     ...locations.map((step, index) =>
       index < locations.length - 1 ? step : { ...step, note: OTHER_BACKUPS_NOTE },
     ),
-    ...(isUnencrypted ? [] : decryptSteps(encryption, file)),
+    ...(sources.some(isEncrypted) ? decryptSteps(encryption, sources.every(isEncrypted)) : []),
   ];
 }
 
@@ -61,7 +70,7 @@ const OTHER_BACKUPS_NOTE =
 
 const DAMAGED_NOTE = `If gpg fails with the right passphrase or key, the file is damaged. Delete \`${PLAIN_FILE_NAME}\`, then get the backup from another location, or get an older one.`;
 
-function decryptSteps(encryption: EncryptionConfig, file: string): ManualStep[] {
+function decryptSteps(encryption: EncryptionConfig, isAlwaysNeeded: boolean): ManualStep[] {
   const key =
     encryption !== 'none' && 'privateKeyFile' in encryption ? encryption.privateKeyFile : undefined;
   return [
@@ -70,7 +79,7 @@ function decryptSteps(encryption: EncryptionConfig, file: string): ManualStep[] 
       : [{ title: 'Import the private key', commands: `gpg --import ${shellWord(key)}` }]),
     {
       title: 'Decrypt the backup',
-      commands: `gpg --output ${PLAIN_FILE_NAME} --decrypt ${file}`,
+      commands: `${isAlwaysNeeded ? '' : `test -e ${PLAIN_FILE_NAME} || `}gpg --output ${PLAIN_FILE_NAME} --decrypt ${ENCRYPTED_FILE_NAME}`,
       note: DAMAGED_NOTE,
     },
   ];
@@ -167,19 +176,15 @@ function remoteDefinition(
 /** Returns commands that list the complete backups at the time they run, and set `name` to the newest. */
 function selectNewestCommands(
   { list }: LocationCommands,
-  { newest, backups, ending }: KnownBackups,
-  isCopy: boolean,
+  { best, names }: LocationFiles,
+  ending: string,
 ): string[] {
   const namePattern = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
   // Imported files can have any name.
-  if (newest !== undefined && !namePattern.test(newest.manifest.file)) {
-    const { manifest } = newest;
-    return [`name=${shellWord(isCopy ? copyName(manifest) : manifest.file)}`];
-  }
+  if (best !== undefined && !namePattern.test(best.name)) return [`name=${shellWord(best.name)}`];
   // Names don't show damage, and earlier versions did not mark partial backups.
-  const exclusions = backups
-    .map(({ manifest }) => manifest.file)
-    .filter((file) => newest !== undefined && namePattern.test(file) && file > newest.manifest.file)
+  const exclusions = names
+    .filter((file) => namePattern.test(file) && file > (best?.name ?? ''))
     .map((file) => ` -e ${shellWord(file)}`);
   const excludeFilter = exclusions.length === 0 ? '' : ` | grep -vxF${exclusions.join('')}`;
   return [

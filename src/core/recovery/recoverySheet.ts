@@ -1,11 +1,16 @@
 import { markdownBlock, markdownCode } from '../../text/escape';
+import { backupsOf, filesInFolder, isStored, isUsableFile } from '../backups/backup';
+import type { Backup } from '../backups/backup';
+import type { BackupList } from '../backups/backupList';
+import { newestRestorable } from '../backups/restorable';
+import type { Verdict } from '../backups/verdict';
+import { verdictHeadline, verdictReport, type VerdictReport } from '../backups/verdictReport';
 import type { ClusterConfig } from '../config/parse';
 import type { EncryptionConfig } from '../config/schema';
 import { readLiveText, type BackupFile } from '../model';
-import { toPolicyBackup } from '../policy/policyBackup';
 import type { ManualRestore, ManualStep, SystemDefinition } from '../ports';
 import { downloadSteps, PLAIN_FILE_NAME, type Remotes } from './downloadSteps';
-import { isCompleteBackup } from '../retention/guards';
+import { locationFilesOf } from './locationFiles';
 
 /** The data of one cluster on the recovery sheet. */
 export interface RecoverySheetCluster {
@@ -18,10 +23,9 @@ export interface RecoverySheetCluster {
   encryption: EncryptionConfig;
   /** Addresses of the locations that have copies. */
   copies: readonly string[];
-  /** The newest complete and intact backup. */
+  verdict?: VerdictReport;
+  /** The best file of the verdict's backup. */
   newest?: BackupFile | undefined;
-  /** A sentence that says why the backups could not be listed. */
-  unread?: string | undefined;
   /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
   steps: readonly ManualStep[];
   /** The newest rehearsal, or why there is none. */
@@ -30,8 +34,10 @@ export interface RecoverySheetCluster {
   printer?: {
     /** The settings with which that process finds addresses and remotes. */
     environment: string;
-    /** The steps without those addresses and remotes. */
+    /** The steps without what was listed at the locations, which changes with each copy. */
     steps: readonly ManualStep[];
+    /** These steps without those addresses and remotes. */
+    commonSteps: readonly ManualStep[];
   };
   /** Set only on request. */
   passphrase?: string | undefined;
@@ -39,61 +45,57 @@ export interface RecoverySheetCluster {
 
 /** The input for a cluster's part of the sheet. */
 export interface RecoverySheetFacts extends Pick<ManualRestore, 'env'> {
-  /** The backups, newest first, or a sentence that says why they can't be listed. */
-  backups: readonly BackupFile[] | string;
+  /** With the copies, so that the steps can leave out damaged ones. */
+  list: BackupList;
+  verdict: Verdict<Backup>;
+  now: Date;
   /** From the user's rclone configuration. */
   remotes: Remotes;
   passphrase?: string | undefined;
 }
 
-/** Whether a backup's file exists and is not known to be damaged. */
-export function isPresentAndIntact({ state, manifest }: BackupFile): boolean {
-  return state === 'present' && manifest.verification?.result !== 'damaged';
-}
-
-/** Whether a backup, as far as is known, can restore the whole cluster as it ran. */
-export function isFullyRestorable(backup: BackupFile): boolean {
-  return (
-    isPresentAndIntact(backup) &&
-    backup.manifest.origin.kind !== 'safety' &&
-    isCompleteBackup(toPolicyBackup(backup))
-  );
-}
-
 export function recoverySheetCluster(
-  { name, backupFolder, encryption, policy, connection, system }: ClusterConfig,
+  config: ClusterConfig,
   definition: SystemDefinition | undefined,
-  { backups, remotes, env, passphrase }: RecoverySheetFacts,
+  { list, verdict, now, remotes, env, passphrase }: RecoverySheetFacts,
 ): RecoverySheetCluster {
-  const isRead = typeof backups !== 'string';
-  const newest = isRead ? backups.find(isFullyRestorable) : undefined;
-  const copies = policy?.copies?.map(({ to }) => to) ?? [];
-  const version = newest?.manifest.system.version;
-  const locations = { name, backupFolder, encryption, copies };
-  const ending = definition?.format?.ending ?? '';
-  const known = { newest, backups: isRead ? backups : [], ending };
-  const stepsWith = (found: Pick<RecoverySheetFacts, 'env' | 'remotes'>): ManualStep[] => {
+  const { name, backupFolder, encryption, policy, connection, system } = config;
+  const backups = list.backups.filter(isStored);
+  const backup = verdict.backup && isStored(verdict.backup) ? verdict.backup : undefined;
+  const inFolder = backupsOf(backups.flatMap(filesInFolder));
+  const withoutCopies = { backups: inFolder, backup: newestRestorable(inFolder, config, now) };
+  const locations = { name, backupFolder, encryption, copies: policy?.copies?.map(({ to }) => to) ?? [] };
+  const stepsWith = (
+    known: typeof withoutCopies,
+    found: Pick<RecoverySheetFacts, 'env' | 'remotes'>,
+  ): ManualStep[] => {
     const restore = definition?.manualRestoreSteps?.({
       plain: PLAIN_FILE_NAME,
       connection,
       env: found.env,
-      version,
+      version: known.backup?.files[0].manifest.system.version,
     });
     if (restore === undefined) return [];
-    return [...downloadSteps(locations, { ...known, remotes: found.remotes }), ...restore];
+    const download = downloadSteps(locations, {
+      filesAt: (location) => locationFilesOf(location, known, config, now),
+      remotes: found.remotes,
+      ending: definition?.format?.ending ?? '',
+    });
+    return [...download, ...restore];
   };
   return {
     ...locations,
-    newest,
+    verdict: verdictReport(verdict, now),
+    newest: backup?.files.find(isUsableFile),
     passphrase,
-    unread: isRead ? undefined : backups,
     system: definition?.title ?? system,
     address: definition?.secretBinding(connection) ?? '',
-    steps: stepsWith({ env, remotes }),
-    rehearsal: rehearsalText(definition, backups),
+    steps: stepsWith({ backups, backup }, { env, remotes }),
+    rehearsal: rehearsalText(definition, list),
     printer: {
       environment: environmentText({ env, remotes }, definition?.addressVariables),
-      steps: stepsWith({ env: {}, remotes: new Map() }),
+      steps: stepsWith(withoutCopies, { env, remotes }),
+      commonSteps: stepsWith(withoutCopies, { env: {}, remotes: new Map() }),
     },
   };
 }
@@ -118,7 +120,7 @@ function environmentText(
 
 function rehearsalText(
   definition: SystemDefinition | undefined,
-  backups: RecoverySheetFacts['backups'],
+  { backups, unknown }: BackupList,
 ): string {
   if (definition?.capabilities.hosted?.rehearse !== undefined) {
     return 'not known, because rehearsals run on the platform';
@@ -126,8 +128,10 @@ function rehearsalText(
   if (definition !== undefined && definition.loadRehearsal === undefined) {
     return `restores of ${definition.title} can't be rehearsed here. ${definition.noRehearsalAdvice ?? ''}`.trim();
   }
-  if (typeof backups === 'string') return "not known, because the backup folder can't be read";
+  if (unknown.some(({ what }) => what === 'backupFolder')) return "not known, because the backup folder can't be read";
   const [last] = backups
+    .filter(isStored)
+    .flatMap(filesInFolder)
     .flatMap(({ manifest }) => manifest.drill ?? [])
     .sort((one, other) => Date.parse(other.at) - Date.parse(one.at));
   if (last === undefined) return 'none of these backups has been rehearsed';
@@ -165,27 +169,25 @@ export function recoverySheet(
     'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the cluster’s own tool. If a command fails, stop and read what it says.',
     'This page does not contain the keys, certificates and other files that the commands name. Keep a copy of them on another machine.',
   ];
-  return `${[...head, ...clusters.map(clusterText)].join('\n\n')}\n`;
+  return `${[...head, ...clusters.map((one) => clusterText(one, verdictFacts(one)))].join('\n\n')}\n`;
 }
 
 /** Returns the text whose change makes a printed page outdated: everything except what each new backup changes. */
-export function stableSheetText({
-  newest: _,
-  unread: _unread,
-  rehearsal: _rehearsal,
-  ...cluster
-}: RecoverySheetCluster): string {
-  return clusterText({ ...cluster, passphrase: undefined });
+export function stableSheetText(cluster: RecoverySheetCluster, steps = cluster.steps): string {
+  const { verdict: _, rehearsal: __, ...stable } = cluster;
+  // Released versions had this line in the text whose checksum they stored.
+  const none: [string, string] = ['Newest complete backup when this page was printed', 'there was none'];
+  return clusterText({ ...stable, steps, passphrase: undefined }, steps.length === 0 ? [] : [none]);
 }
 
-function clusterText(cluster: RecoverySheetCluster): string {
+function clusterText(cluster: RecoverySheetCluster, backupFacts: [string, string][]): string {
   const { name, system, address, backupFolder, copies, steps, passphrase } = cluster;
   const facts: [string, string][] = [
     ['Cluster', `${system} at ${markdownCode(address)}`],
     ['Backups', markdownCode(`${backupFolder}/${name}`)],
     ...copies.map((copy): [string, string] => ['Copies', markdownCode(copy)]),
     ['Encryption', encryptionText(cluster)],
-    ...newestFacts(cluster),
+    ...backupFacts,
   ];
   if (cluster.rehearsal !== undefined) facts.push(['Last rehearsal', cluster.rehearsal]);
   const lines = [`## ${name}`, facts.map(([title, text]) => `- ${title}: ${text}`).join('\n')];
@@ -202,19 +204,20 @@ function clusterText(cluster: RecoverySheetCluster): string {
   return lines.join('\n\n');
 }
 
-function newestFacts({ newest, unread, steps }: RecoverySheetCluster): [string, string][] {
-  if (steps.length === 0) return [];
+function verdictFacts({ verdict, newest, steps }: RecoverySheetCluster): [string, string][] {
+  if (verdict === undefined) return [];
+  const { reasons, backupId, takenAt } = verdict;
+  const sentences = [verdictHeadline(verdict), ...reasons.map(({ text }) => markdownCode(text))];
+  const facts: [string, string][] = [['Verdict when this page was printed', sentences.join(' ')]];
+  if (reasons[0] !== undefined) facts.push(['Next step', markdownCode(reasons[0].next)]);
+  if (steps.length === 0 || backupId === undefined) return facts;
   if (newest === undefined) {
-    const why = unread === undefined ? 'there was none' : `not known: ${markdownCode(unread)}`;
-    return [['Newest complete backup when this page was printed', why]];
+    const text = 'on the platform. The commands below get a backup that was downloaded from there.';
+    return [...facts, ['That backup', text]];
   }
-  const { file, created, readLive } = newest.manifest;
-  const facts: [string, string][] = [
-    [
-      'Newest complete backup when this page was printed',
-      `${markdownCode(file)}, ${timeText(created)}`,
-    ],
-  ];
+  const { file, readLive } = newest.manifest;
+  const time = takenAt === undefined ? 'time not known' : timeText(takenAt);
+  facts.push(['That backup', `${markdownCode(file)}, ${time}`]);
   if (readLive !== undefined) facts.push(['Consistency', readLiveText(readLive.map(markdownCode))]);
   return facts;
 }

@@ -3,8 +3,10 @@ import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { newestRestorable } from '../../core/backups/restorable';
-import { filesInFolder, isUsableFile } from '../../core/backups/backup';
+import { isUsableFile } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
+import { judgedCluster, verdictSourcesOf } from '../../app/verdictSources';
+import { verdictOf } from '../../core/backups/verdict';
 import { describeCopyRemotes } from '../../app/copyRemotes';
 import { rememberSheet } from '../../app/state/printedSheets';
 import { userFolders } from '../../app/environment/userFolders';
@@ -20,7 +22,7 @@ import { commands } from '../../ids';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from './runCommand';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
-import { backupFolderErrorOf, backupSourceOf } from '../../app/clusterEntry';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
@@ -195,11 +197,15 @@ export async function saveRecoverySheet(
   const { env } = process;
   const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
   const remotes = await describeCopyRemotes(copies, env);
-  const clusters = entries.map(({ config, definition, backups, unknown }) =>
-    recoverySheetCluster(config, definition, {
-      backups: backupFolderErrorOf({ unknown })?.message ?? backups.flatMap(filesInFolder),
-      remotes,
-      env,
+  const clusters = await Promise.all(
+    entries.map(async (entry) => {
+      const { config, definition } = entry;
+      const resolve = () => services.store.resolve(entry, services.secrets.stored);
+      const sources = await verdictSourcesOf(config, resolve);
+      const list = await services.client.call('clusterBackups', { ...sources, locations: 'always' });
+      const now = new Date();
+      const verdict = verdictOf(list, judgedCluster(config), now);
+      return recoverySheetCluster(config, definition, { list, verdict, now, remotes, env });
     }),
   );
   const missing =

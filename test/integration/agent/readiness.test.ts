@@ -53,7 +53,8 @@ describe('doctor, metrics and /healthz', function () {
       });
       assert.match(broken('restore').message, /copies/);
       await runSuggestedFix(at, broken('leftovers'));
-      await assertReported(at, agent, { backups: 'ok', leftovers: 'ok', copies: 'ok' });
+      await assertReported(at, agent, { backups: 'warning', leftovers: 'ok', copies: 'ok' });
+      assert.match((await runDoctor(at))('backups').message, /^1 backup is damaged/);
 
       await rm(at.backupFolder, { recursive: true });
       await assertReported(at, agent, { vault: 'bad', copies: 'ok', restore: 'ok' });
@@ -100,7 +101,7 @@ describe('doctor, metrics and /healthz', function () {
         agent,
         Object.fromEntries(subjects.map((what) => [what, 'bad'])),
       );
-      assert.match(found('backups').message, /9 days ago.*is missing/);
+      assert.match(found('backups').message, /9 days ago.*A backup was due/);
       for (const what of subjects) assert.ok(found(what).next, what);
 
       await rm(filler);

@@ -147,7 +147,7 @@ describe('The command line against a real Consul', function () {
     assert.match(silent.error.message, /within 15 s/);
     await proxy.close();
     const table = await at.run(['clusters']);
-    assert.match(table.out, /^prod {4}consul {2}healthy \(1\/1 voters\)/m);
+    assert.match(table.out, /^prod {4}consul {2}Restorable · .* healthy \(1\/1 voters\)/m);
     const quick = outputSchemas.clusters.parse(await at.json(['clusters', '--no-status']));
     assert.ok(quick.clusters.every((c) => c.status === undefined && c.error === undefined));
   });

@@ -47,7 +47,7 @@ describe('A sixth system', function () {
   };
 
   it('is backed up, listed, shown and restored without changes to other code', async () => {
-    assert.match(await well('clusters'), /book +notebook +healthy/);
+    assert.match(await well('clusters'), /book +notebook +No backup +healthy/);
     await well('create', 'book', '--label', 'shopping');
     const { backups } = (await at.json(['list', 'book'])) as {
       backups: { manifest: { id: string; file: string } }[];

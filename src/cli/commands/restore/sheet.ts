@@ -3,6 +3,7 @@ import { recoverySheet } from '../../../core/recovery/recoverySheet';
 import type { RecoverySheetCluster } from '../../../core/recovery/recoverySheet';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import type { WithCli } from '../../cli';
+import { judgeCluster } from '../../lookup/clusterVerdict';
 import { loadRecoverySheetCluster } from '../../lookup/recoverySheetCluster';
 
 interface Options {
@@ -24,8 +25,10 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         const configs =
           name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
         const clusters: RecoverySheetCluster[] = [];
-        for (const config of configs)
-          clusters.push(await loadRecoverySheetCluster(cli, config, withPassphrases));
+        for (const config of configs) {
+          const judged = await judgeCluster(cli, config, { locations: 'always' });
+          clusters.push(await loadRecoverySheetCluster(cli, config, judged, withPassphrases));
+        }
         const invalidClusters = name === undefined ? configuration.problems : [];
         const missing = invalidClusters.flatMap(({ cluster }) => cluster ?? []);
         const sheet = recoverySheet(clusters, cli.services.clock.now(), missing);

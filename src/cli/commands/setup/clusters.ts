@@ -1,12 +1,17 @@
 import type { Command } from 'commander';
+import pLimit from 'p-limit';
 import { defined } from '../../../core/util/defined';
-import { throwIfCancelled } from '../../../core/errors';
+import { fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterStatus } from '../../../core/model';
-import { policyKey } from '../../../core/policy/effectivePolicy';
+import { isStored } from '../../../core/backups/backup';
+import { verdictReport, verdictText } from '../../../core/backups/verdictReport';
+import type { VerdictReport } from '../../../core/backups/verdictReport';
+import type { ClusterConfig } from '../../../core/config/parse';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
-import { listBackups } from '../../lookup/folderBackups';
-import type { FoundBackup } from '../../lookup/folderBackups';
+import type { StatusResult } from '../../lookup/clusterStatuses';
+import { judgeCluster } from '../../lookup/clusterVerdict';
+import type { JudgedBackups } from '../../lookup/clusterVerdict';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { BackupDocument } from '../../terminal/backupOutput';
 import { assertAllClustersValid } from '../../configuration';
@@ -14,7 +19,7 @@ import type { WithCli } from '../../cli';
 import type { Column, Table } from '../../../core/sheet';
 import { HEALTH_DISPLAY } from '../../../sheets/cluster';
 import { parsePositiveInteger } from './activities';
-import { ageText } from '../../../text/figures';
+import { verdictLabel, verdictTone } from '../../../sheets/verdict';
 
 interface Options {
   status: boolean;
@@ -26,39 +31,47 @@ export interface ClusterDocument {
   name: string;
   system: string;
   vault: string;
+  verdict: VerdictReport;
   /** Omitted with --no-status, and if `error` is set. */
   status?: ClusterStatus;
   error?: Omit<ErrorInfo, 'detail'>;
   backups: number;
+  /** The newest backup of any kind. The one to restore from is in `verdict`. */
   lastBackup?: BackupDocument;
 }
+
+type ClusterRow = JudgedBackups & { document: ClusterDocument };
+
+const PARALLEL_LISTINGS = 8;
+
+const NOT_ASKED: ErrorInfo = {
+  code: 'cli.usage',
+  category: 'usage',
+  message: 'The backups are on the platform, which was not asked.',
+  next: 'Leave out --no-status.',
+};
 
 export function clustersCommand(program: Command, withCli: WithCli): void {
   program
     .command('clusters')
-    .description('list the clusters of the configuration, their health and their last backup')
+    .description('list the clusters of the configuration, whether each could be restored, and its health')
     .option('--no-status', 'do not connect to the clusters')
     .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
       withCli<Options>(async (cli, _args, options) => {
         const { file, clusters, problems, hint } = await cli.configuration();
-        const { found, failures } = await listBackups(cli, { adopt: false });
         const statusResults = options.status
           ? await queryClusterStatuses(cli, clusters, options.timeout, { testAccess: false })
           : [];
-        const backups = groupByCluster(found);
-        const documents = clusters.map(({ name, system, backupFolder }, index): ClusterDocument => {
-          const clusterBackups = backups.get(policyKey({ backupFolder, name })) ?? [];
-          const [last] = clusterBackups;
-          return {
-            name,
-            system,
-            vault: backupFolder,
-            ...statusResults[index],
-            backups: clusterBackups.length,
-            ...defined({ lastBackup: last && backupDocument(last) }),
-          };
+        const rows = await pLimit(PARALLEL_LISTINGS).map(clusters, async (cluster, index) => {
+          const result = statusResults[index];
+          const judged = await judgeCluster(cli, cluster, {
+            platformError: options.status ? result?.error : NOT_ASKED,
+            platformTimeoutMs: options.timeout * 1000,
+          });
+          return { ...judged, document: clusterDocument(cluster, judged, result, cli.services.clock.now()) };
         });
+        const documents = rows.map(({ document }) => document);
         throwIfCancelled(cli.context.signal);
         cli.out.document({
           file,
@@ -66,46 +79,62 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
           problems: problems.map(({ cluster, line, message }) => ({ cluster, line, message })),
         });
         if (documents.length > 0) {
-          const table = clusterTable(documents, options.status, cli.services.clock.now());
+          const table = clusterTable(rows, options.status, cli.services.clock.now());
           cli.out.sheet({ tables: [table] });
         } else {
           cli.out.note(`There are no clusters in ${file}. ${hint}`.trim());
         }
-        for (const { name, status, error } of documents) {
+        for (const { name, verdict, status, error } of documents) {
+          if (verdict.state !== 'restorable') cli.out.note(`${name}: ${verdictText(verdict)}`);
           for (const warning of status?.warnings ?? []) cli.out.note(`${name}: ${warning}`);
           if (error !== undefined) cli.out.note(`${name}: ${error.message} [${error.code}]`);
         }
         assertAllClustersValid(cli.out, { file, problems });
-        if (failures.length > 0) throw failures[0];
+        const unread = rows
+          .filter(({ document }) => document.backups === 0)
+          .flatMap(({ list }) => list.unknown)
+          .find(({ what }) => what === 'backupFolder' || what === 'manifest');
+        if (unread !== undefined) throw fromErrorInfo(unread.error);
       }),
     );
 }
 
-function groupByCluster(found: readonly FoundBackup[]): Map<string, FoundBackup[]> {
-  const backups = new Map<string, FoundBackup[]>();
-  for (const one of found) {
-    const key = policyKey({ backupFolder: one.backupFolder, name: one.backup.manifest.cluster });
-    const clusterBackups = backups.get(key);
-    if (clusterBackups === undefined) backups.set(key, [one]);
-    else clusterBackups.push(one);
-  }
-  return backups;
+function clusterDocument(
+  { name, system, backupFolder }: ClusterConfig,
+  { list, verdict }: JudgedBackups,
+  result: StatusResult | undefined,
+  now: Date,
+): ClusterDocument {
+  const stored = list.backups.filter(isStored);
+  const inFolder = stored.filter(({ copyOnly }) => copyOnly === undefined);
+  const backups = inFolder.length > 0 ? inFolder : stored;
+  const last = backups[0]?.files[0];
+  return {
+    name,
+    system,
+    vault: backupFolder,
+    verdict: verdictReport(verdict, now),
+    ...result,
+    backups: backups.length,
+    ...defined({ lastBackup: last && backupDocument({ backupFolder: last.location ?? backupFolder, backup: last }) }),
+  };
 }
 
-const DROP_ORDER: Readonly<Record<string, number>> = { Leader: 1, Version: 2 };
+const DROP_ORDER: Readonly<Record<string, number>> = { Leader: 1, Version: 2, 'Restore from': 3 };
 
-function clusterTable(clusters: readonly ClusterDocument[], withStatus: boolean, now: Date): Table {
-  const titles = ['Name', 'System', ...(withStatus ? ['Health', 'Version', 'Leader'] : [])];
-  const columns: Column[] = titles.map((title) => ({
+function clusterTable(clusters: readonly ClusterRow[], withStatus: boolean, now: Date): Table {
+  const healthTitles = withStatus ? ['Health', 'Version', 'Leader'] : [];
+  const columns: Column[] = ['Name', 'System', 'Verdict', ...healthTitles, 'Restore from'].map((title) => ({
     title,
     ...defined({ dropOrder: DROP_ORDER[title] }),
   }));
-  columns.push({ title: 'Backups', figures: 'count' }, { title: 'Last backup' });
-  const rows = clusters.map(({ name, system, status, error, backups, lastBackup }) => {
+  columns.push({ title: 'Backups', figures: 'count' });
+  const rows = clusters.map(({ verdict, document }) => {
+    const { name, system, status, error, backups } = document;
     const health = status ? healthCell(status) : (error?.code ?? 'unknown');
     const state = withStatus ? [health, status?.version ?? '-', status?.leader ?? '-'] : [];
-    const age = lastBackup ? ageText(lastBackup.manifest.created, now) : 'never';
-    return { cells: [name, system, ...state, backups, age] };
+    const label = { text: verdictLabel(verdict, now), tone: verdictTone(verdict) };
+    return { cells: [name, system, label, ...state, verdict.backup?.id ?? '-', backups] };
   });
   return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
 }

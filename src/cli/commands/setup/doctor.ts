@@ -67,7 +67,7 @@ async function checkConfiguration(cli: Cli): Promise<Check[]> {
   });
   if (broken.length > 0) return broken;
   const message = `${file} has ${counted(clusters.length, 'cluster')}.`;
-  return clusters.length > 0
-    ? [{ of: what, what, state: 'ok', message }]
-    : [{ of: what, what, state: 'warning', message, next: hint }];
+  if (clusters.length > 0) return [{ of: what, what, state: 'ok', message }];
+  const next = `Restore the configuration file, or add a cluster to it. ${hint}`.trim();
+  return [{ of: what, what, state: 'bad', message: `${message} No backups are made.`, next }];
 }

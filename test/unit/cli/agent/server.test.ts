@@ -14,6 +14,8 @@ import type { AgentState } from '../../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../../src/core/errors';
 import { agentState, clusterState, memoryLog, NOW } from '../../app/agent/fixtures';
 
+const { verdict } = clusterState();
+
 describe('the listen address of the agent', () => {
   it('is a host and a port', () => {
     assert.equal(DEFAULT_LISTEN_ADDRESS, '127.0.0.1:9745', 'loopback, unless told otherwise');
@@ -62,7 +64,14 @@ describe('the health of the agent', () => {
     const bad = clusterState({ standing: { state: 'bad', lines: [] } });
     assert.deepEqual(agentHealth(agentState({ clusters: [bad] }), now), {
       status: 200,
-      body: { status: 'ok', clusters: { prod: 'bad' } },
+      body: { status: 'ok', clusters: { prod: 'bad' }, verdicts: { prod: verdict } },
+    });
+  });
+  it('has the codes of a verdict, but not its texts, which contain paths', () => {
+    const reasons = [{ code: 'unreadable' as const, text: '/mnt is gone.', next: 'Mount /mnt.' }];
+    const clusters = [clusterState({ verdict: { state: 'unknown', reasons } })];
+    assert.deepEqual(agentHealth(agentState({ clusters }), now).body.verdicts, {
+      prod: { state: 'unknown', reasons: [{ code: 'unreadable' }] },
     });
   });
   it('is stalled when the loop stops, also before its first iteration', () => {
@@ -81,6 +90,7 @@ describe('the health of the agent', () => {
       body: {
         status: 'degraded',
         clusters: { prod: 'good', other: 'good' },
+        verdicts: { prod: verdict, other: verdict },
         problems: [{ code: 'agent.programGone' }, { cluster: 'other', code: 'vault.notMounted' }],
       },
     });
@@ -93,6 +103,7 @@ describe('the health of the agent', () => {
       body: {
         status: 'degraded',
         clusters: { prod: 'good' },
+        verdicts: { prod: verdict },
         problems: [{ cluster: 'prod', location: 's3://box', code: 'copies.unreachable' }],
       },
     });
@@ -150,7 +161,10 @@ describe('the HTTP server of the agent', function () {
     assert.match(metrics.text, /^cluster_backup_backups\{cluster="prod"\} 7$/m);
     const healthy = await ask('/healthz');
     assert.equal(healthy.headers['content-type'], 'application/json');
-    assert.deepEqual(JSON.parse(healthy.text), { status: 'ok', clusters: { prod: 'good' } });
+    assert.deepEqual(JSON.parse(healthy.text), { status: 'ok', clusters: { prod: 'good' }, verdicts: { prod: verdict } });
+    assert.match(metrics.text, /^cluster_backup_verdict\{cluster="prod",state="restorable"\} 1$/m);
+    assert.match(metrics.text, /^cluster_backup_verdict\{cluster="prod",state="atRisk"\} 0$/m);
+    assert.match(metrics.text, /^cluster_backup_verdict_backup_info\{.*backup="B1"\} 1$/m);
     state = agentState({ lastTurn: NOW - 600_000 });
     assert.equal((await ask('/healthz')).status, 503);
     assert.equal((await ask('/')).status, 200);

@@ -1,36 +1,57 @@
 import assert from 'node:assert/strict';
 import markdownIt from 'markdown-it';
+import { backupsOf, type Backup } from '../../../../src/core/backups/backup';
+import type { BackupList } from '../../../../src/core/backups/backupList';
+import { verdictOf } from '../../../../src/core/backups/verdict';
+import { toErrorInfo } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model';
 import { downloadSteps } from '../../../../src/core/recovery/downloadSteps';
 import { recoverySheet, recoverySheetCluster } from '../../../../src/core/recovery/recoverySheet';
 import { parseConfig } from '../../../../src/core/config/parse';
 import { systemById, systems } from '../../../../src/systems/registry';
+import { listOf } from '../../../support/backupList';
+import { backup as mockBackup } from '../../cli/mocks';
 
 describe('The recovery sheet', () => {
+  const NOW = new Date('2026-12-23T00:00:00Z');
   const backup = (file: string, more: Partial<BackupFile['manifest']> = {}) =>
-    ({
-      state: 'present',
-      manifest: {
-        id: '01K00000000000000000ABC123',
-        file,
-        created: '2026-12-20T09:00:00.000Z',
-        origin: { kind: 'manual' },
-        encryption: { kind: 'none' },
-        ...more,
-      },
-    }) as BackupFile;
+    mockBackup({ id: `01K00000000000000000${/abc12\d/.exec(file)?.[0].toUpperCase() ?? 'ABC123'}`, file, created: `2026-12-${/202612(\d\d)/.exec(file)?.[1] ?? '20'}T09:00:00.000Z`, ...more });
+  const damaged = { verification: { at: NOW.toISOString(), by: '1', result: 'damaged' as const } };
+  const sheetCluster = (files: BackupFile[], unknown: BackupList['unknown'] = []) => {
+    const copies = ['rclone:box:theirs', '/mnt/usb'];
+    const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none', copies } } });
+    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultBackupFolder: "/it's" }).clusters;
+    assert.ok(config);
+    const list = { ...listOf<Backup>(backupsOf(files)), unknown };
+    const verdict = verdictOf(list, { name: 'prod', key: '' }, NOW);
+    const facts = { list, verdict, now: NOW, remotes: new Map(), env: {} };
+    return recoverySheetCluster(config, systemById('consul'), facts);
+  };
+  const commands = (...files: BackupFile[]) => sheetCluster(files).steps.map((step) => step.commands);
+
+  it('starts with the location that has the only intact file of the verdict’s backup', () => {
+    const [older, newer] = ['prod-20261220T090000Z-abc123.snap', 'prod-20261221T090000Z-abc124.snap'];
+    const { steps, verdict } = sheetCluster([backup(older), backup(newer, damaged), { ...backup(newer), location: '/mnt/usb' }]);
+    assert.match(verdict?.backupId ?? '', /ABC124$/);
+    assert.match(steps[1]?.title ?? '', /^Get .* from `\/mnt\/usb`$/);
+    assert.doesNotMatch(steps[1]?.commands ?? '', /grep -v/);
+    assert.match(steps[2]?.title ?? '', /it's`, which did not have the backup/);
+    assert.ok(steps[2]?.commands.includes(`grep -vxF -e ${newer}`));
+  });
+
+  it('decrypts only what is encrypted, if a copy is from before the encryption', () => {
+    const plain = backup('prod-20261220T090000Z-abc123.snap');
+    const encrypted = backup('prod-20261220T090000Z-abc124.snap.gpg', { previousIds: [plain.manifest.id], encryption: { kind: 'passphrase' } });
+    const [, folder, , usb, decrypt] = commands(encrypted, { ...plain, location: '/mnt/usb' });
+    assert.match(folder ?? '', / backup\.gpg$/);
+    assert.match(usb ?? '', / backup\.plain$/);
+    assert.match(decrypt ?? '', /^test -e backup\.plain \|\| gpg /);
+  });
 
   it('has commands that find the newest backup, or name the file if names do not sort by time', () => {
-    const place = { name: 'prod', backupFolder: "/it's", encryption: 'none' as const };
-    const copies = ['rclone:box:theirs', '/mnt/usb'];
-    const commands = (newest: BackupFile, ...others: BackupFile[]) => {
-      const backups = [...others, newest];
-      const known = { newest, backups, remotes: new Map(), ending: '.snap' };
-      return downloadSteps({ ...place, copies }, known).map((step) => step.commands);
-    };
     const usual = commands(
       backup('prod-20261220T090000Z-abc123.snap'),
-      backup('prod-20261221T090000Z-abc124.safety.snap'),
+      backup('prod-20261221T090000Z-abc124.safety.snap', { origin: { kind: 'safety' } }),
     );
     assert.equal(
       usual[1],
@@ -45,7 +66,7 @@ cp "$from/$name" backup.plain`,
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
     assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\nname=abc123-gift\.snap$/m);
     // A partial backup from an earlier version, whose file names did not show that.
-    const part = backup('prod-20261221T090000Z-abc124.snap');
+    const part = backup('prod-20261221T090000Z-abc124.snap', { scope: { only: [{ kind: 'key', name: 'a' }] } });
     assert.match(
       commands(backup('prod-20261220T090000Z-abc123.snap'), part)[1] ?? '',
       / \| grep -vxF -e prod-20261221T090000Z-abc124\.snap \| sort\)$/m,
@@ -63,7 +84,7 @@ cp "$from/$name" backup.plain`,
       encryption: 'none' as const,
       copies: ['rclone:safe:'],
     };
-    const known = { newest: undefined, backups: [], remotes, ending: '.snap' };
+    const known = { filesAt: () => ({ names: [], lacksBackup: false }), remotes, ending: '.snap' };
     assert.deepEqual(downloadSteps(place, known)[2]?.commands.split('\n').slice(0, 4), [
       'rclone config create nas sftp host nas.example.com >/dev/null',
       "read -rsp 'password of safe: ' password",
@@ -91,13 +112,7 @@ cp "$from/$name" backup.plain`,
   });
 
   it('shows the newest rehearsal, also one that failed or used an older backup', () => {
-    const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none' } } });
-    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultBackupFolder: '/v' }).clusters;
-    assert.ok(config);
-    const sheet = (backups: BackupFile[] | string) => {
-      const facts = { backups, remotes: new Map(), env: {} };
-      return recoverySheet([recoverySheetCluster(config, systemById('consul'), facts)], new Date());
-    };
+    const sheet = (...args: Parameters<typeof sheetCluster>) => recoverySheet([sheetCluster(...args)], NOW);
     const system = { kind: 'consul' };
     const rehearsed = (day: number, result: 'ok' | 'damaged') =>
       backup('a.snap', {
@@ -108,7 +123,8 @@ cp "$from/$name" backup.plain`,
     assert.match(sheet(backups), /Last rehearsal: succeeded on 2026-12-21 10:00 UTC, took 5 s/);
     assert.match(sheet([...backups, rehearsed(22, 'damaged')]), /failed\*\* on 2026-12-22/);
     assert.match(sheet([]), /Last rehearsal: none/);
-    assert.match(sheet('Not mounted.'), /Last rehearsal: not known/);
+    const error = toErrorInfo(new Error('Not mounted.'));
+    assert.match(sheet([], [{ what: 'backupFolder', where: '/v', error }]), /Last rehearsal: not known/);
   });
 
   it('names what the newest backup has read live', () => {
@@ -121,7 +137,7 @@ cp "$from/$name" backup.plain`,
     };
     const steps = [{ title: 'Unpack it', commands: 'tar -xf backup.plain' }];
     const sheet = recoverySheet(
-      [{ ...of, newest, copies: [], steps, encryption: 'none' }],
+      [{ ...of, newest, verdict: { state: 'restorable', backupId: 'B', reasons: [] }, copies: [], steps, encryption: 'none' }],
       new Date(),
     );
     assert.match(

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { backup, cluster, ID, run } from '../../mocks';
+import { backup, cluster, ID, OTHER_ID, run } from '../../mocks';
 
 describe('doctor, on the newest backup', () => {
   it('names what was read live, and counts the backup as complete', async () => {
-    const old = backup({ created: '2026-01-01T00:00:00.000Z', readLive: ['volume/old'] });
+    const old = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z', readLive: ['volume/old'] });
     const newest = backup({ created: '2026-01-02T00:00:00.000Z', readLive: ['volume/node1/data'] });
     const { out } = await run(['doctor'], { backups: [old, newest] });
     const [line = ''] = out.split('\n').filter((one) => one.includes('prod, backups'));
@@ -19,7 +19,7 @@ describe('doctor, on whether a cluster could be restored today', () => {
     out.split('\n').find((one) => one.includes(`prod, ${what}`)) ?? '';
 
   it('reports that no backup is complete and intact', async () => {
-    const part = backup({ scope: { only: [{ kind: 'service', name: 'web' }] } });
+    const part = backup({ id: OTHER_ID, created: now, scope: { only: [{ kind: 'service', name: 'web' }] } });
     const { out, code } = await run(['doctor'], {
       backups: [backup({ verification: damaged }), part],
     });
@@ -27,12 +27,23 @@ describe('doctor, on whether a cluster could be restored today', () => {
     assert.equal(code, 1);
   });
 
-  it('reports newer backups that can not be used', async () => {
-    const good = backup({ created: '2026-01-01T00:00:00.000Z' });
-    const { out } = await run(['doctor'], {
-      backups: [backup({ created: now, verification: damaged }), good],
-    });
-    assert.match(lineOf(out, 'backups'), /1 newer one can't be used/);
+  it('names a newer damaged backup, and the same backup as "clusters" and "sheet"', async () => {
+    const good = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z' });
+    const world = { backups: [backup({ created: now, verification: damaged }), good] };
+    const { out } = await run(['doctor'], world);
+    const headline = `At risk, but restorable from backup ${OTHER_ID}`;
+    assert.match(lineOf(out, 'verdict'), new RegExp(`^WARN .*${headline}.*${ID} .* is damaged`));
+    assert.match(out, new RegExp(`^WARN .*backups: 1 backup is damaged: ${ID}`, 'm'));
+    assert.ok(lineOf(out, 'restore').includes(OTHER_ID), out);
+    assert.ok((await run(['sheet'], world)).out.includes(headline));
+    const table = await run(['clusters', '--no-status'], world);
+    assert.match(table.out, new RegExp(`^prod +consul +At risk · backup damaged +${OTHER_ID}`, 'm'));
+  });
+
+  it('fails for a configuration without clusters', async () => {
+    const { out, code } = await run(['doctor'], { config: { clusters: [] } });
+    assert.match(out, /^BAD .*has 0 clusters/);
+    assert.equal(code, 1);
   });
 
   it('reports a passphrase that opens no backup', async () => {
@@ -70,7 +81,7 @@ describe('doctor, on the cluster', () => {
 
   it('reports a platform without backups', async () => {
     const config = { clusters: [cluster({ system: 'platform' })] };
-    const operations = { status: status('healthy'), policyBackups: () => Promise.resolve([]) };
-    assert.match((await run(['doctor'], { config, operations })).out, /^BAD .*no usable backup/m);
+    const operations = { status: status('healthy'), listHosted: () => Promise.resolve({ backups: [], warnings: [] }) };
+    assert.match((await run(['doctor'], { config, operations })).out, /^BAD .*verdict: Not restorable/m);
   });
 });

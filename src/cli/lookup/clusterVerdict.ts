@@ -1,0 +1,48 @@
+import type { Backup } from '../../core/backups/backup';
+import type { BackupList, LocationsToList } from '../../core/backups/backupList';
+import { verdictOf } from '../../core/backups/verdict';
+import type { Verdict } from '../../core/backups/verdict';
+import type { ClusterConfig } from '../../core/config/parse';
+import { fromErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import type { Cli } from '../cli';
+import { listPlatformInTime } from './hostedBackups';
+
+/** A cluster's verdict, and the backups that it was computed from. */
+export interface JudgedBackups {
+  list: BackupList;
+  verdict: Verdict<Backup>;
+}
+
+interface VerdictOptions {
+  /** Default: `ifNeeded`. */
+  locations?: LocationsToList;
+  platformTimeoutMs?: number;
+  /** Why the platform is not asked. */
+  platformError?: ErrorInfo | undefined;
+}
+
+/**
+ * Lists a cluster's backups and judges them. It changes nothing, and never prompts for a secret.
+ *
+ * @throws `core.cancelled`
+ */
+export async function judgeCluster(
+  cli: Cli,
+  cluster: ClusterConfig,
+  { locations = 'ifNeeded', platformTimeoutMs, platformError }: VerdictOptions = {},
+): Promise<JudgedBackups> {
+  const { services, context } = cli;
+  const { backupsOfCluster } = await import('../../app/clusterBackups');
+  const { dependsOnPlatform, judgedCluster } = await import('../../app/verdictSources');
+  const definition = (await services.systems()).find(({ id }) => id === cluster.system);
+  const listPlatform = () =>
+    platformError === undefined
+      ? listPlatformInTime(cli, cluster, platformTimeoutMs)
+      : Promise.reject(fromErrorInfo(platformError));
+  const list = await backupsOfCluster(cluster, locations, context, {
+    backupFolder: await services.openFolderOrCopies(cluster.backupFolder, context.log),
+    listPlatform: dependsOnPlatform(cluster, definition) ? listPlatform : undefined,
+  });
+  return { list, verdict: verdictOf(list, judgedCluster(cluster), services.clock.now()) };
+}
