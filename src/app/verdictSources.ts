@@ -17,7 +17,10 @@ export interface VerdictSources {
 }
 
 /** Whether backups on the platform count for a cluster's verdict: its type or its policy stores them there. */
-export function dependsOnPlatform({ system, policy }: ListedCluster, definition = systemById(system)): boolean {
+export function dependsOnPlatform(
+  { system, policy }: ListedCluster,
+  definition = systemById(system),
+): boolean {
   if (definition === undefined) return false;
   return isHostedByDefault(definition) || isHostedMode({ definition }, policy?.mode);
 }

@@ -104,7 +104,10 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       if (!isHosted(config)) await listings.probe(config.backupFolder);
       if (forVerdict !== undefined) {
         // A slow location must not make the backup folder count as unresponsive.
-        const signal = AbortSignal.any([forVerdict.signal, AbortSignal.timeout(VERDICT_TIMEOUT_MS)]);
+        const signal = AbortSignal.any([
+          forVerdict.signal,
+          AbortSignal.timeout(VERDICT_TIMEOUT_MS),
+        ]);
         const listing = operations.verdictBackups({ ...sources, platform }, context(signal));
         return untilCancelled(listing, signal).catch((error: unknown) => {
           if (forVerdict.signal.aborted || !signal.aborted) throw error;

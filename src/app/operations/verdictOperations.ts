@@ -29,7 +29,9 @@ export function createVerdictOperations({ onCluster }: Runtime) {
     clusterBackups,
 
     /** As `clusterBackups`, but only the facts that `verdictOf` needs, which are cheap to send to another process. */
-    verdictBackups: async (params: ListParams, context: RunContext): Promise<BackupList<PolicyBackup>> =>
-      factsOf(await clusterBackups(params, context)),
+    verdictBackups: async (
+      params: ListParams,
+      context: RunContext,
+    ): Promise<BackupList<PolicyBackup>> => factsOf(await clusterBackups(params, context)),
   };
 }

@@ -30,9 +30,7 @@ const checksumOf = (text: string): string =>
 const checksumsOf = (cluster: RecoverySheetCluster) => ({
   sum: checksumOf(stableSheetText(cluster, cluster.printer?.steps)),
   environment: checksumOf(cluster.printer?.environment ?? ''),
-  common: checksumOf(
-    stableSheetText(cluster, cluster.printer?.commonSteps),
-  ),
+  common: checksumOf(stableSheetText(cluster, cluster.printer?.commonSteps)),
 });
 
 async function readPrintedSheets(file: string): Promise<PrintedSheets['clusters']> {

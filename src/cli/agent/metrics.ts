@@ -20,7 +20,8 @@ const GAUGES: readonly Metric[] = [
   {
     name: 'verdict_backup_timestamp_seconds',
     help: 'Time of the state in the backup that the verdict rests on.',
-    value: ({ verdict: { takenAt } }) => (takenAt === undefined ? undefined : Date.parse(takenAt) / 1000),
+    value: ({ verdict: { takenAt } }) =>
+      takenAt === undefined ? undefined : Date.parse(takenAt) / 1000,
   },
   {
     name: 'last_success_timestamp_seconds',

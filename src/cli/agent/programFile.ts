@@ -32,7 +32,9 @@ export class ProgramFileWatcher {
   constructor(
     private readonly program: string,
     private readonly deps: Pick<AgentDependencies, 'hooks' | 'log' | 'clock'>,
-    private readonly clusters: () => Promise<(AgentCluster & { verdict?: VerdictReport | undefined })[]>,
+    private readonly clusters: () => Promise<
+      (AgentCluster & { verdict?: VerdictReport | undefined })[]
+    >,
     intervalMs = CHECK_INTERVAL_MS,
   ) {
     this.timer = setInterval(() => this.check(), intervalMs);

@@ -8,7 +8,12 @@ import { ageText, counted, truncatedListText } from '../../text/figures';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { CheckFinding } from './check';
 
-const STATES = { restorable: 'ok', atRisk: 'warning', notRestorable: 'bad', unknown: 'bad' } as const;
+const STATES = {
+  restorable: 'ok',
+  atRisk: 'warning',
+  notRestorable: 'bad',
+  unknown: 'bad',
+} as const;
 
 export function checkVerdict({ verdict }: JudgedBackups, now: Date): CheckFinding {
   const { title, text, next } = verdictNotice(verdict, now);
@@ -29,7 +34,10 @@ export function checkBackups(
 ): CheckFinding {
   if (backup === undefined) {
     const { length } = list.backups;
-    const none = length === 0 ? 'There are no backups.' : `None of the ${counted(length, 'backup')} is complete and intact.`;
+    const none =
+      length === 0
+        ? 'There are no backups.'
+        : `None of the ${counted(length, 'backup')} is complete and intact.`;
     const message = state === 'unknown' ? `Not known: ${reasons[0]?.text ?? ''}` : none;
     return { state: 'bad', message, next: reasons[0]?.next };
   }
@@ -37,14 +45,21 @@ export function checkBackups(
   const made = backup.undated ? '' : ` was made ${ageText(backup.created, now)}`;
   const finding = (result: CheckFinding['state'], text: string, next?: string): CheckFinding => ({
     state: result,
-    message: [`The newest restorable backup${made || ' has no known age'}${text}`, readLive && readLiveText(readLive)]
+    message: [
+      `The newest restorable backup${made || ' has no known age'}${text}`,
+      readLive && readLiveText(readLive),
+    ]
       .filter(Boolean)
       .join(' '),
     next,
     // For the other backups, the check `restore` has these facts.
     ...(backup.hosted && { backup: backup.id, at: new Date(backup.created).toISOString() }),
   });
-  const failing = ['onlyCopy', 'overdue', ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'partial'])];
+  const failing = [
+    'onlyCopy',
+    'overdue',
+    ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'partial']),
+  ];
   const problem = reasons.find(({ code }) => failing.includes(code));
   if (problem !== undefined) return finding('bad', `. ${problem.text}`, problem.next);
   if (cluster.policy?.schedules !== undefined) return finding('ok', ', on schedule.');

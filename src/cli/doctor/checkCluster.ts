@@ -32,7 +32,10 @@ export async function checkCluster(
   const definition = (await cli.services.systems()).find(({ id }) => id === system);
   const isHosted = definition !== undefined && isHostedMode({ definition }, policy?.mode);
   const judged = await judgeCluster(cli, cluster, { platformError: statusResult.error });
-  const { list, verdict: { backup } } = judged;
+  const {
+    list,
+    verdict: { backup },
+  } = judged;
   const now = cli.services.clock.now();
   const checks: Check[] = [];
   type Found = CheckFinding | CheckFinding[];
@@ -51,14 +54,21 @@ export async function checkCluster(
   await addCheck('verdict', () => checkVerdict(judged, now));
   checks.push(checkConnection(name, statusResult, definition));
   await addCheck('encryption', () => checkEncryption(cli, cluster));
-  await addCheck('backups', () => [checkBackups(cluster, judged, now), ...checkDamagedBackups(judged)]);
+  await addCheck('backups', () => [
+    checkBackups(cluster, judged, now),
+    ...checkDamagedBackups(judged),
+  ]);
   if (stored !== undefined || !dependsOnPlatform(cluster, definition))
     await addCheck('restore', () => checkRestore(cli, cluster, stored));
   await addCheck('copies', () => checkCopies(cli, cluster, judged));
   await addCheck('rehearsal', () => checkRehearsals(cluster, definition, list, now));
   if (policy?.schedules !== undefined)
-    await addCheck('schedules', () => checkSchedules(cli, cluster, scheduleBackupsOf(list, isHosted)));
-  await addCheck('leftovers', () => checkInterruptedRuns(cli, cluster, statusResult.error === undefined));
+    await addCheck('schedules', () =>
+      checkSchedules(cli, cluster, scheduleBackupsOf(list, isHosted)),
+    );
+  await addCheck('leftovers', () =>
+    checkInterruptedRuns(cli, cluster, statusResult.error === undefined),
+  );
   await addCheck('leftovers', () => checkUnfinishedFiles(cluster));
   await addCheck('sheet', () => checkRecoverySheet(cli, cluster, judged));
   return checks;
@@ -170,18 +180,24 @@ function checkRehearsals(
   const took = last.seconds === undefined ? '' : ` and took ${spanText(last.seconds)}`;
   const message = `The last restore rehearsal succeeded ${when}${took}.`;
   const isOverdue =
-    policy?.drill !== undefined &&
-    rehearsalState(policy, backups, now)?.isOverdue === true;
+    policy?.drill !== undefined && rehearsalState(policy, backups, now)?.isOverdue === true;
   return [
     isOverdue ? { ...check, state: 'warning', message, next } : { ...check, state: 'ok', message },
   ];
 }
 
 /** Checks whether the recovery sheet is up to date, if one was printed. */
-async function checkRecoverySheet(cli: Cli, cluster: ClusterConfig, judged: JudgedBackups): Promise<Check[]> {
+async function checkRecoverySheet(
+  cli: Cli,
+  cluster: ClusterConfig,
+  judged: JudgedBackups,
+): Promise<Check[]> {
   const { printedSheetStatus } = await import('../../app/state/printedSheets');
   const { state } = await cli.services.folders();
-  const sheet = await printedSheetStatus(state, await loadRecoverySheetCluster(cli, cluster, judged));
+  const sheet = await printedSheetStatus(
+    state,
+    await loadRecoverySheetCluster(cli, cluster, judged),
+  );
   if (sheet === undefined) return [];
   const check = { of: cluster.name, what: 'sheet' as const };
   const page = `The recovery sheet of ${sheet.printed.slice(0, 10)}`;

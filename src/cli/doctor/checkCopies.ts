@@ -22,7 +22,10 @@ export async function checkCopies(
   const stored = list.backups.filter(isStored);
   const backups = stored.flatMap(filesInFolder);
   // Exports are copied too, but no verdict rests on them.
-  const wanted = verdict.backup && isStored(verdict.backup) ? verdict.backup : stored.find((one) => filesInFolder(one).some(isUsableFile));
+  const wanted =
+    verdict.backup && isStored(verdict.backup)
+      ? verdict.backup
+      : stored.find((one) => filesInFolder(one).some(isUsableFile));
   const newest = wanted && filesInFolder(wanted).find(isUsableFile);
   const definition = (await services.systems()).find(({ id }) => id === system);
   const notCopiedReason = definition && noCopiesReason(definition, policy?.mode);

@@ -39,7 +39,8 @@ export async function checkRestore(
     const { location, manifest } = file;
     const where = location === undefined ? 'the backup folder' : locationText(location);
     const now = cli.services.clock.now();
-    const verified = manifest.verification && `, and was verified ${ageText(manifest.verification.at, now)}`;
+    const verified =
+      manifest.verification && `, and was verified ${ageText(manifest.verification.at, now)}`;
     const message = `Backup ${id} in ${where} opens here${verified ?? ''}.`;
     const at = undated ? undefined : new Date(created).toISOString();
     return { state: 'ok', message, backup: id, at };
@@ -83,14 +84,19 @@ export async function findDamage(
     if (problem === undefined) break;
     const message = `Backup ${id}: ${problem.message}`;
     checks.push({ of: cluster.name, what: 'backups', state: 'bad', message, next });
-    if (problem.code.startsWith('verify.')) await recordDamage(backupFolder, backup, problem, context);
+    if (problem.code.startsWith('verify.'))
+      await recordDamage(backupFolder, backup, problem, context);
     files = files.filter((one) => one !== backup);
   }
   return checks;
 }
 
 /** Decrypts only the beginning. */
-async function assertDecryptable(cli: Cli, cluster: ClusterConfig, file: BackupFile): Promise<void> {
+async function assertDecryptable(
+  cli: Cli,
+  cluster: ClusterConfig,
+  file: BackupFile,
+): Promise<void> {
   if (file.manifest.encryption.kind === 'none') return;
   const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster);
   const decryptor = await (await import('../../app/createClusterDependencies')).loadEncryptor();

@@ -43,7 +43,10 @@ export interface AgentWork {
    *
    * @param forVerdict also lists whatever else the verdict depends on, such as locations, which may be slow
    */
-  backups(cluster: AgentCluster, forVerdict?: { signal: AbortSignal }): Promise<BackupList<PolicyBackup>>;
+  backups(
+    cluster: AgentCluster,
+    forVerdict?: { signal: AbortSignal },
+  ): Promise<BackupList<PolicyBackup>>;
   /**
    * Runs `scheduledBackup`. Returns undefined if another agent has already made the backup.
    *

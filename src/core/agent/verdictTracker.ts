@@ -81,7 +81,9 @@ export class VerdictTracker {
       const signal = AbortSignal.any([stopped, listing.signal]);
       const list = await this.deps.work
         .backups(this.cluster(), { signal })
-        .catch((error: unknown) => (stopped.aborted ? this.list : this.unreadable(failureOf(error))));
+        .catch((error: unknown) =>
+          stopped.aborted ? this.list : this.unreadable(failureOf(error)),
+        );
       if (!listing.signal.aborted) this.settle(list);
     });
   }

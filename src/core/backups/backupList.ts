@@ -130,10 +130,15 @@ export function factsOf({ backups, ...rest }: BackupList): BackupList<PolicyBack
  *
  * @throws the error of that storage, if it could not be listed
  */
-export function scheduleBackupsOf<B extends PolicyBackup>({ backups, unknown }: BackupList<B>, isHosted: boolean): B[] {
+export function scheduleBackupsOf<B extends PolicyBackup>(
+  { backups, unknown }: BackupList<B>,
+  isHosted: boolean,
+): B[] {
   const unread = unknown.find(({ what }) => what === (isHosted ? 'platform' : 'backupFolder'));
   if (unread !== undefined) throw fromErrorInfo(unread.error);
-  return backups.filter(({ hosted, undated, copyOnly }) => (isHosted ? hosted && !undated : !hosted && !copyOnly));
+  return backups.filter(({ hosted, undated, copyOnly }) =>
+    isHosted ? hosted && !undated : !hosted && !copyOnly,
+  );
 }
 
 async function readFolder(backupFolder: BackupFolder, cluster: string) {
@@ -145,7 +150,11 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
 }
 
 /** Whether a copy could change which backup is the newest restorable one. */
-export function dependsOnCopies(list: BackupList<PolicyBackup>, requirement: Requirement, now: Date): boolean {
+export function dependsOnCopies(
+  list: BackupList<PolicyBackup>,
+  requirement: Requirement,
+  now: Date,
+): boolean {
   const newest = newestRestorable(list.backups, requirement, now);
   if (newest === undefined) return true;
   // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.

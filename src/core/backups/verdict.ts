@@ -147,7 +147,8 @@ function missingReason(
 ): VerdictReason | undefined {
   const [newest, ...older] = backups.filter(isMissingFromFolder);
   if (newest === undefined) return undefined;
-  const others = older.length === 0 ? '' : ` So are those of ${counted(older.length, 'older backup')}.`;
+  const others =
+    older.length === 0 ? '' : ` So are those of ${counted(older.length, 'older backup')}.`;
   return {
     code: 'missing',
     id: newest.id,

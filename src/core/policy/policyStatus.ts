@@ -60,9 +60,7 @@ export function policyStatusOf(
   run: LastRun = {},
 ): PolicyStatus {
   if (policy === undefined) return { state: 'none', lines: [] };
-  const past = backups
-    .filter(({ created }) => created <= now.getTime())
-    .sort(newerFirst);
+  const past = backups.filter(({ created }) => created <= now.getTime()).sort(newerFirst);
   const due = backupDueOf(policy, key, past, now);
   const verified = lastSuccessOf(policy, past, now);
   const lines = [
@@ -78,7 +76,10 @@ export function policyStatusOf(
   return {
     state: lines[0]?.severity ?? (hasSchedule ? 'good' : 'none'),
     lines,
-    ...defined({ newest: verified?.undated ? undefined : verified?.created, next: due?.next.getTime() }),
+    ...defined({
+      newest: verified?.undated ? undefined : verified?.created,
+      next: due?.next.getTime(),
+    }),
   };
 }
 
@@ -146,7 +147,10 @@ function runLines(
  * One line for each damaged or missing backup. It is bad if that is the newest. A backup that failed on the platform
  * was never usable, so a later good backup solves the problem.
  */
-function fileLines(past: readonly PolicyBackup[], verified: PolicyBackup | undefined): PolicyStatusLine[] {
+function fileLines(
+  past: readonly PolicyBackup[],
+  verified: PolicyBackup | undefined,
+): PolicyStatusLine[] {
   const lastGood = verified?.created ?? -Infinity;
   return past.flatMap(({ id, check, missing, created, failed }, index): PolicyStatusLine[] => {
     if (check !== 'damaged' && !missing) return [];

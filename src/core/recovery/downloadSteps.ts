@@ -48,7 +48,11 @@ export function downloadSteps(
   const locations = sources.map((source, index): ManualStep => {
     const { location, from, lacksBackup } = source;
     const file = isEncrypted(source) ? ENCRYPTED_FILE_NAME : PLAIN_FILE_NAME;
-    const commands = [...from.setup, ...selectNewestCommands(from, source, ending), from.copy(file)];
+    const commands = [
+      ...from.setup,
+      ...selectNewestCommands(from, source, ending),
+      from.copy(file),
+    ];
     const lacks = lacksBackup ? ', which did not have the backup named above' : '';
     const title = `${index > 0 ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${lacks}${from.needs}`;
     return { title, commands: commands.join('\n') };

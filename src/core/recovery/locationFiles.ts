@@ -30,7 +30,8 @@ export function locationFilesOf(
   const files = listed.length > 0 ? listed : backups.flatMap(filesInFolder);
   const own = backup?.files.find((file) => files.includes(file) && isUsableFile(file));
   const best = own ?? newestRestorable(backupsOf(files), requirement, now)?.files[0];
-  const nameOf = ({ manifest }: BackupFile) => location === undefined ? manifest.file : copyName(manifest);
+  const nameOf = ({ manifest }: BackupFile) =>
+    location === undefined ? manifest.file : copyName(manifest);
   return {
     best: best && { name: nameOf(best), isEncrypted: best.manifest.encryption.kind !== 'none' },
     lacksBackup: backup !== undefined && own === undefined,

@@ -64,7 +64,12 @@ export function recoverySheetCluster(
   const backup = verdict.backup && isStored(verdict.backup) ? verdict.backup : undefined;
   const inFolder = backupsOf(backups.flatMap(filesInFolder));
   const withoutCopies = { backups: inFolder, backup: newestRestorable(inFolder, config, now) };
-  const locations = { name, backupFolder, encryption, copies: policy?.copies?.map(({ to }) => to) ?? [] };
+  const locations = {
+    name,
+    backupFolder,
+    encryption,
+    copies: policy?.copies?.map(({ to }) => to) ?? [],
+  };
   const stepsWith = (
     known: typeof withoutCopies,
     found: Pick<RecoverySheetFacts, 'env' | 'remotes'>,
@@ -128,7 +133,8 @@ function rehearsalText(
   if (definition !== undefined && definition.loadRehearsal === undefined) {
     return `restores of ${definition.title} can't be rehearsed here. ${definition.noRehearsalAdvice ?? ''}`.trim();
   }
-  if (unknown.some(({ what }) => what === 'backupFolder')) return "not known, because the backup folder can't be read";
+  if (unknown.some(({ what }) => what === 'backupFolder'))
+    return "not known, because the backup folder can't be read";
   const [last] = backups
     .filter(isStored)
     .flatMap(filesInFolder)
@@ -176,7 +182,10 @@ export function recoverySheet(
 export function stableSheetText(cluster: RecoverySheetCluster, steps = cluster.steps): string {
   const { verdict: _, rehearsal: __, ...stable } = cluster;
   // Released versions had this line in the text whose checksum they stored.
-  const none: [string, string] = ['Newest complete backup when this page was printed', 'there was none'];
+  const none: [string, string] = [
+    'Newest complete backup when this page was printed',
+    'there was none',
+  ];
   return clusterText({ ...stable, steps, passphrase: undefined }, steps.length === 0 ? [] : [none]);
 }
 

@@ -202,7 +202,10 @@ export async function saveRecoverySheet(
       const { config, definition } = entry;
       const resolve = () => services.store.resolve(entry, services.secrets.stored);
       const sources = await verdictSourcesOf(config, resolve);
-      const list = await services.client.call('clusterBackups', { ...sources, locations: 'always' });
+      const list = await services.client.call('clusterBackups', {
+        ...sources,
+        locations: 'always',
+      });
       const now = new Date();
       const verdict = verdictOf(list, judgedCluster(config), now);
       return recoverySheetCluster(config, definition, { list, verdict, now, remotes, env });

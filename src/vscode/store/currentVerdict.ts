@@ -1,7 +1,7 @@
 import type { ClusterEntry } from '../../app/clusterEntry';
 import { factsOfBackup, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
-import { platformBackupsOf } from '../../core/backups/backupList';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { verdictOf } from '../../core/backups/verdict';
 import type { Verdict } from '../../core/backups/verdict';

@@ -137,7 +137,8 @@ class AgentGroup {
       clusters: () => counted(() => Promise.resolve([cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => counted(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
+      backups: () =>
+        counted(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
       backUp: (_, { schedule, since, before }, signal) =>
         counted(async () => {
           try {

@@ -54,7 +54,9 @@ const NOT_ASKED: ErrorInfo = {
 export function clustersCommand(program: Command, withCli: WithCli): void {
   program
     .command('clusters')
-    .description('list the clusters of the configuration, whether each could be restored, and its health')
+    .description(
+      'list the clusters of the configuration, whether each could be restored, and its health',
+    )
     .option('--no-status', 'do not connect to the clusters')
     .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
@@ -69,7 +71,10 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
             platformError: options.status ? result?.error : NOT_ASKED,
             platformTimeoutMs: options.timeout * 1000,
           });
-          return { ...judged, document: clusterDocument(cluster, judged, result, cli.services.clock.now()) };
+          return {
+            ...judged,
+            document: clusterDocument(cluster, judged, result, cli.services.clock.now()),
+          };
         });
         const documents = rows.map(({ document }) => document);
         throwIfCancelled(cli.context.signal);
@@ -116,7 +121,10 @@ function clusterDocument(
     verdict: verdictReport(verdict, now),
     ...result,
     backups: backups.length,
-    ...defined({ lastBackup: last && backupDocument({ backupFolder: last.location ?? backupFolder, backup: last }) }),
+    ...defined({
+      lastBackup:
+        last && backupDocument({ backupFolder: last.location ?? backupFolder, backup: last }),
+    }),
   };
 }
 
@@ -124,10 +132,12 @@ const DROP_ORDER: Readonly<Record<string, number>> = { Leader: 1, Version: 2, 'R
 
 function clusterTable(clusters: readonly ClusterRow[], withStatus: boolean, now: Date): Table {
   const healthTitles = withStatus ? ['Health', 'Version', 'Leader'] : [];
-  const columns: Column[] = ['Name', 'System', 'Verdict', ...healthTitles, 'Restore from'].map((title) => ({
-    title,
-    ...defined({ dropOrder: DROP_ORDER[title] }),
-  }));
+  const columns: Column[] = ['Name', 'System', 'Verdict', ...healthTitles, 'Restore from'].map(
+    (title) => ({
+      title,
+      ...defined({ dropOrder: DROP_ORDER[title] }),
+    }),
+  );
   columns.push({ title: 'Backups', figures: 'count' });
   const rows = clusters.map(({ verdict, document }) => {
     const { name, system, status, error, backups } = document;

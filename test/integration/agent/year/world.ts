@@ -163,7 +163,8 @@ export class World {
       clusters: () => work(() => Promise.resolve([this.cluster])),
       copy: () => Promise.resolve(true),
       rehearse: () => Promise.resolve(true),
-      backups: () => work(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
+      backups: () =>
+        work(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),
       backUp: (_, run, signal) =>
         work(async () => {
           const created = this.machine.now();

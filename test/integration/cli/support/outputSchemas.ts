@@ -213,6 +213,15 @@ export const outputSchemas = {
         name: z.string(),
         system: z.string(),
         vault: z.string(),
+        verdict: z.strictObject({
+          state: z.enum(['restorable', 'atRisk', 'notRestorable', 'unknown']),
+          backupId: z.string().optional(),
+          takenAt: z.string().optional(),
+          ageSeconds: z.number().optional(),
+          reasons: z.array(
+            z.strictObject({ code: z.string(), text: z.string(), next: z.string() }),
+          ),
+        }),
         status: z
           .strictObject({
             version: z.string().optional(),

@@ -32,7 +32,12 @@ export function clusterState(changes: Partial<AgentClusterState> = {}): AgentClu
     name: 'prod',
     runs: { done: 3, incomplete: 0, failed: 1 },
     failuresInARow: 0,
-    verdict: { state: 'restorable', backupId: 'B1', takenAt: '2026-11-22T09:00:00.000Z', reasons: [] },
+    verdict: {
+      state: 'restorable',
+      backupId: 'B1',
+      takenAt: '2026-11-22T09:00:00.000Z',
+      reasons: [],
+    },
     standing: { state: 'good', lines: [] },
     backups: 7,
     bytes: 1234,

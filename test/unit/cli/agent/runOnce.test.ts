@@ -23,7 +23,8 @@ describe('agent --once', () => {
     cli = {
       outcome: { exit: 0 },
       context: { signal } as Cli['context'],
-      configuration: () => Promise.resolve({ file: '/c.jsonc', clusters, problems: [], warnings: [], hint: '' }),
+      configuration: () =>
+        Promise.resolve({ file: '/c.jsonc', clusters, problems: [], warnings: [], hint: '' }),
     };
   });
 
@@ -81,7 +82,9 @@ describe('agent --once', () => {
   it('exits with 4 if the worst result is an incomplete backup', async () => {
     const backups = world.work.backups.bind(world.work);
     world.work.backups = async (one) =>
-      listOf((await backups(one)).backups.map((backup) => ({ ...backup, incomplete: ['volume:data'] })));
+      listOf(
+        (await backups(one)).backups.map((backup) => ({ ...backup, incomplete: ['volume:data'] })),
+      );
     const { error, log } = await run();
     assert.equal(error, undefined);
     assert.equal(cli.outcome.exit, 4);

@@ -161,7 +161,11 @@ describe('the HTTP server of the agent', function () {
     assert.match(metrics.text, /^cluster_backup_backups\{cluster="prod"\} 7$/m);
     const healthy = await ask('/healthz');
     assert.equal(healthy.headers['content-type'], 'application/json');
-    assert.deepEqual(JSON.parse(healthy.text), { status: 'ok', clusters: { prod: 'good' }, verdicts: { prod: verdict } });
+    assert.deepEqual(JSON.parse(healthy.text), {
+      status: 'ok',
+      clusters: { prod: 'good' },
+      verdicts: { prod: verdict },
+    });
     assert.match(metrics.text, /^cluster_backup_verdict\{cluster="prod",state="restorable"\} 1$/m);
     assert.match(metrics.text, /^cluster_backup_verdict\{cluster="prod",state="atRisk"\} 0$/m);
     assert.match(metrics.text, /^cluster_backup_verdict_backup_info\{.*backup="B1"\} 1$/m);

@@ -130,10 +130,10 @@ yyyyyy  prod     1 day ago  36.4 kB  ok
     assert.equal(code, 0);
     assert.equal(
       out,
-      `NAME  SYSTEM  HEALTH                 VERSION  LEADER         BACKUPS  LAST BACKUP
-up    consul  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300        1  1 day ago
-down  consul  vault.ioFailed         -        -                    0  never
-slow  consul  cli.noAnswer           -        -                    0  never
+      `NAME  SYSTEM  VERDICT             HEALTH                 VERSION  LEADER         RESTORE FROM                BACKUPS
+up    consul  Restorable · 1 day  DEGRADED (2/3 voters)  1.20.1   10.0.0.1:8300  01M7ZEBK3TDFBQDZW6BKEAYA38        1
+down  consul  No backup           vault.ioFailed         -        -              -                                 0
+slow  consul  No backup           cli.noAnswer           -        -              -                                 0
 `,
     );
     assert.match(err, /up: Not verified\.\ndown: Gone\. .*\nslow: Cluster "slow" /);

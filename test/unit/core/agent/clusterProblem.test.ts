@@ -123,11 +123,13 @@ describe('the agent with a problem in a cluster', () => {
     const backups = world.work.backups.bind(world.work);
     let incomplete: string[] | undefined = ['volume:data'];
     world.work.backups = async (cluster) =>
-      listOf((await backups(cluster)).backups.map((backup) =>
-        incomplete && backup.created > Date.parse('2026-11-22T09:59:00Z')
-          ? { ...backup, incomplete }
-          : backup,
-      ));
+      listOf(
+        (await backups(cluster)).backups.map((backup) =>
+          incomplete && backup.created > Date.parse('2026-11-22T09:59:00Z')
+            ? { ...backup, incomplete }
+            : backup,
+        ),
+      );
     await world.start();
     await world.clock.runTo('2026-11-22T12:30:00Z');
     assert.deepEqual(world.made(), [

@@ -57,7 +57,10 @@ describe('the agent’s copies', () => {
     world.clusters[1] = { key: 'vault/b', name: 'b', policy: { manualCount: 5 } };
     await world.clock.advance(HOUR);
     assert.deepEqual(kinds(), ['copyFailed', 'copyFailed', 'recovered']);
-    assert.match(world.notices[2]?.text ?? '', /"a" to s3:\/\/box works again\. Verdict: Restorable/);
+    assert.match(
+      world.notices[2]?.text ?? '',
+      /"a" to s3:\/\/box works again\. Verdict: Restorable/,
+    );
     assert.deepEqual(problems(), [[BUCKET, undefined]]);
   });
 

@@ -5,10 +5,29 @@ import type { HostedBackup } from '../../../../src/core/model';
 import { listOf } from '../../../support/backupList';
 
 describe('the verdict of a platform', () => {
-  const made = (id: string, created: string): HostedBackup => ({ id, name: id, created, group: 'main', state: 'ready', stateText: '', facts: [] });
+  const made = (id: string, created: string): HostedBackup => ({
+    id,
+    name: id,
+    created,
+    group: 'main',
+    state: 'ready',
+    stateText: '',
+    facts: [],
+  });
   const cases: [string, Partial<HostedBackup>, string][] = [
-    ['is being restored', { state: 'restoring', restore: 'It is being restored.' }, 'restorable new'],
-    ['has a running restore', { restore: 'It is being restored.', restores: [{ state: 'restoring', stateText: '', parts: [] }] }, 'restorable new'],
+    [
+      'is being restored',
+      { state: 'restoring', restore: 'It is being restored.' },
+      'restorable new',
+    ],
+    [
+      'has a running restore',
+      {
+        restore: 'It is being restored.',
+        restores: [{ state: 'restoring', stateText: '', parts: [] }],
+      },
+      'restorable new',
+    ],
     ['is still being made', { state: 'inProgress' }, 'restorable old'],
     ['is being deleted', { state: 'deleting' }, 'restorable old'],
     ['is of another environment', { group: 'feature' }, 'restorable old'],

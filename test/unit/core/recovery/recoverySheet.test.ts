@@ -15,23 +15,41 @@ import { backup as mockBackup } from '../../cli/mocks';
 describe('The recovery sheet', () => {
   const NOW = new Date('2026-12-23T00:00:00Z');
   const backup = (file: string, more: Partial<BackupFile['manifest']> = {}) =>
-    mockBackup({ id: `01K00000000000000000${/abc12\d/.exec(file)?.[0].toUpperCase() ?? 'ABC123'}`, file, created: `2026-12-${/202612(\d\d)/.exec(file)?.[1] ?? '20'}T09:00:00.000Z`, ...more });
+    mockBackup({
+      id: `01K00000000000000000${/abc12\d/.exec(file)?.[0].toUpperCase() ?? 'ABC123'}`,
+      file,
+      created: `2026-12-${/202612(\d\d)/.exec(file)?.[1] ?? '20'}T09:00:00.000Z`,
+      ...more,
+    });
   const damaged = { verification: { at: NOW.toISOString(), by: '1', result: 'damaged' as const } };
   const sheetCluster = (files: BackupFile[], unknown: BackupList['unknown'] = []) => {
     const copies = ['rclone:box:theirs', '/mnt/usb'];
-    const text = JSON.stringify({ clusters: { prod: { system: 'consul', encryption: 'none', copies } } });
-    const [config] = parseConfig(text, '/c.jsonc', { systems, defaultBackupFolder: "/it's" }).clusters;
+    const text = JSON.stringify({
+      clusters: { prod: { system: 'consul', encryption: 'none', copies } },
+    });
+    const [config] = parseConfig(text, '/c.jsonc', {
+      systems,
+      defaultBackupFolder: "/it's",
+    }).clusters;
     assert.ok(config);
     const list = { ...listOf<Backup>(backupsOf(files)), unknown };
     const verdict = verdictOf(list, { name: 'prod', key: '' }, NOW);
     const facts = { list, verdict, now: NOW, remotes: new Map(), env: {} };
     return recoverySheetCluster(config, systemById('consul'), facts);
   };
-  const commands = (...files: BackupFile[]) => sheetCluster(files).steps.map((step) => step.commands);
+  const commands = (...files: BackupFile[]) =>
+    sheetCluster(files).steps.map((step) => step.commands);
 
   it('starts with the location that has the only intact file of the verdict’s backup', () => {
-    const [older, newer] = ['prod-20261220T090000Z-abc123.snap', 'prod-20261221T090000Z-abc124.snap'];
-    const { steps, verdict } = sheetCluster([backup(older), backup(newer, damaged), { ...backup(newer), location: '/mnt/usb' }]);
+    const [older, newer] = [
+      'prod-20261220T090000Z-abc123.snap',
+      'prod-20261221T090000Z-abc124.snap',
+    ];
+    const { steps, verdict } = sheetCluster([
+      backup(older),
+      backup(newer, damaged),
+      { ...backup(newer), location: '/mnt/usb' },
+    ]);
     assert.match(verdict?.backupId ?? '', /ABC124$/);
     assert.match(steps[1]?.title ?? '', /^Get .* from `\/mnt\/usb`$/);
     assert.doesNotMatch(steps[1]?.commands ?? '', /grep -v/);
@@ -41,7 +59,10 @@ describe('The recovery sheet', () => {
 
   it('decrypts only what is encrypted, if a copy is from before the encryption', () => {
     const plain = backup('prod-20261220T090000Z-abc123.snap');
-    const encrypted = backup('prod-20261220T090000Z-abc124.snap.gpg', { previousIds: [plain.manifest.id], encryption: { kind: 'passphrase' } });
+    const encrypted = backup('prod-20261220T090000Z-abc124.snap.gpg', {
+      previousIds: [plain.manifest.id],
+      encryption: { kind: 'passphrase' },
+    });
     const [, folder, , usb, decrypt] = commands(encrypted, { ...plain, location: '/mnt/usb' });
     assert.match(folder ?? '', / backup\.gpg$/);
     assert.match(usb ?? '', / backup\.plain$/);
@@ -66,7 +87,9 @@ cp "$from/$name" backup.plain`,
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
     assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\nname=abc123-gift\.snap$/m);
     // A partial backup from an earlier version, whose file names did not show that.
-    const part = backup('prod-20261221T090000Z-abc124.snap', { scope: { only: [{ kind: 'key', name: 'a' }] } });
+    const part = backup('prod-20261221T090000Z-abc124.snap', {
+      scope: { only: [{ kind: 'key', name: 'a' }] },
+    });
     assert.match(
       commands(backup('prod-20261220T090000Z-abc123.snap'), part)[1] ?? '',
       / \| grep -vxF -e prod-20261221T090000Z-abc124\.snap \| sort\)$/m,
@@ -112,7 +135,8 @@ cp "$from/$name" backup.plain`,
   });
 
   it('shows the newest rehearsal, also one that failed or used an older backup', () => {
-    const sheet = (...args: Parameters<typeof sheetCluster>) => recoverySheet([sheetCluster(...args)], NOW);
+    const sheet = (...args: Parameters<typeof sheetCluster>) =>
+      recoverySheet([sheetCluster(...args)], NOW);
     const system = { kind: 'consul' };
     const rehearsed = (day: number, result: 'ok' | 'damaged') =>
       backup('a.snap', {
@@ -124,7 +148,10 @@ cp "$from/$name" backup.plain`,
     assert.match(sheet([...backups, rehearsed(22, 'damaged')]), /failed\*\* on 2026-12-22/);
     assert.match(sheet([]), /Last rehearsal: none/);
     const error = toErrorInfo(new Error('Not mounted.'));
-    assert.match(sheet([], [{ what: 'backupFolder', where: '/v', error }]), /Last rehearsal: not known/);
+    assert.match(
+      sheet([], [{ what: 'backupFolder', where: '/v', error }]),
+      /Last rehearsal: not known/,
+    );
   });
 
   it('names what the newest backup has read live', () => {
@@ -137,7 +164,16 @@ cp "$from/$name" backup.plain`,
     };
     const steps = [{ title: 'Unpack it', commands: 'tar -xf backup.plain' }];
     const sheet = recoverySheet(
-      [{ ...of, newest, verdict: { state: 'restorable', backupId: 'B', reasons: [] }, copies: [], steps, encryption: 'none' }],
+      [
+        {
+          ...of,
+          newest,
+          verdict: { state: 'restorable', backupId: 'B', reasons: [] },
+          copies: [],
+          steps,
+          encryption: 'none',
+        },
+      ],
       new Date(),
     );
     assert.match(

@@ -3,7 +3,11 @@ import { backup, cluster, ID, OTHER_ID, run } from '../../mocks';
 
 describe('doctor, on the newest backup', () => {
   it('names what was read live, and counts the backup as complete', async () => {
-    const old = backup({ id: OTHER_ID, created: '2026-01-01T00:00:00.000Z', readLive: ['volume/old'] });
+    const old = backup({
+      id: OTHER_ID,
+      created: '2026-01-01T00:00:00.000Z',
+      readLive: ['volume/old'],
+    });
     const newest = backup({ created: '2026-01-02T00:00:00.000Z', readLive: ['volume/node1/data'] });
     const { out } = await run(['doctor'], { backups: [old, newest] });
     const [line = ''] = out.split('\n').filter((one) => one.includes('prod, backups'));
@@ -19,7 +23,11 @@ describe('doctor, on whether a cluster could be restored today', () => {
     out.split('\n').find((one) => one.includes(`prod, ${what}`)) ?? '';
 
   it('reports that no backup is complete and intact', async () => {
-    const part = backup({ id: OTHER_ID, created: now, scope: { only: [{ kind: 'service', name: 'web' }] } });
+    const part = backup({
+      id: OTHER_ID,
+      created: now,
+      scope: { only: [{ kind: 'service', name: 'web' }] },
+    });
     const { out, code } = await run(['doctor'], {
       backups: [backup({ verification: damaged }), part],
     });
@@ -37,7 +45,10 @@ describe('doctor, on whether a cluster could be restored today', () => {
     assert.ok(lineOf(out, 'restore').includes(OTHER_ID), out);
     assert.ok((await run(['sheet'], world)).out.includes(headline));
     const table = await run(['clusters', '--no-status'], world);
-    assert.match(table.out, new RegExp(`^prod +consul +At risk · backup damaged +${OTHER_ID}`, 'm'));
+    assert.match(
+      table.out,
+      new RegExp(`^prod +consul +At risk · backup damaged +${OTHER_ID}`, 'm'),
+    );
   });
 
   it('fails for a configuration without clusters', async () => {
@@ -81,7 +92,13 @@ describe('doctor, on the cluster', () => {
 
   it('reports a platform without backups', async () => {
     const config = { clusters: [cluster({ system: 'platform' })] };
-    const operations = { status: status('healthy'), listHosted: () => Promise.resolve({ backups: [], warnings: [] }) };
-    assert.match((await run(['doctor'], { config, operations })).out, /^BAD .*verdict: Not restorable/m);
+    const operations = {
+      status: status('healthy'),
+      listHosted: () => Promise.resolve({ backups: [], warnings: [] }),
+    };
+    assert.match(
+      (await run(['doctor'], { config, operations })).out,
+      /^BAD .*verdict: Not restorable/m,
+    );
   });
 });
