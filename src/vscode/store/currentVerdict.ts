@@ -5,6 +5,7 @@ import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { verdictOf } from '../../core/backups/verdict';
 import type { Verdict } from '../../core/backups/verdict';
+import type { ErrorInfo } from '../../core/errors';
 import type { HostedListingState } from './onDemandStore';
 
 /** A health check lists a platform again after this time. */
@@ -42,16 +43,18 @@ function withPlatform(
   now: Date,
 ): BackupList | undefined {
   const { error, backups: hosted, warnings = [] } = platform;
-  if (error !== undefined) {
-    return {
-      backups,
-      vanished,
-      unknown: [...unknown, { what: 'platform', where: config.name, error }],
-    };
-  }
+  const withError = (cause: ErrorInfo): BackupList['unknown'] => [
+    ...unknown,
+    { what: 'platform', where: config.name, error: cause },
+  ];
+  if (error !== undefined) return { backups, vanished, unknown: withError(error) };
   if (hosted === undefined || ageOf(platform, now) > MAX_LISTING_AGE_MS) return undefined;
   const onPlatform = platformBackupsOf({ ...platform, backups: hosted, warnings });
-  return { backups: [...backups, ...onPlatform].sort(newerFirst), vanished, unknown };
+  return {
+    backups: [...backups, ...onPlatform].sort(newerFirst),
+    vanished,
+    unknown: platform.mainGroup?.error ? withError(platform.mainGroup.error) : unknown,
+  };
 }
 
 function ageOf({ answered = 0 }: HostedListingState, now: Date): number {
