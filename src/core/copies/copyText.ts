@@ -49,9 +49,10 @@ export function locationRemarks(report: CopyReport): string[] {
  * @param time formats an ISO time
  */
 export function copyStateText(
-  { verified, checked, unreadable }: CopyRecord,
+  { verified, checked, unreadable, damaged }: CopyRecord,
   time: (iso: string) => string,
 ) {
+  if (damaged !== undefined) return `DAMAGED, found ${time(damaged.at)}: ${damaged.message}`;
   if (unreadable !== undefined)
     return `NOT READABLE since ${time(unreadable.at)}: ${unreadable.message}`;
   if (checked !== undefined) return `verified ${time(checked)}`;

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { ulid } from 'ulid';
 import { idsOf } from '../../backups/backup';
-import { throwIfCancelled } from '../../errors';
+import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
 import type {
   DecryptionSecrets,
@@ -12,8 +12,14 @@ import type {
   BackupFolder,
 } from '../../ports';
 import { pipeToWriter } from '../streams';
-import { openPlain } from '../storedSource';
-import { assertMatchesManifest, verifyErrors } from '../verify/verifySource';
+import { folderSource } from '../storedSource';
+import { recordDamage } from '../verify/recordDamage';
+import {
+  assertMatchesManifest,
+  isDamageCode,
+  openPlainOrDamaged,
+  verifyErrors,
+} from '../verify/verifySource';
 
 export interface ReencryptDependencies {
   backupFolder: BackupFolder;
@@ -32,7 +38,7 @@ export interface ReencryptDependencies {
  * Stores a backup with another encryption under a new ID, and only then deletes the old one. A crash leaves the old
  * backup or both. The caller has the cluster's lock.
  *
- * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; it is then left unchanged
+ * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; that is recorded, and its file is kept
  */
 export async function reencryptBackup(
   backup: BackupFile,
@@ -40,9 +46,10 @@ export async function reencryptBackup(
   context: RunContext,
 ): Promise<BackupFile> {
   // Existing copies belong to the old backup.
-  const { id: oldId, file, bytes, sha256, copies: _, ...kept } = backup.manifest;
-  const source = { name: file, size: bytes, backup, open: () => backupFolder.read(backup) };
-  const plain = await openPlain(source, encryptor, decryption, context, `Re-encrypting ${file}`);
+  const { id: oldId, file, bytes: _, sha256, copies: __, ...kept } = backup.manifest;
+  const source = folderSource(backupFolder, backup);
+  const phase = `Re-encrypting ${file}`;
+  const plain = await openPlainOrDamaged(source, { encryptor, decryption }, context, phase);
   const created = new Date(kept.created);
   const id = ulid(created.getTime());
   const { cluster, label } = kept;
@@ -76,6 +83,8 @@ export async function reencryptBackup(
     });
   } catch (error) {
     await writer.abort();
+    const info = toErrorInfo(error);
+    if (isDamageCode(info.code)) await recordDamage(backupFolder, backup, info, context);
     throw error;
   } finally {
     plain.stream.destroy();

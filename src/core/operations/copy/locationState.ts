@@ -1,4 +1,4 @@
-import { backupsOf, filesInFolder, isUsableFile, stateKeys } from '../../backups/backup';
+import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
@@ -37,21 +37,21 @@ export async function readLocation(
   const inFolder = await backupFolder.list(cluster);
   const folders = copyFolders(cluster, inFolder);
   const listing = await location.list(store, { to, folders }, context);
-  const own = await ownCopies(location, listing.copies, inFolder);
+  const listed = listing.copies.map((one) => ({
+    ...one,
+    backup: asCopyAt(to, one.backup, inFolder),
+  }));
+  const own = await ownCopies(location, listed, inFolder);
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
-  const copyOf = new Map<BackupFile, StoredCopy>(
-    [...own].map((copy) => [{ ...copy.backup, location: to }, copy]),
-  );
+  const copyOf = new Map<BackupFile, StoredCopy>([...own].map((copy) => [copy.backup, copy]));
   const backups = backupsOf([...inFolder, ...copyOf.keys()]).map((backup) => ({
     backup,
     source: latestFile(filesInFolder(backup).filter(isUsableFile)),
     copies: backup.files.flatMap((file) => copyOf.get(file) ?? []),
     unreadable: backup.ids.map((id) => unreadableById.get(id)).find(Boolean),
   }));
-  const foreign = listing.copies.filter(
-    (one) => !own.has(one) && one.name.startsWith(`${cluster}/`),
-  );
+  const foreign = listed.filter((one) => !own.has(one) && one.name.startsWith(`${cluster}/`));
   return { backups, foreign, unreadable, allUnreadable: listing.unreadable };
 }
 

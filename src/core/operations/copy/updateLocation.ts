@@ -84,13 +84,13 @@ async function recordReadability(
   const { id, copies } = located.source.manifest;
   const error = hasIntactCopy(located) ? undefined : located.unreadable?.error;
   const before = copies?.find(({ at }) => at === to);
-  if (before !== undefined && before.unreadable?.code === error?.code) return;
+  if (before !== undefined && !before.damaged && before.unreadable?.code === error?.code) return;
   await recordCopy(
     backupFolder,
     id,
     to,
     (now, known) => {
-      const { unreadable: _, ...rest } = known ?? {};
+      const { unreadable: _, damaged: __, ...rest } = known ?? {};
       if (error === undefined) return rest;
       return { ...rest, unreadable: { at: now, code: error.code, message: error.message } };
     },

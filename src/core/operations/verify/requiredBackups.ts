@@ -7,6 +7,7 @@ import type { RunContext, BackupFolder } from '../../ports';
 import { lastGoodBackups } from '../../retention/alwaysKept';
 import { isDatedBy } from '../../retention/guards';
 import { VERSION } from '../../version';
+import { folderSource } from '../storedSource';
 import { damagedVerification, findStoredDamage } from './verifySource';
 
 /** The maximum age of a verification that a prune may rely on. */
@@ -47,8 +48,7 @@ export async function matchesManifest(
 ): Promise<boolean> {
   const backup = await backupFolder.get(id);
   if (backup === undefined) return false;
-  const { file: name, bytes: size } = backup.manifest;
-  const source = { name, size, backup, open: () => backupFolder.read(backup) };
+  const source = folderSource(backupFolder, backup);
   const damage = await findStoredDamage(source, 'Verifying the backup that will be kept', context);
   const at = context.clock.now().toISOString();
   try {

@@ -120,8 +120,7 @@ export async function openPlainOrDamaged(
     const lacksKey = kind === 'openpgp' && (decryption.privateKeys ?? []).length === 0;
     const isSuspect =
       hasCode(error, /^openpgp\.(wrongPassphrase|unsupported)$/) ||
-      (hasCode(error, 'core.needsKey') && !lacksKey) ||
-      (hasCode(error, 'core.needsPassphrase') && kind === 'none');
+      (hasCode(error, 'core.needsKey') && !lacksKey);
     const damage = isDamage(error)
       ? toErrorInfo(error)
       : isSuspect && (await findStoredDamage(source, 'Verifying the checksum', context));

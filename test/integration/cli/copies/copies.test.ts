@@ -94,11 +94,15 @@ describe('Copies on the command line', function () {
     );
     assert.ok(whole.equals(await readFile(join(at.folder, 'elsewhere', 'prod', copy))));
 
-    for (const harm of [() => truncate(file, 100), () => rm(file)]) {
+    const first = `its copy at ${locationText(places[0] ?? '')}`;
+    for (const [harm, code, text] of [
+      [() => truncate(file, 100), 3, `${first} is intact`],
+      [() => rm(file), 0, `Using ${first}`],
+    ] as const) {
       await harm();
       const verified = await at.run(['verify', id]);
-      assert.equal(verified.code, 0, verified.err);
-      assert.ok(verified.err.includes(`Using its copy at ${locationText(places[0] ?? '')}`));
+      assert.equal(verified.code, code, verified.err);
+      assert.ok(verified.err.includes(text), verified.err);
       const out = join(at.folder, 'out.snap.gpg');
       assert.equal((await at.run(['export', id, out])).code, 0);
       assert.ok(whole.equals(await readFile(out)));
