@@ -30,6 +30,7 @@ import { inspectOperations } from './operations/inspectOperations';
 import type { OperationsOptions } from './messages/workerMessages';
 import { loadEncryptor, withClusterDependencies } from './createClusterDependencies';
 import type { SourceRef } from './createClusterDependencies';
+import { createEncryptionOperations } from './operations/encryptionOperations';
 import { createPassphraseOperations } from './operations/passphraseOperations';
 import { planWithDifferences } from './operations/planWithDifferences';
 import { createPolicyOperations } from './operations/policyOperations';
@@ -93,6 +94,7 @@ export function createOperations(options: OperationsOptions) {
     ...createCopyOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),
+    ...createEncryptionOperations(),
     ...createPolicyOperations(runtime),
     ...createUndoOperations(runtime),
     ...createVerdictOperations(runtime),

@@ -19,7 +19,7 @@ import { STALE_MS } from './locks/heartbeat';
 import { withManifestLock, ownerFileState } from './locks/ownerFile';
 import { writeLastScheduled, readLastScheduled } from './lastSchedule';
 import { backupPath, assertValidClusterName, DELETING_SUFFIX, MANIFEST_SUFFIX } from './names';
-import { readIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
+import { readIndexFile, removeIndexFile, removeUnusedIndex, writeIndexFile } from './indexFile';
 import { KnownIds } from './knownIds';
 import { readBackupFile } from './reader';
 import { cleanUpBackupFolder } from './crashCleanup';
@@ -223,6 +223,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     index: {
       read: async (cluster) => readIndexFile(clusterFolder(cluster)),
       write: async (cluster, bytes) => writeIndexFile(clusterFolder(cluster), bytes),
+      remove: async (cluster) => removeIndexFile(clusterFolder(cluster)),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
     waitingFiles: (cluster) =>

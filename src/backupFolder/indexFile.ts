@@ -40,6 +40,13 @@ export async function writeIndexFile(folder: string, bytes: Buffer): Promise<voi
   }
 }
 
+export async function removeIndexFile(folder: string): Promise<void> {
+  const path = join(folder, INDEX_FILE);
+  await rm(path, { force: true }).catch((error: unknown) => {
+    throw backupFolderError(error, 'Deleting the index', path, 'write');
+  });
+}
+
 /** Deletes the index of a cluster that has no backup left. */
 export async function removeUnusedIndex(folder: string): Promise<void> {
   const path = join(folder, INDEX_FILE);

@@ -46,8 +46,10 @@ export type BackupName = Parameters<BackupFolder['create']>[0];
  *
  * @throws `vault.badRequest` if a part is not valid in a file name
  */
-export function backupFileName({ id, cluster, created, label, ending }: BackupName): string {
+export function backupFileName(name: BackupName): string {
+  const { id, cluster, namedAfter = cluster, created, label, ending } = name;
   assertValidClusterName(cluster);
+  assertValidClusterName(namedAfter);
   if (!ULID.test(id)) throw backupFolderErrors.badRequest({ message: `"${id}" is not a ULID.` });
   if (!ENDING.test(ending)) {
     throw backupFolderErrors.badRequest({ message: `"${ending}" is not a file ending.` });
@@ -56,7 +58,7 @@ export function backupFileName({ id, cluster, created, label, ending }: BackupNa
     .toISOString()
     .replace(/\.\d+Z$/, 'Z')
     .replace(/[-:]/g, '');
-  const parts = [cluster, time, labelForFileName(label), id.slice(-6).toLowerCase()];
+  const parts = [namedAfter, time, labelForFileName(label), id.slice(-6).toLowerCase()];
   return parts.filter((part) => part !== '').join('-') + ending;
 }
 

@@ -22,6 +22,14 @@ interface CopyParams
   scheduled?: boolean | undefined;
 }
 
+/** @throws `copies.badAddress` */
+export function assertNotBackupFolder(to: string, backupFolder: string): void {
+  if (to !== backupFolder) return;
+  throw copyErrors.badAddress({
+    message: `${to} is the backup folder itself. Use another location for copies.`,
+  });
+}
+
 export function createCopyOperations({ record }: Runtime) {
   return {
     /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
@@ -38,11 +46,8 @@ export function createCopyOperations({ record }: Runtime) {
               backupFolder: openBackupFolder(backupFolderOptions(backupFolder, c.log)),
               ...parts,
               open: async (to) => {
-                if (to !== backupFolder)
-                  return withCopyTimeouts(await openCopyLocation(to), locationText(to));
-                throw copyErrors.badAddress({
-                  message: `${to} is the backup folder itself. Use another location for copies.`,
-                });
+                assertNotBackupFolder(to, backupFolder);
+                return withCopyTimeouts(await openCopyLocation(to), locationText(to));
               },
               list: (store, { to: address, folders }, { signal }) =>
                 listCopies(store, { address, folders, signal }),

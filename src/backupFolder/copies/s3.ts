@@ -174,6 +174,11 @@ export async function openS3Store(
 
     remove: (name, signal) => versions.remove(keyOf(name), signal),
 
+    keptVersions: async (folder, signal) =>
+      (await versions.keptOfDeleted(`${keyOf(folder)}/`, signal)).map((key) =>
+        key.slice(keyOf('').length),
+      ),
+
     async rule(signal) {
       const lock = await requests
         .send('s3:GetBucketObjectLockConfiguration', signal, (sendOptions) =>
@@ -244,6 +249,8 @@ const NO_VERSION = 'null';
 class VersionDeleter {
   /** Whether the bucket kept versions that these credentials may not delete. */
   hasUndeletedVersions = false;
+  /** The files that were deleted here, but whose versions were kept. */
+  private readonly hidden = new Set<string>();
 
   constructor(
     private readonly client: S3Client,
@@ -262,7 +269,30 @@ class VersionDeleter {
     );
     if (DeleteMarker !== true || VersionId === NO_VERSION) return;
     // If there was no such file, the marker is all there is to delete.
-    if (!(await this.deleteAllBut(undefined, Key, signal))) this.hasUndeletedVersions = true;
+    if (await this.deleteAllBut(undefined, Key, signal)) return;
+    this.hasUndeletedVersions = true;
+    this.hidden.add(Key);
+  }
+
+  /** Returns the deleted files that still have a version. Without the right to list versions, only those deleted here. */
+  async keptOfDeleted(Prefix: string, signal: AbortSignal): Promise<string[]> {
+    const [kept, present] = [new Set<string>(), new Set<string>()];
+    let after: Pick<ListObjectVersionsCommand['input'], 'KeyMarker' | 'VersionIdMarker'> = {};
+    try {
+      for (let pages = 0; pages < MAX_PAGES; pages++) {
+        const list = new ListObjectVersionsCommand({ Bucket: this.Bucket, Prefix, ...after });
+        const page = await this.requests.send('s3:ListBucketVersions', signal, (options) =>
+          this.client.send(list, options),
+        );
+        for (const { Key = '', IsLatest } of page.Versions ?? [])
+          (IsLatest === false ? kept : present).add(Key);
+        if (page.IsTruncated !== true || page.NextKeyMarker === undefined) break;
+        after = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
+      }
+    } catch (error) {
+      if (!isRefusedByService(error)) throw error;
+    }
+    return [...new Set([...kept, ...this.hidden])].filter((key) => !present.has(key));
   }
 
   /** @param current version of a file that was just written; undefined if the bucket has no versions */

@@ -1,4 +1,4 @@
-import { pipeline, Transform } from 'node:stream';
+import { addAbortSignal, pipeline, Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
 import { verifyErrors } from '../../core/operations/verify/verifySource';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
@@ -49,6 +49,7 @@ export function withCopyTimeouts(
   });
   const lock = store.lock?.bind(store);
   const rule = store.rule?.bind(store);
+  const keptVersions = store.keptVersions?.bind(store);
   const move = store.move?.bind(store);
   return {
     ...store,
@@ -56,6 +57,10 @@ export function withCopyTimeouts(
       lock: async (cluster) => lockWithTimeout(await request(never, () => lock(cluster))),
     }),
     ...(rule && { rule: (signal) => request(signal, (requestSignal) => rule(requestSignal)) }),
+    ...(keptVersions && {
+      keptVersions: (folder, signal) =>
+        request(signal, (requestSignal) => keptVersions(folder, requestSignal)),
+    }),
     ...(move && {
       move: (from, to, signal) =>
         runWithTimeout(signal, timeouts.progress, stalledError, (requestSignal) =>
@@ -76,7 +81,14 @@ export function withCopyTimeouts(
         };
         return store.put(name, file, { ...context, signal, progress });
       }),
-    async read(name, signal) {
+    async read(name, signal, bytes) {
+      if (bytes !== undefined) {
+        const path = `${location}/${name}`;
+        return addAbortSignal(
+          signal,
+          await readCopyContents(store, { name, bytes }, path, timeouts),
+        );
+      }
       // The caller's signal is passed on, because it must also end the stream after this returns.
       const stream = relayStream(await request(signal, () => store.read(name, signal)));
       const timer = setTimeout(() => stream.destroy(noResponseError), timeouts.response);

@@ -14,8 +14,11 @@ export function copyName({ id, file }: Pick<Manifest, 'id' | 'file'>): string {
  * when a cluster is renamed, so they show its previous names.
  */
 export function copyFolders(cluster: string, backups: readonly Pick<BackupFile, 'manifest'>[]) {
-  const previousNames = backups.flatMap(
-    ({ manifest }) => /^([A-Za-z0-9][\w-]*?)-\d{8}T\d{6}Z-/.exec(manifest.file)?.[1] ?? [],
-  );
+  const previousNames = backups.flatMap(({ manifest }) => clusterInFileName(manifest.file) ?? []);
   return [...new Set([cluster, ...previousNames])];
+}
+
+/** Returns the name that the cluster had when a file was made. Undefined for most imported files. */
+export function clusterInFileName(file: string): string | undefined {
+  return /^([A-Za-z0-9][\w-]*?)-\d{8}T\d{6}Z-/.exec(file)?.[1];
 }

@@ -73,6 +73,8 @@ export interface BackupFolder {
   create(options: {
     id: string;
     cluster: string;
+    /** The name that the file starts with. Default: the cluster's. */
+    namedAfter?: string | undefined;
     created: Date;
     label?: string | undefined;
     ending: string;
@@ -114,6 +116,8 @@ export interface BackupFolder {
     read(cluster: string): Promise<Buffer | undefined>;
     /** Replaces the file atomically. It needs no lock. */
     write(cluster: string, bytes: Buffer): Promise<void>;
+    /** A missing file is not an error. */
+    remove(cluster: string): Promise<void>;
   };
   /**
    * Finds files without a manifest that no process is writing, and imported files that were overwritten, with their

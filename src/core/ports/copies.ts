@@ -48,7 +48,8 @@ export interface CopyStore {
   ): Promise<CopyCheck | undefined>;
   /** Writes or replaces a small file. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>;
-  read(name: string, signal: AbortSignal): Promise<Readable>;
+  /** @param bytes the expected size of a backup's file, which may take longer to read than a manifest */
+  read(name: string, signal: AbortSignal, bytes?: number): Promise<Readable>;
   /** A missing file is not an error. */
   remove(name: string, signal: AbortSignal): Promise<void>;
   /**
@@ -61,5 +62,7 @@ export interface CopyStore {
    * Describes the location's own retention, which overrides the policy: "keeps each file for 30 days (object lock)".
    */
   rule?(signal: AbortSignal): Promise<string | undefined>;
+  /** Lists the deleted files below a folder of which the location is known to keep a version. */
+  keptVersions?(folder: string, signal: AbortSignal): Promise<string[]>;
   close(): void;
 }

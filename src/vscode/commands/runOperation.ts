@@ -21,8 +21,8 @@ type RecordedMethod =
   | 'removeRehearsal';
 type LongMethod =
   | RecordedMethod
-  | 'encryptAgain'
-  | 'encryptExisting'
+  | 'planEncryption'
+  | 'applyEncryption'
   | 'planRestore'
   | 'planUndo'
   | 'planHostedRehearsal'

@@ -51,7 +51,7 @@ describe('A passphrase from the environment', function () {
     }
   });
 
-  it('encrypts the backups that a cluster already has, and names their unencrypted copies', async () => {
+  it('encrypts the backups that a cluster already has, and their copies', async () => {
     const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('existing')]);
     try {
       const env = { CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: 'open sesame' };
@@ -64,12 +64,10 @@ describe('A passphrase from the environment', function () {
       assert.match((await at.run(args)).err, /Encryption is off.*--turn-on/s);
       const { code, out, err } = await at.run([...args, '--turn-on']);
       assert.equal(code, 0, err);
-      assert.equal(out, 'Encrypted: 1 backup.\n');
-      assert.match(err, /The copies at .*second\sdisk\sstay\sunencrypted/s);
+      assert.match(out, /not encrypted.*\nEncrypted: 1 backup and 1 copy\.\n$/s);
       assert.match((await at.run(['passphrase', 'prod'])).out, /\.snap\.gpg .*current passphrase/);
-      assert.equal((await at.run(['copy', 'prod'])).code, 0);
       const copied = await readdir(join(folder.path, 'second disk'), { recursive: true });
-      assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 1);
+      assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 0);
       assert.equal(copied.filter((name) => name.endsWith('.snap.gpg')).length, 1);
     } finally {
       await consul.stop();

@@ -7,6 +7,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { generateKey } from 'openpgp';
 import { ulid } from 'ulid';
+import { createEncryptionOperations } from '../../../src/app/operations/encryptionOperations';
 import { createPassphraseOperations } from '../../../src/app/operations/passphraseOperations';
 import { loadEncryptor } from '../../../src/app/createClusterDependencies';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
@@ -25,7 +26,14 @@ const context: RunContext = {
 const CONTENT = Buffer.alloc(300_000, 'what is in it ');
 /** A low hash count, so that many passphrases can be tried. */
 const quick = createEncryptor({ s2kCount: 0 });
-const operations = createPassphraseOperations();
+const operations = { ...createPassphraseOperations(), ...createEncryptionOperations() };
+
+async function encryptAll(cluster: ResolvedCluster, run = context) {
+  const params = { cluster, locations: [] };
+  const plan = await operations.planEncryption(params, run);
+  const { files, left } = await operations.applyEncryption({ ...params, plan }, run);
+  return { done: files.map(({ file }) => file), left };
+}
 
 describe('the passphrases of a cluster', function () {
   this.timeout(60_000);
@@ -113,14 +121,11 @@ describe('the passphrases of a cluster', function () {
     const old = await store('the first one', '2026-01-01T00:00:00Z');
     const strange = await store('a stranger', '2026-01-02T00:00:00Z');
     const now = await store('the second one', '2026-02-01T00:00:00Z');
-    const result = await operations.encryptAgain(
-      { cluster: cluster('the second one', 'the first one') },
-      context,
-    );
+    const result = await encryptAll(cluster('the second one', 'the first one'));
     assert.deepEqual(result.done, [old.manifest.file]);
     assert.deepEqual(
       result.left.map(({ file, error }) => [file, error.code]),
-      [[strange.manifest.file, 'openpgp.wrongPassphrase']],
+      [[strange.manifest.file, 'config.otherPassphrase']],
     );
     const [newest, kept, again] = await backupFolder().list('prod');
     assert.equal(newest?.manifest.id, now.manifest.id);
@@ -129,7 +134,7 @@ describe('the passphrases of a cluster', function () {
     assert.deepEqual(await opened(again.path, 'the second one'), CONTENT);
     const { id, file, bytes, sha256, ...rest } = again.manifest;
     const { id: oldId, file: oldFile, bytes: _, sha256: oldSums, ...oldRest } = old.manifest;
-    assert.deepEqual(rest, oldRest);
+    assert.deepEqual(rest, { ...oldRest, previousIds: [oldId] });
     assert.notEqual(id, oldId);
     assert.notEqual(file, oldFile);
     assert.equal(bytes, (await readFile(again.path)).length);
@@ -137,22 +142,44 @@ describe('the passphrases of a cluster', function () {
   });
 
   it('finish a re-encryption that was interrupted before the old file was deleted', async () => {
-    await store('the first one', '2026-01-01T00:00:00Z');
+    const old = await store('the first one', '2026-01-01T00:00:00Z');
     const twin = await store('the second one', '2026-01-01T00:00:00Z');
-    await operations.encryptAgain({ cluster: cluster('the second one', 'the first one') }, context);
+    await encryptAll(cluster('the second one', 'the first one'));
     assert.deepEqual(
-      (await backupFolder().list('prod')).map(({ manifest }) => manifest.id),
-      [twin.manifest.id],
+      (await backupFolder().list('prod')).map(({ manifest }) => [
+        manifest.id,
+        manifest.previousIds,
+      ]),
+      [[twin.manifest.id, [old.manifest.id]]],
+    );
+  });
+
+  it('are not replaced by a short one, even if that opens the newest backup', async () => {
+    await store('the first one', '2026-01-01T00:00:00Z');
+    await store('S', '2026-02-01T00:00:00Z');
+    await assert.rejects(
+      encryptAll(cluster('S', 'the first one')),
+      (error) => toErrorInfo(error).code === 'config.weakPassphrase',
+    );
+  });
+
+  it('are changed only for the files of the plan', async () => {
+    const params = { cluster: cluster('the first one'), locations: [] };
+    await store(undefined, '2026-01-01T00:00:00Z');
+    const plan = await operations.planEncryption(params, context);
+    const { manifest } = await store(undefined, '2026-02-01T00:00:00Z');
+    const { files, left } = await operations.applyEncryption({ ...params, plan }, context);
+    assert.deepEqual(files, plan.files);
+    assert.deepEqual(
+      left.map(({ file, error }) => [file, error.code]),
+      [[manifest.file, 'core.planChanged']],
     );
   });
 
   it('are not changed for a damaged backup', async () => {
     const { path, manifest } = await store('the first one', '2026-01-01T00:00:00Z');
     await truncate(path, 200_000);
-    const { done, left } = await operations.encryptAgain(
-      { cluster: cluster('the second one', 'the first one') },
-      context,
-    );
+    const { done, left } = await encryptAll(cluster('the second one', 'the first one'));
     assert.deepEqual([done.length, left.length], [0, 1]);
     const backups = await backupFolder().list('prod');
     assert.deepEqual(
@@ -163,8 +190,7 @@ describe('the passphrases of a cluster', function () {
 
   describe('with unencrypted backups', () => {
     const [JANUARY, FEBRUARY] = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'];
-    const encrypt = (target = cluster('the first one'), run = context) =>
-      operations.encryptExisting({ cluster: target }, run);
+    const encrypt = (target = cluster('the first one'), run = context) => encryptAll(target, run);
     const kinds = async () =>
       (await backupFolder().list('prod')).map(({ manifest }) => manifest.encryption.kind);
     const hasCode = (code: string) => (error: unknown) => toErrorInfo(error).code === code;

@@ -77,12 +77,16 @@ describe('A passphrase that is typed', () => {
 
 describe('cluster-backup passphrase', () => {
   const env = { CLUSTER_BACKUP_SECRET_PW: 'new', CLUSTER_BACKUP_SECRET_PW_FORMER: 'old\nolder' };
+  const files = [{ file: 'prod.snap.gpg', at: '/backups', encryption: 'old' as const }];
+  const replacements = { files, copies: [], left: [] };
   const of = (...opens: PassphraseTestResult['opens'][]): CliScenario => ({
     config: { clusters: [cluster({ encryption: { passphrase: { secret: 'pw' } } })] },
     env,
     operations: {
       tryPassphrases: () => Promise.resolve(opens.map(tried)),
-      encryptAgain: () => Promise.resolve({ done: ['prod.snap.gpg'], left: [] }),
+      planEncryption: () =>
+        Promise.resolve({ ...replacements, isIndexOutdated: false, warnings: [], current: [] }),
+      applyEncryption: () => Promise.resolve(replacements),
     },
   });
 
@@ -108,10 +112,10 @@ describe('cluster-backup passphrase', () => {
   it('re-encrypts only after a confirmation', async () => {
     const unasked = await run(['passphrase', 'prod', '--encrypt-again'], of('former'));
     assert.match(unasked.err, /cli\.confirmationNeeded/);
-    assert.equal(paramsOfCall(unasked, 'encryptAgain'), undefined);
+    assert.equal(paramsOfCall(unasked, 'applyEncryption'), undefined);
     const done = await run(['passphrase', 'prod', '--encrypt-again', '--yes'], of('former'));
     assert.equal(done.code, 0, done.err);
-    assert.match(done.out, /Re-encrypted: 1 backup\./);
+    assert.match(done.out, /prod\.snap\.gpg +old encryption.*Re-encrypted: 1 backup\./s);
     const typed = { ...of('former'), typed: 'yes' };
     assert.equal((await run(['passphrase', 'prod', '--encrypt-again'], typed)).code, 0);
   });

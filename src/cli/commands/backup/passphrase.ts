@@ -1,8 +1,5 @@
 import type { Command } from 'commander';
-import type {
-  ReencryptResult,
-  PassphraseTestResult,
-} from '../../../app/operations/passphraseOperations';
+import type { PassphraseTestResult } from '../../../app/operations/passphraseOperations';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
 import {
@@ -11,13 +8,13 @@ import {
   secretVariable,
 } from '../../../core/config/secrets';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { coreErrors, fromErrorInfo } from '../../../core/errors';
+import { coreErrors } from '../../../core/errors';
 import type { Cli, WithCli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { encryptFiles, reportEncryption, withPreviousSecrets } from '../../encryptFiles';
+import type { EncryptOptions } from '../../encryptFiles';
 import { requireCluster } from '../../configuration';
-import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
+import { assertCanConfirm } from '../../terminal/prompt';
 import { resolveClusterSecrets } from '../../secrets';
-import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
 import type { Table } from '../../../core/sheet';
 import { ageText, counted } from '../../../text/figures';
 import { editConfig } from '../../../core/config/edit';
@@ -25,11 +22,10 @@ import { encodeText } from '../../../core/config/textFile';
 import { readConfigText } from '../../../app/config/configFiles';
 import { writeFileAtomic } from '../../../backupFolder/fs/retryingFs';
 
-interface Options {
+interface Options extends EncryptOptions {
   encryptAgain?: boolean;
   encryptExisting?: boolean;
   turnOn?: boolean;
-  yes?: boolean;
 }
 
 export function passphraseCommand(program: Command, withCli: WithCli): void {
@@ -41,110 +37,99 @@ export function passphraseCommand(program: Command, withCli: WithCli): void {
       '--turn-on',
       'encrypt new backups with a passphrase: writes this into the configuration',
     )
-    .option('--encrypt-existing', 'encrypt the unencrypted backups in the backup folder')
     .option(
       '--encrypt-again',
-      're-encrypt backups that need a previous passphrase with the current one',
+      'bring all backups and their copies to the configured passphrase or public keys',
+    )
+    .option('--encrypt-existing', 'the same as --encrypt-again')
+    .option('--passphrase-env <name>', 'environment variable with a previous passphrase')
+    .option(
+      '--private-key <file>',
+      'file with a private key that opens the old backups; --passphrase-env is then the passphrase of the key',
     )
     .option('--yes', 'with --encrypt-existing or --encrypt-again: do not ask for confirmation')
     .action(
-      withCli<Options>(async (cli, [name = ''], { encryptAgain, encryptExisting, turnOn, yes }) => {
-        if (encryptAgain && encryptExisting) {
-          throw cliErrors.usage({
-            message: 'Use either --encrypt-existing or --encrypt-again, not both.',
-            next: 'Run the command once for each.',
-          });
-        }
-        if (encryptAgain) assertCanConfirm(cli, yes, 'Re-encrypting backups');
-        if (encryptExisting) assertCanConfirm(cli, yes, 'Encrypting backups');
-        const config = requireCluster(await cli.configuration(), name);
-        if (turnOn || encryptExisting) {
-          const encryption = turnOn ? await turnOnEncryption(cli, config) : config.encryption;
-          const { done, left } = encryptExisting
-            ? await encryptExistingBackups(cli, { ...config, encryption }, yes)
-            : { done: [], left: [] };
-          cli.out.document({ cluster: name, backups: [], encryptedAgain: done });
-          if (left[0] !== undefined) throw fromErrorInfo(left[0].error);
-          return;
-        }
-        const variable = passphraseVariable(config);
-        const cluster = await resolveClusterSecrets(cli, {
-          ...config,
-          connection: connectionWithoutSecrets(config),
-        });
-        let tried = await tryPassphrasesOnBackups(cli, cluster);
-        if (encryptAgain) tried = await askPreviousPassphrases(cli, cluster, tried);
-        const needPrevious = tried.filter(({ opens }) => opens === 'former');
-        if (tried.length > 0)
-          cli.out.sheet({ tables: [passphraseTable(tried, cli.services.clock.now())] });
-        else cli.out.note(`No backup of "${name}" is encrypted with a passphrase.`);
-        let reencrypted: ReencryptResult = { done: [], left: [] };
-        if (encryptAgain && needPrevious.length > 0) {
-          const question = `Re-encrypt ${counted(needPrevious.length, 'backup')}? Each gets a new ID. Type yes to confirm: `;
-          await confirmByTyping(cli, yes, question, 'yes');
-          reencrypted = await (await cli.operations()).encryptAgain({ cluster }, cli.context);
-          cli.out.text(`Re-encrypted: ${counted(reencrypted.done.length, 'backup')}.\n`);
-        }
-        cli.out.document({ cluster: name, backups: tried, encryptedAgain: reencrypted.done });
-        const [failure] = reencrypted.left.filter(({ file }) =>
-          needPrevious.some((backup) => backup.file === file),
-        );
-        if (failure !== undefined) throw fromErrorInfo(failure.error);
-        const unopened = tried.filter(({ opens }) => opens === 'neither');
-        if (unopened.length === 0) return;
-        throw configErrors.otherPassphrase({
-          message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
-          next: `Put the previous passphrases into ${previousValuesVariable(variable)}, one per line. Or put them into a file, and its path into ${previousValuesVariable(variable)}_FILE.`,
-        });
+      withCli<Options>(async (cli, [name = ''], options) => {
+        const { encryptAgain, encryptExisting, turnOn, yes } = options;
+        const encrypts = encryptAgain === true || encryptExisting === true;
+        if (encrypts) assertCanConfirm(cli, yes, 'Encrypting backups');
+        const before = requireCluster(await cli.configuration(), name);
+        const config = turnOn
+          ? { ...before, encryption: await turnOnEncryption(cli, before) }
+          : before;
+        if (encrypts) await encryptBackups(cli, config, options);
+        else if (turnOn) cli.out.document({ cluster: name, backups: [], encryptedAgain: [] });
+        else await showPassphrases(cli, config, options);
       }),
     );
 }
 
-/** Encrypts the unencrypted backups with the configured passphrase or public keys, after a confirmation. */
-async function encryptExistingBackups(
-  cli: Cli,
-  config: ClusterConfig,
-  yes: boolean | undefined,
-): Promise<ReencryptResult> {
-  const { name, backupFolder } = config;
+async function encryptBackups(cli: Cli, config: ClusterConfig, options: Options): Promise<void> {
+  const { name } = config;
   if (config.encryption === 'none') {
     throw coreErrors.unsupported({
       message: `Encryption is off for "${name}".`,
       next: 'Add --turn-on, or set "encryption" for this cluster in the configuration.',
     });
   }
-  const folder = await cli.services.openFolderOrCopies(backupFolder, cli.context.log);
-  const backups = (await folder.list(name)).filter(isUnencrypted);
-  if (backups.length === 0) {
-    cli.out.note(`The backup folder has no unencrypted backups of "${name}".`);
-    return { done: [], left: [] };
-  }
-  const connection = connectionWithoutSecrets(config);
-  const cluster = await resolveClusterSecrets(cli, { ...config, connection });
-  const copies = unencryptedCopiesText(backups);
-  if (copies !== undefined) cli.out.warn(copies);
-  const question = `Encrypt ${counted(backups.length, 'backup')}? Each gets a new ID, and its unencrypted file is deleted. Type yes to confirm: `;
-  await confirmByTyping(cli, yes, question, 'yes');
-  const { passphrase = '' } = cluster.decryption;
-  const knownPassphrase = [...cli.typedSecrets.values()].includes(passphrase);
-  const operations = await cli.operations();
-  const result = await operations.encryptExisting({ cluster, knownPassphrase }, cli.context);
-  cli.out.text(`Encrypted: ${counted(result.done.length, 'backup')}.\n`);
-  for (const { file, error } of result.left) {
-    cli.out.warn(`${file} is still unencrypted: ${error.message}`);
-  }
-  return result;
+  const cluster = await resolveEncryption(cli, config, options);
+  // Testing takes a moment for each backup, and only the JSON of this option has the results.
+  const isTested =
+    options.encryptAgain && cli.out.options.json && cluster.encryption.kind === 'passphrase';
+  const document = {
+    cluster: name,
+    backups: isTested ? await tryPassphrasesOnBackups(cli, cluster) : [],
+  };
+  const result = await encryptFiles(cli, config, cluster, options);
+  reportEncryption(cli, document, result, { needsPassphrase: previousPassphraseAdvice(config) });
 }
 
-function passphraseVariable({ name, encryption }: ClusterConfig): string {
-  if (typeof encryption === 'object' && 'passphrase' in encryption) {
-    const { passphrase } = encryption;
-    return 'env' in passphrase ? passphrase.env : secretVariable(passphrase.secret);
+/** @throws `config.otherPassphrase` if no known passphrase opens a backup */
+async function showPassphrases(cli: Cli, config: ClusterConfig, options: Options): Promise<void> {
+  const { name, encryption } = config;
+  if (passphraseVariable(config) === undefined) {
+    throw coreErrors.unsupported({
+      message: `Backups of "${name}" are not encrypted with a passphrase.`,
+      next:
+        encryption === 'none'
+          ? 'To encrypt new backups with a passphrase, add --turn-on.'
+          : 'To re-encrypt the backups for the configured public keys, add --encrypt-again.',
+    });
   }
-  throw coreErrors.unsupported({
-    message: `Backups of "${name}" are not encrypted with a passphrase.`,
-    next: 'First set "encryption" for this cluster in the configuration.',
+  const tried = await tryPassphrasesOnBackups(cli, await resolveEncryption(cli, config, options));
+  if (tried.length > 0)
+    cli.out.sheet({ tables: [passphraseTable(tried, cli.services.clock.now())] });
+  else cli.out.note(`No backup of "${name}" is encrypted with a passphrase.`);
+  cli.out.document({ cluster: name, backups: tried, encryptedAgain: [] });
+  const unopened = tried.filter(({ opens }) => opens === 'neither');
+  if (unopened.length === 0) return;
+  throw configErrors.otherPassphrase({
+    message: `${counted(unopened.length, 'backup')} of "${name}" can't be opened with the current or a previous passphrase.`,
+    next: previousPassphraseAdvice(config),
   });
+}
+
+function passphraseVariable({ encryption }: ClusterConfig): string | undefined {
+  if (typeof encryption !== 'object' || !('passphrase' in encryption)) return undefined;
+  const { passphrase } = encryption;
+  return 'env' in passphrase ? passphrase.env : secretVariable(passphrase.secret);
+}
+
+function previousPassphraseAdvice(config: ClusterConfig): string {
+  const variable = passphraseVariable(config);
+  if (variable === undefined)
+    return 'Put the previous passphrase into an environment variable and name it with --passphrase-env.';
+  const previous = previousValuesVariable(variable);
+  return `Put the previous passphrases into ${previous}, one per line. Or put them into a file, and its path into ${previous}_FILE.`;
+}
+
+async function resolveEncryption(cli: Cli, config: ClusterConfig, options: Options) {
+  const connection = connectionWithoutSecrets(config);
+  return withPreviousSecrets(
+    cli,
+    await resolveClusterSecrets(cli, { ...config, connection }),
+    options,
+  );
 }
 
 /** This command does not connect to the cluster, so it needs no connection secrets. */
@@ -163,30 +148,6 @@ async function tryPassphrasesOnBackups(
     { backupFolder, cluster: connected.name, decryption },
     cli.context,
   );
-}
-
-/** In a terminal, prompts for previous passphrases until all backups can be opened. */
-async function askPreviousPassphrases(
-  cli: Cli,
-  cluster: ResolvedCluster,
-  first: PassphraseTestResult[],
-) {
-  let tried = first;
-  for (;;) {
-    const unopened = tried.filter(({ opens }) => opens === 'neither').length;
-    if (unopened === 0 || !cli.interactive) return tried;
-    cli.out.clearProgress();
-    const question = `Previous passphrase for ${counted(unopened, 'backup')} (press Enter to skip): `;
-    const previous = await promptLine(cli.terminal, question, {
-      hidden: true,
-      signal: cli.context.signal,
-    });
-    if (!previous) return tried;
-    cli.out.maskSecret(previous);
-    const { decryption } = cluster;
-    decryption.previousPassphrases = [...(decryption.previousPassphrases ?? []), previous];
-    tried = await tryPassphrasesOnBackups(cli, cluster);
-  }
 }
 
 const OPENS_WITH_LABELS = {

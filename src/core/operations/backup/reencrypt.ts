@@ -2,6 +2,8 @@ import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { ulid } from 'ulid';
 import { idsOf } from '../../backups/backup';
+import { isVerifiedFile } from '../../backups/reencrypted';
+import { clusterInFileName } from '../../copies/copyNames';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
 import type {
@@ -10,16 +12,11 @@ import type {
   Encryptor,
   RunContext,
   BackupFolder,
+  BackupFolderWriter,
 } from '../../ports';
 import { pipeToWriter } from '../streams';
-import { folderSource } from '../storedSource';
 import { recordDamage } from '../verify/recordDamage';
-import {
-  assertMatchesManifest,
-  isDamageCode,
-  openPlainOrDamaged,
-  verifyErrors,
-} from '../verify/verifySource';
+import { assertMatchesManifest, isDamageCode, openPlainOrDamaged, verifyErrors } from '../verify/verifySource';
 
 export interface ReencryptDependencies {
   backupFolder: BackupFolder;
@@ -35,21 +32,43 @@ export interface ReencryptDependencies {
 }
 
 /**
- * Stores a backup with another encryption under a new ID, and only then deletes the old one. A crash leaves the old
- * backup or both. The caller has the cluster's lock.
+ * Stores a backup with another encryption under a new ID, and only then deletes the old file. A crash leaves the old
+ * file or both. The caller has the cluster's lock.
  *
- * @throws `openpgp.*`, or `verify.*` if the old backup is damaged; that is recorded, and its file is kept
+ * @throws as `writeReencrypted`; damage is recorded
  */
 export async function reencryptBackup(
   backup: BackupFile,
-  { backupFolder, encryptor, decryption, encryption, ending, otherIds = [] }: ReencryptDependencies,
+  deps: ReencryptDependencies,
   context: RunContext,
 ): Promise<BackupFile> {
-  // Existing copies belong to the old backup.
-  const { id: oldId, file, bytes: _, sha256, copies: __, ...kept } = backup.manifest;
-  const source = folderSource(backupFolder, backup);
-  const phase = `Re-encrypting ${file}`;
-  const plain = await openPlainOrDamaged(source, { encryptor, decryption }, context, phase);
+  const { backupFolder } = deps;
+  const open = () => backupFolder.read(backup);
+  const reencrypted = await writeReencrypted(backup, open, deps, context).catch(async (error: unknown) => {
+    const info = toErrorInfo(error);
+    if (isDamageCode(info.code)) await recordDamage(backupFolder, backup, info, context);
+    throw error;
+  });
+  await backupFolder.remove(backup.manifest.id);
+  return reencrypted;
+}
+
+/**
+ * Writes a file with another encryption into a backup folder. The plain content never reaches a disk.
+ *
+ * @throws `openpgp.*`, or `verify.*` if the old file is damaged
+ */
+export async function writeReencrypted(
+  backup: BackupFile,
+  open: () => Promise<Readable>,
+  deps: ReencryptDependencies,
+  context: RunContext,
+): Promise<BackupFile> {
+  const { backupFolder, encryptor, encryption, ending, otherIds = [] } = deps;
+  // The records of copies describe the old file.
+  const { file, bytes, sha256, copies: _, verification, ...kept } = backup.manifest;
+  const source = { name: file, size: bytes, backup, open };
+  const plain = await openPlainOrDamaged(source, deps, context, `Re-encrypting ${file}`);
   const created = new Date(kept.created);
   const id = ulid(created.getTime());
   const { cluster, label } = kept;
@@ -69,26 +88,25 @@ export async function reencryptBackup(
       message: `The SHA-256 of the contents of ${file} does not match its manifest.`,
     });
   }
-  const writer = await backupFolder.create({ id, cluster, created, label, ending });
-  let reencrypted: BackupFile;
+  // A previous name of the cluster shows in which folders its copies are.
+  const namedAfter = kept.origin.kind === 'adopted' ? undefined : clusterInFileName(file);
+  let writer: BackupFolderWriter | undefined;
   try {
+    writer = await backupFolder.create({ id, cluster, namedAfter, created, label, ending });
     const { stream, keyIds } = await encryptor.encrypt(Readable.from(verifiedChunks()), encryption);
     await pipeToWriter(stream, writer, context.signal);
-    reencrypted = await writer.commit({
+    return await writer.commit({
       ...kept,
       id,
       previousIds: [...new Set([...idsOf(backup), ...otherIds])],
+      ...(isVerifiedFile(backup) && { verification }),
       sha256: { content: checksum },
       encryption: { kind: encryption.kind, ...(keyIds.length > 0 && { keyIds }) },
     });
   } catch (error) {
-    await writer.abort();
-    const info = toErrorInfo(error);
-    if (isDamageCode(info.code)) await recordDamage(backupFolder, backup, info, context);
+    await writer?.abort();
     throw error;
   } finally {
     plain.stream.destroy();
   }
-  await backupFolder.remove(oldId);
-  return reencrypted;
 }

@@ -1,8 +1,10 @@
+import type { Readable } from 'node:stream';
 import { isUsableFile } from '../../backups/backup';
 import { copyName } from '../../copies/copyNames';
 import type { BackupFile, Manifest } from '../../model';
 import type { CopyCheck, CopyStore, RunContext } from '../../ports';
 import { defined } from '../../util/defined';
+import { sha256Of } from '../streams';
 import type { OpenLocation, StoredCopy } from './copyTypes';
 
 export const MANIFEST_SUFFIX = '.manifest.json';
@@ -29,6 +31,24 @@ export async function putCopy(
   const written = { ...rest, file, ...defined({ vault: await backupFolder.id?.() }) };
   await writeCopyManifest(store, name, written, context.signal);
   return { copy: { name, backup: { manifest: written, path: name, state: 'present' } }, verified };
+}
+
+export function readCopy(
+  store: CopyStore,
+  copy: StoredCopy,
+  signal: AbortSignal,
+): Promise<Readable> {
+  return store.read(copy.name, signal, copy.backup.manifest.bytes);
+}
+
+/** Reads a copy to its end, and compares it with its manifest. */
+export async function hasChecksum(
+  store: CopyStore,
+  copy: StoredCopy,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const sha256 = await sha256Of(await readCopy(store, copy, signal), signal);
+  return sha256 === copy.backup.manifest.sha256.stored;
 }
 
 export function writeCopyManifest(

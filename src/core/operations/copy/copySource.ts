@@ -1,21 +1,41 @@
-import { hasCode, toErrorInfo } from '../../errors';
+import { toErrorInfo } from '../../errors';
 import type { RunContext } from '../../ports';
 import { defined } from '../../util/defined';
 import { recordDamage } from '../verify/recordDamage';
+import { isDamageCode } from '../verify/verifySource';
 import { putCopy } from './copyFiles';
 import { recordCopy } from './copyRecords';
 import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
+/** As `copySource`, and adds the result to a report. A damaged file does not stop the other backups. */
+export async function copyAndReport(
+  location: OpenLocation,
+  located: LocatedBackup,
+  report: CopyReport,
+  context: RunContext,
+): Promise<StoredCopy | undefined> {
+  try {
+    const copy = await copySource(location, located, context);
+    if (copy !== undefined) report.copied.push(copy.backup.manifest.id);
+    return copy;
+  } catch (error) {
+    const info = toErrorInfo(error);
+    if (!isDamageCode(info.code)) throw error;
+    report.error ??= info;
+    return undefined;
+  }
+}
+
 /**
- * Copies a backup from the backup folder, and adds the copy to `located`, the report and the backup's manifest.
+ * Copies a backup from the backup folder, and adds the copy to `located` and to the backup's manifest.
  *
- * @returns undefined if the backup folder has no usable file of it, or the file turns out to be deleted or damaged
+ * @returns undefined if the backup folder has no usable file of it, or the file was deleted meanwhile
+ * @throws `verify.*` if the file is damaged, which is recorded
  */
 export async function copySource(
   location: OpenLocation,
   located: LocatedBackup,
-  report: CopyReport,
   context: RunContext,
 ): Promise<StoredCopy | undefined> {
   const { backupFolder, cluster, to } = location;
@@ -23,18 +43,15 @@ export async function copySource(
   if (file === undefined) return undefined;
   const { id } = file.manifest;
   const put = await putCopy(location, file, context).catch(async (error: unknown) => {
-    if ((await backupFolder.get(id)) === undefined) return;
-    if (!hasCode(error, /^verify\./)) throw error;
-    // The other backups are needed all the more, so they are still copied.
-    const damage = toErrorInfo(error);
-    report.error ??= damage;
-    await recordDamage(backupFolder, file, damage, context);
+    if ((await backupFolder.get(id)) === undefined) return undefined;
+    const info = toErrorInfo(error);
+    if (isDamageCode(info.code)) await recordDamage(backupFolder, file, info, context);
+    throw error;
   });
   if (put === undefined) return undefined;
   const { copy, verified } = put;
   located.copies = [copy, ...located.copies.filter(({ name }) => name !== copy.name)];
   await recordCopy(backupFolder, id, to, (made) => ({ made, ...defined({ verified }) }), context);
-  report.copied.push(id);
   context.log.info(`${cluster}: copied ${file.manifest.file} to ${to}.`);
   return copy;
 }

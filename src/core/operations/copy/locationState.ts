@@ -37,14 +37,14 @@ export async function readLocation(
   const inFolder = await backupFolder.list(cluster);
   const folders = copyFolders(cluster, inFolder);
   const listing = await location.list(store, { to, folders }, context);
-  const listed = listing.copies.map((one) => ({
-    ...one,
-    backup: asCopyAt(to, one.backup, inFolder),
+  const listed = listing.copies.map(({ name, backup }) => ({
+    name,
+    backup: asCopyAt(to, backup, inFolder),
   }));
   const own = await ownCopies(location, listed, inFolder);
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
-  const copyOf = new Map<BackupFile, StoredCopy>([...own].map((copy) => [copy.backup, copy]));
+  const copyOf = new Map([...own].map((copy) => [copy.backup, copy]));
   const backups = backupsOf([...inFolder, ...copyOf.keys()]).map((backup) => ({
     backup,
     source: latestFile(filesInFolder(backup).filter(isUsableFile)),

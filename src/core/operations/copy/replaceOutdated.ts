@@ -9,16 +9,15 @@ import {
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
 import type { RunContext } from '../../ports';
-import { sha256Of } from '../streams';
-import { isIntactCopy, isRefusal, removeCopy, writeCopyManifest } from './copyFiles';
+import { hasChecksum, isIntactCopy, isRefusal, removeCopy, writeCopyManifest } from './copyFiles';
 import { recordPreviousIds } from './copyRecords';
-import { copySource } from './copySource';
+import { copyAndReport } from './copySource';
 import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
 /**
  * Replaces a backup's copies from before it was re-encrypted. They are deleted only after the new copy was verified in
- * this run, and their IDs are recorded in the new files.
+ * this run.
  */
 export async function replaceOutdated(
   location: OpenLocation,
@@ -31,39 +30,59 @@ export async function replaceOutdated(
   if (latest === undefined || !isVerifiedFile(latest) || located.unreadable !== undefined) return;
   const outdated = copies.filter(({ backup }) => isOutdated(backup, latest, located));
   if (outdated.length === 0) return;
-  const { store, to, cluster } = location;
-  const { signal, log } = context;
-  const oldIds = outdated.flatMap(({ backup }) => idsOf(backup));
-  if (source !== undefined) await recordPreviousIds(location.backupFolder, source, oldIds, context);
-
+  const { store } = location;
+  const { signal } = context;
   const isLatest = ({ backup }: StoredCopy) => backup.manifest.id === latest.manifest.id;
   const earlier = copies.filter(isIntactCopy).find(isLatest);
-  const copyAgain = () => copySource(location, located, report, context);
+  const copyAgain = () => copyAndReport(location, located, report, context);
   let copy = earlier ?? (await copyAgain());
+  const idsOfOutdated = (isLeft: boolean) =>
+    outdated
+      .filter((one) => located.copies.includes(one) === isLeft)
+      .map(({ backup }) => backup.manifest.id);
   try {
     if (earlier !== undefined) {
       // Test deleting first, so that a location that forbids it is not read in every run.
       await store.remove(`${earlier.name}.partial`, signal);
-      const sha256 = await sha256Of(await store.read(earlier.name, signal), signal);
-      if (sha256 !== latest.manifest.sha256.stored) copy = await copyAgain();
+      if (!(await hasChecksum(store, earlier, signal))) copy = await copyAgain();
     }
-    if (copy === undefined) return;
-    const recorded = withPreviousIds(copy.backup.manifest, oldIds);
-    if (recorded !== copy.backup.manifest)
-      await writeCopyManifest(store, copy.name, recorded, signal);
-    for (const old of outdated) {
-      await removeCopy(store, old, signal);
-      located.copies = located.copies.filter((one) => one !== old);
-      (report.replaced ??= []).push(old.backup.manifest.id);
-      log.info(`${cluster}: deleted ${old.name} at ${to}, which had the old encryption.`);
-    }
+    if (copy !== undefined) await deleteReplaced(location, located, copy, outdated, context);
   } catch (error) {
     throwIfCancelled(signal);
     const { detail: _, ...info } = toErrorInfo(error);
     if (!isRefusal(info)) throw error;
-    const left = outdated.filter((one) => located.copies.includes(one));
-    report.notReplaced ??= { ids: [], error: info };
-    report.notReplaced.ids.push(...left.map(({ backup }) => backup.manifest.id));
+    (report.notReplaced ??= { ids: [], error: info }).ids.push(...idsOfOutdated(true));
+  } finally {
+    for (const id of idsOfOutdated(false)) (report.replaced ??= []).push(id);
+  }
+}
+
+/**
+ * Deletes copies of a backup from the location and from `located`. Their IDs are first recorded in the new files.
+ *
+ * @param replacement a copy of the backup that was verified just now
+ */
+export async function deleteReplaced(
+  { store, backupFolder, cluster, to }: OpenLocation,
+  located: LocatedBackup,
+  replacement: StoredCopy,
+  outdated: readonly StoredCopy[],
+  context: RunContext,
+): Promise<void> {
+  const { signal, log } = context;
+  const {
+    name,
+    backup: { manifest },
+  } = replacement;
+  const oldIds = outdated.flatMap(({ backup }) => idsOf(backup));
+  if (located.source?.manifest.id === manifest.id)
+    await recordPreviousIds(backupFolder, located.source, oldIds, context);
+  const recorded = withPreviousIds(manifest, oldIds);
+  if (recorded !== manifest) await writeCopyManifest(store, name, recorded, signal);
+  for (const old of outdated) {
+    await removeCopy(store, old, signal);
+    located.copies = located.copies.filter((one) => one !== old);
+    log.info(`${cluster}: deleted ${old.name} at ${to}, which had the old encryption.`);
   }
 }
 

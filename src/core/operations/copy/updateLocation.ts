@@ -5,7 +5,7 @@ import type { RunContext } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import { isIntactCopy, isManifestOnly, isRefusal, removeCopy } from './copyFiles';
 import { forgetCopy, recordCopy } from './copyRecords';
-import { copySource } from './copySource';
+import { copyAndReport } from './copySource';
 import type { CopyReport, OpenLocation } from './copyTypes';
 import { readLocation } from './locationState';
 import type { LocatedBackup } from './locationState';
@@ -27,7 +27,7 @@ export async function updateLocation(
     const wanted = keptOf(backups.filter((one) => one.source !== undefined || hasIntactCopy(one)));
     for (const one of inFolder) {
       if (mayHaveIntactCopy(one)) continue;
-      if (wanted.has(one)) await copySource(location, one, report, context);
+      if (wanted.has(one)) await copyAndReport(location, one, report, context);
       else if (one.copies.length === 0 && one.backup.copies?.includes(location.to) === true)
         await forgetCopies(location, one, context);
     }

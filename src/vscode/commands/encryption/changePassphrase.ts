@@ -1,5 +1,4 @@
 import * as vscode from 'vscode';
-import type { PassphraseTestResult } from '../../../app/operations/passphraseOperations';
 import { previousValuesVariable } from '../../../core/config/secrets';
 import type { SecretNeed } from '../../../core/config/secrets';
 import { commands } from '../../../ids';
@@ -8,11 +7,8 @@ import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
-import { runOperation } from '../runOperation';
-import { passphraseNeedOf, tryOnAllBackups } from './previousPassphrases';
-import { counted } from '../../../text/figures';
-
-const REENCRYPT = 'Re-encrypt Backups';
+import { encryptFiles } from './encryptFiles';
+import { passphraseNeedOf } from './previousPassphrases';
 
 /**
  * *Change Passphrase…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
@@ -63,46 +59,11 @@ export async function changePassphrase(
     );
   }
   for (const one of store.entries.filter((other) => isSameSecret(passphraseNeedOf(other), need))) {
-    await offerReencryption(services, one);
+    // A passphrase from the environment has not changed yet.
+    await encryptFiles(services, one, { knownPassphrase: 'secret' in reference });
   }
 }
 
 function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
   return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
-}
-
-/** Offers to re-encrypt the backups that still need a previous passphrase. */
-async function offerReencryption(services: Services, entry: ClusterEntry): Promise<void> {
-  const { secrets, store, ui } = services;
-  const { name } = entry.config;
-  const cluster = await store.resolve(entry, secrets.stored);
-  const tried = await tryOnAllBackups(services, entry, cluster.decryption);
-  const count = (by: PassphraseTestResult['opens']) =>
-    tried.filter(({ opens }) => opens === by).length;
-  const [old, unopenable] = [count('former'), count('neither')];
-  if (unopenable > 0) {
-    void ui.warn(
-      `None of the stored passphrases opens ${counted(unopenable, 'backup')} of ${name}. To add a previous passphrase, run "Enter Secrets…" on the cluster.`,
-    );
-  }
-  if (old === 0) return;
-  const answer = await ui.decide({
-    message: `Re-encrypt the old backups of ${name} with the new passphrase?`,
-    detail: `Backups that need a previous passphrase: ${old} of ${tried.length}. That passphrase is kept. After re-encryption, these backups open only with the new one. Each backup is rewritten and verified before it replaces the old file.`,
-    buttons: [REENCRYPT],
-    leave: 'Not Now',
-  });
-  if (answer !== REENCRYPT) return;
-  const title = `Re-encrypting backups of ${name}`;
-  const { done, left } = await runOperation(services, title, 'encryptAgain', { cluster });
-  const failed = left.map(({ file, error }) => `${file}: ${error.message}`).join(' ');
-  if (failed === '') {
-    void ui.info(
-      `Re-encrypted ${counted(done.length, 'backup')} of ${name} with the new passphrase.`,
-    );
-  } else {
-    void ui.warn(
-      `${name}: ${counted(done.length, 'backup')} re-encrypted, ${left.length} failed and unchanged. ${failed}`,
-    );
-  }
 }

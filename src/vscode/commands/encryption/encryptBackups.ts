@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { readKeyFile, resolveCluster } from '../../../app/config/resolvedCluster';
+import { readKeyFile } from '../../../app/config/resolvedCluster';
 import { editConfig } from '../../../core/config/edit';
 import type { EncryptionConfig } from '../../../core/config/schema';
 import {
@@ -8,19 +8,16 @@ import {
   passphraseSecretName,
   secretVariable,
 } from '../../../core/config/secrets';
-import { isCancellation } from '../../../core/errors';
-import type { BackupFile } from '../../../core/model';
 import { commands } from '../../../ids';
-import { isUnencrypted, unencryptedCopiesText } from '../../../sheets/encryption';
 import { backupFolderLabels } from '../../../sheets/backupFolder';
-import { counted, listText } from '../../../text/figures';
+import { listText } from '../../../text/figures';
 import { changeConfigText } from '../../configText';
 import { askNewPassphrase, askPassphrase } from '../../secrets/askPassphrase';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
-import { runOperation } from '../runOperation';
+import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
@@ -28,7 +25,7 @@ const TITLE = 'Cluster Backup: Encrypt Backups';
 const usesBackupFolder = ({ definition }: ClusterEntry) =>
   backupFolderLabels(definition) !== undefined;
 
-/** *Encrypt Backups…*: turns encryption on for a cluster, and encrypts the backups that it already has. */
+/** *Encrypt Backups…*: turns encryption on for a cluster, and brings its backups and copies to that encryption. */
 export async function encryptBackups(
   services: Services,
   argument?: ClusterArgument,
@@ -58,8 +55,7 @@ export async function encryptBackups(
       warnings.push(`If an agent backs up ${name}, give it the passphrase in ${variable}.`);
     }
   }
-  const backups = (await (await store.backupFolderOf(entry)).list(name)).filter(isUnencrypted);
-  if (backups.length > 0) return encryptExisting(services, entry, backups, wasOff, warnings);
+  if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
     const message = [`New backups of ${name} will be encrypted.`, ...warnings].join(' ');
     void (warnings.length === 0 ? ui.info(message) : ui.warn(message));
@@ -68,7 +64,7 @@ export async function encryptBackups(
   const actions = passphraseNeedOf(entry) === undefined ? [] : ['Change Passphrase…'];
   void ui
     .info(
-      `Encryption is on for ${name}, and the backup folder has no unencrypted backups.`,
+      `Encryption is on for ${name}, and all its backups and copies have the configured encryption.`,
       ...actions,
     )
     .then(
@@ -142,51 +138,4 @@ async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig
     });
     if (answer !== addMore) return answer === use ? { publicKeys: [...paths] } : undefined;
   }
-}
-
-/** @param knownPassphrase the user has just entered the passphrase */
-async function encryptExisting(
-  services: Services,
-  { config, definition }: ClusterEntry,
-  backups: BackupFile[],
-  knownPassphrase: boolean,
-  warnings: readonly string[],
-): Promise<void> {
-  const { secrets, ui } = services;
-  const { name, encryption } = config;
-  const hasKeys = typeof encryption === 'object' && 'publicKeys' in encryption;
-  const copies = unencryptedCopiesText(backups) ?? '';
-  const answer = await ui.decide({
-    message: `Also encrypt ${counted(backups.length, 'existing backup')} of ${name}?`,
-    detail: [
-      'New backups are encrypted. An existing backup gets a new ID, and its unencrypted file is deleted when the encrypted file is complete.',
-      `Without ${hasKeys ? 'one of the private keys' : 'the passphrase'}, nobody can open the backups afterwards. ${copies}`.trim(),
-      ...warnings,
-    ].join('\n\n'),
-    buttons: ['Encrypt Existing Backups'],
-    leave: 'Not Now',
-  });
-  if (answer === undefined) return;
-  // The cluster is not contacted, so its token is not needed.
-  const withoutTokens = { ...definition, secretFields: [] };
-  const cluster = await resolveCluster(config, withoutTokens, secrets.storedOrPrompt);
-  const title = `Encrypting backups of ${name}`;
-  const params = { cluster, knownPassphrase };
-  const result = await runOperation(services, title, 'encryptExisting', params).catch(
-    (error: unknown) => {
-      if (!isCancellation(error)) throw error;
-    },
-  );
-  if (result === undefined) {
-    void ui.warn(
-      `Cancelled. Some backups of ${name} may still be unencrypted. To continue, run "Encrypt Backups…" again. ${copies}`.trim(),
-    );
-    return;
-  }
-  const done = `Encrypted ${counted(result.done.length, 'backup')} of ${name}.`;
-  const failures = result.left.map(
-    ({ file, error }) => `${file} is still unencrypted: ${error.message}`,
-  );
-  const message = [done, ...failures, copies].join(' ').trim();
-  void (message === done ? ui.info(message) : ui.warn(message));
 }

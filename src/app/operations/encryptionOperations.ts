@@ -1,0 +1,89 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
+import { openFolderStore } from '../../backupFolder/copies/folderStore';
+import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
+import { rm } from '../../backupFolder/fs/retryingFs';
+import { locationText } from '../../core/copies/copyAddress';
+import { coreErrors } from '../../core/errors';
+import { applyEncryption } from '../../core/operations/encrypt/applyEncryption';
+import type {
+  EncryptionDependencies,
+  EncryptionPlan,
+} from '../../core/operations/encrypt/encryptionTypes';
+import { assertSafePassphrase, planEncryption } from '../../core/operations/encrypt/planEncryption';
+import type { RunContext } from '../../core/ports';
+import { systemById } from '../../systems/registry';
+import { backupFolderOptions } from '../backupFolderOptions';
+import type { ResolvedCluster } from '../config/resolvedCluster';
+import { loadEncryptor } from '../createClusterDependencies';
+import { listLocation } from '../listLocation';
+import { openCopyLocation } from '../openFolderOrCopies';
+import { assertNotBackupFolder } from './copyOperations';
+
+export interface EncryptionParams {
+  cluster: ResolvedCluster;
+  /** The addresses of the configured locations for copies. */
+  locations: readonly string[];
+  /** The user has just entered the passphrase, so it need not open an earlier backup. */
+  knownPassphrase?: boolean | undefined;
+}
+
+/** Brings all files of a cluster to its configured encryption. */
+export function createEncryptionOperations() {
+  return {
+    /** @throws as `assertSafePassphrase` and `planEncryption` */
+    async planEncryption(params: EncryptionParams, context: RunContext) {
+      const deps = await dependenciesOf(params, context);
+      const plan = await planEncryption(deps, context);
+      await assertSafePassphrase(deps, plan, params.knownPassphrase === true);
+      return plan;
+    },
+
+    applyEncryption: async (
+      params: EncryptionParams & { plan: EncryptionPlan },
+      context: RunContext,
+    ) => applyEncryption(await dependenciesOf(params, context), params.plan, context),
+  };
+}
+
+async function dependenciesOf(
+  { cluster: resolved, locations }: EncryptionParams,
+  { log, clock, signal }: RunContext,
+): Promise<EncryptionDependencies> {
+  const { encryption, decryption, backupFolder: folder } = resolved;
+  const cluster = resolved.connected.name;
+  if (encryption.kind === 'none') {
+    throw coreErrors.unsupported({
+      message: `Encryption is off for "${cluster}", so its backups can't be encrypted.`,
+      next: `Turn encryption on: cluster-backup passphrase ${cluster} --turn-on`,
+    });
+  }
+  return {
+    cluster,
+    locations,
+    encryption,
+    decryption,
+    encryptor: await loadEncryptor(),
+    backupFolder: openBackupFolder(backupFolderOptions(folder, log)),
+    allFiles: openFolderStore(folder),
+    endingOf: ({ system }) => `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`,
+    open: async (to) => {
+      assertNotBackupFolder(to, folder);
+      // This gives up after seconds, while other requests may take minutes to fail.
+      await listLocation(to, { cluster, inFolder: [], isNeeded: true }, signal);
+      return withCopyTimeouts(await openCopyLocation(to), locationText(to));
+    },
+    list: (store, { to: address, folders }, c) =>
+      listCopies(store, { address, folders, signal: c.signal }),
+    async withTemporaryFolder(to, work) {
+      // The backup folder has room for a backup, and the system's temporary folder may not.
+      const hash = createHash('sha256').update(to).digest('hex').slice(0, 16);
+      const path = join(folder, cluster, `.reencrypting-${hash}`);
+      const remove = () => rm(path, { recursive: true, force: true });
+      await remove();
+      return work(openBackupFolder({ folder: path, clock })).finally(remove);
+    },
+  };
+}

@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { z } from 'zod';
+import { listCopies } from '../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
+import { startMockS3 } from '../../../mocks/s3';
+import { startConsul } from '../../../programs/consul/server';
+import type { RunningConsul } from '../../../programs/consul/server';
+import { temporaryFolder } from '../../../programs/folders';
+import { startS3 } from '../../../programs/storage/s3Server';
+import type { RunningS3 } from '../../../programs/storage/s3Server';
+import { startFaultProxy } from '../../../support/faultProxy';
+import { startPrograms } from '../../gpg/programs';
+import type { Programs } from '../../gpg/programs';
+import { CliWorkspace } from '../support/cliWorkspace';
+import { outputSchemas } from '../support/outputSchemas';
+
+const PASSPHRASE = 'correct horse battery';
+const ENCRYPT = ['passphrase', 'prod', '--encrypt-again', '--yes'];
+const WITH_PASSPHRASE = { passphrase: { env: 'PASSPHRASE' } };
+const { signal } = new AbortController();
+
+const resultSchema = z.object({
+  encryptedAgain: z.array(z.string()),
+  left: z.array(
+    z.object({
+      file: z.string().optional(),
+      at: z.string(),
+      encryption: z.string(),
+      reason: z.string(),
+    }),
+  ),
+});
+
+describe('Re-encrypting on the command line', function () {
+  this.timeout(300_000);
+  let consul: RunningConsul;
+  let s3: RunningS3;
+  let programs: Programs;
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+
+  before(async () => {
+    folder = await temporaryFolder('again');
+    [consul, s3, programs] = await Promise.all([
+      startConsul(),
+      startS3(),
+      startPrograms(folder.path, PASSPHRASE),
+    ]);
+    Object.assign(process.env, s3.env);
+  });
+  after(async () => {
+    for (const name of Object.keys(s3.env)) Reflect.deleteProperty(process.env, name);
+    await Promise.all([consul.stop(), s3.stop(), programs.stop()]);
+    await folder.remove();
+  });
+
+  function workspace(name: string) {
+    const at = new CliWorkspace(join(folder.path, name), { ...s3.env, PASSPHRASE });
+    const configure = (fields: Record<string, unknown>) =>
+      at.configure({ prod: { system: 'consul', address: consul.address, ...fields } });
+    const create = async () =>
+      outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const encrypt = async (...args: string[]) => {
+      const { code, out, err } = await at.run([...ENCRYPT, ...args, '--json']);
+      return { code, err, ...resultSchema.parse(JSON.parse(out)) };
+    };
+    return { at, configure, create, encrypt };
+  }
+
+  /** Returns what gpg decrypts from each copy, newest first. Fails if the location has any other file. */
+  async function decryptedCopies(address: string): Promise<Buffer[]> {
+    const store = await openCopies(address);
+    try {
+      const { copies } = await listCopies(store, { address, signal });
+      assert.equal((await store.list('prod', signal)).length, 2 * copies.length);
+      const contents: Buffer[] = [];
+      for (const { name } of copies) {
+        await programs.write('copy.gpg', await buffer(await store.read(name, signal)));
+        await programs.gpg('--output', 'copy', '--decrypt', 'copy.gpg');
+        contents.push(await programs.read('copy'));
+      }
+      return contents;
+    } finally {
+      store.close();
+    }
+  }
+
+  it('finishes after a crash, also for a backup that exists only as copies', async () => {
+    const { at, configure, create, encrypt } = workspace('crash');
+    const proxy = await startFaultProxy(s3.endpoint);
+    try {
+      const disk = join(at.folder, 'disk');
+      const copies = [disk, `s3://${s3.bucket}/crash?endpoint=${proxy.address}`];
+      await configure({ copies });
+      await mkdir(disk);
+      const [older, newer] = [await create(), await create()];
+      const contents = [await readFile(newer.path), await readFile(older.path)];
+      assert.equal((await at.run(['delete', older.manifest.id, '--yes'])).code, 0);
+      const prod = join(at.backupFolder, 'prod');
+      assert.ok((await readdir(prod)).includes('.notes'));
+
+      await configure({ copies, encryption: WITH_PASSPHRASE });
+      const { child, result } = at.start(ENCRYPT);
+      const isKilled = (method: string, path: string) =>
+        method === 'DELETE' && path.includes(older.manifest.file) && child.kill('SIGKILL');
+      proxy.inject({ kind: 'reset' }, { when: isKilled });
+      await result;
+      assert.equal(child.signalCode, 'SIGKILL');
+      proxy.inject(undefined);
+
+      const { code, err, left } = await encrypt();
+      assert.deepEqual([code, left], [0, []], err);
+      for (const address of copies) assert.deepEqual(await decryptedCopies(address), contents);
+      const names = (await readdir(prod)).filter((name) => !name.includes('.lock'));
+      assert.deepEqual(
+        names.map((name) => name.replace(/^prod-[^.]*/, '')),
+        ['.snap.gpg', '.snap.gpg.manifest.json'],
+      );
+      const verified = await at.run(['verify', newer.manifest.id]);
+      assert.equal(verified.code, 0, verified.err);
+    } finally {
+      await proxy.close();
+    }
+  });
+
+  it('changes from a passphrase to keys, to other keys, and back', async () => {
+    const { at, configure, create, encrypt } = workspace('keys');
+    const keyOf = async (name: string) => {
+      await programs.gpg('--quick-generate-key', name, 'future-default', 'default', 'never');
+      await programs.gpg('--output', `${name}.asc`, '--armor', '--export', name);
+      await programs.gpg('--output', `${name}.key`, '--export-secret-keys', name);
+      return programs.path(`${name}.asc`);
+    };
+    const [stays, leaves] = [await keyOf('stays'), await keyOf('leaves')];
+    const copies = [join(at.folder, 'disk')] as const;
+    await configure({ copies, encryption: WITH_PASSPHRASE });
+    await mkdir(copies[0]);
+    await create();
+    const contents = await decryptedCopies(copies[0]);
+    const passphrase = ['--passphrase-env', 'PASSPHRASE'];
+    const privateKey = ['--private-key', programs.path('stays.key'), ...passphrase];
+    for (const [encryption, secret, reason, packets] of [
+      [{ publicKeys: [stays, leaves] }, passphrase, 'needsPassphrase', ['pubkey', 'pubkey']],
+      [{ publicKeys: [stays] }, privateKey, 'needsKey', ['pubkey']],
+      [WITH_PASSPHRASE, privateKey, 'needsKey', ['symkey']],
+    ] as const) {
+      await configure({ copies, encryption });
+      const locked = await encrypt();
+      assert.deepEqual([locked.code, locked.left.map((one) => one.reason)], [3, [reason, reason]]);
+      assert.ok(locked.err.includes(secret[0] ?? ''), locked.err);
+      const { code, err, encryptedAgain } = await encrypt(...secret);
+      assert.deepEqual([code, encryptedAgain.length], [0, 1], err);
+      assert.deepEqual(await decryptedCopies(copies[0]), contents);
+      const listed = await programs.gpg('--list-packets', 'copy.gpg');
+      assert.deepEqual(listed.match(/\w+(?= enc packet)/g), packets);
+    }
+  });
+
+  it('names each file that is left, and does the rest', async () => {
+    const { at, configure, create, encrypt } = workspace('left');
+    const [locked, refusing, silent] = [
+      await startMockS3(),
+      await startMockS3(),
+      await startFaultProxy(s3.endpoint),
+    ];
+    try {
+      const copies = [locked, refusing, silent].map(
+        ({ address }) => `s3://backups/left?endpoint=${address}`,
+      );
+      locked.behaviour = { isVersioned: true, denied: ['s3:DeleteObjectVersion'] };
+      refusing.behaviour = { denied: ['s3:DeleteObject'] };
+      await configure({ copies });
+      const intact = await create();
+      await configure({});
+      const damaged = await create();
+      await copyFile(intact.path, join(at.backupFolder, 'prod', 'by hand.old'));
+      await writeFile(damaged.path, (await readFile(damaged.path)).fill(1, 100, 110));
+      silent.inject({ kind: 'reset' });
+
+      await configure({ copies, encryption: WITH_PASSPHRASE });
+      const { code, err, encryptedAgain, left } = await encrypt();
+      const { file } = intact.manifest;
+      assert.deepEqual([code, encryptedAgain], [3, [file]], err);
+      const where = [at.backupFolder, ...copies];
+      assert.deepEqual(
+        left.map((one) => [where.indexOf(one.at), one.reason, one.file, one.encryption]).sort(),
+        [
+          [0, 'damaged', damaged.manifest.file, 'none'],
+          [0, 'unknownFile', 'by hand.old', 'none'],
+          [1, 'keptVersion', file, 'none'],
+          [2, 'refused', file, 'none'],
+          [3, 'unreachable', undefined, 'unknown'],
+        ],
+      );
+      assert.match(err, /not finished for 4 files and the copies at 1 location/);
+    } finally {
+      await Promise.all([locked.close(), refusing.close(), silent.close()]);
+    }
+  });
+});
