@@ -67,7 +67,9 @@ export async function encryptFiles(
       ? await operations.applyEncryption({ ...params, plan }, cli.context)
       : plan;
     if (result.left.length === 0)
-      cli.out.text(`All files of "${name}" have the configured encryption.\n`);
+      cli.out.text(
+        `All backups of "${name}" in the backup folder, and their copies, have the configured encryption.\n`,
+      );
     return result;
   }
   const verb = isReencryption(plan) ? 'Re-encrypt' : 'Encrypt';

@@ -16,7 +16,12 @@ import type {
 } from '../../ports';
 import { pipeToWriter } from '../streams';
 import { recordDamage } from '../verify/recordDamage';
-import { assertMatchesManifest, isDamageCode, openPlainOrDamaged, verifyErrors } from '../verify/verifySource';
+import {
+  assertMatchesManifest,
+  isDamageCode,
+  openPlainOrDamaged,
+  verifyErrors,
+} from '../verify/verifySource';
 
 export interface ReencryptDependencies {
   backupFolder: BackupFolder;
@@ -44,11 +49,13 @@ export async function reencryptBackup(
 ): Promise<BackupFile> {
   const { backupFolder } = deps;
   const open = () => backupFolder.read(backup);
-  const reencrypted = await writeReencrypted(backup, open, deps, context).catch(async (error: unknown) => {
-    const info = toErrorInfo(error);
-    if (isDamageCode(info.code)) await recordDamage(backupFolder, backup, info, context);
-    throw error;
-  });
+  const reencrypted = await writeReencrypted(backup, open, deps, context).catch(
+    async (error: unknown) => {
+      const info = toErrorInfo(error);
+      if (isDamageCode(info.code)) await recordDamage(backupFolder, backup, info, context);
+      throw error;
+    },
+  );
   await backupFolder.remove(backup.manifest.id);
   return reencrypted;
 }

@@ -32,9 +32,15 @@ export async function replaceInFolder(
   // A crash may have left the new file next to the old one.
   const confirm = async (file: BackupFile) => {
     const { file: name, sha256 } = file.manifest;
-    if ((await sha256Of(await backupFolder.read(file), context.signal)) === sha256.stored) return file;
+    if ((await sha256Of(await backupFolder.read(file), context.signal)) === sha256.stored)
+      return file;
     const message = `The SHA-256 of ${name} does not match its manifest.`;
-    await recordDamage(backupFolder, file, toErrorInfo(verifyErrors.storedHash({ message })), context);
+    await recordDamage(
+      backupFolder,
+      file,
+      toErrorInfo(verifyErrors.storedHash({ message })),
+      context,
+    );
     return undefined;
   };
   let others = outdated.map(({ backup }) => backup.manifest);
@@ -78,9 +84,15 @@ export async function replaceAtLocation(
       : undefined;
   const fromCopy = ({ backup, open }: SurveyedFile) =>
     deps.withTemporaryFolder(location.to, async (backupFolder) => {
-      const target = { ...deps, backupFolder, otherIds: ids, ending: deps.endingOf(backup.manifest) };
+      const target = {
+        ...deps,
+        backupFolder,
+        otherIds: ids,
+        ending: deps.endingOf(backup.manifest),
+      };
       const old = { ...backup, manifest: { ...backup.manifest, cluster: deps.cluster } };
-      return (await putCopy(location, await writeReencrypted(old, open, target, context), context)).copy;
+      return (await putCopy(location, await writeReencrypted(old, open, target, context), context))
+        .copy;
     });
   const replacement = await firstIntact<StoredCopy>(surveyed, context, [
     ...copiesOf(current).map(

@@ -60,8 +60,7 @@ describe('Re-encrypting on the command line', function () {
     const at = new CliWorkspace(join(folder.path, name), { ...s3.env, PASSPHRASE });
     const configure = (fields: Record<string, unknown>) =>
       at.configure({ prod: { system: 'consul', address: consul.address, ...fields } });
-    const create = async () =>
-      outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const create = async () => outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
     const encrypt = async (...args: string[]) => {
       const { code, out, err } = await at.run([...ENCRYPT, ...args, '--json']);
       return { code, err, ...resultSchema.parse(JSON.parse(out)) };
