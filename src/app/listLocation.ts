@@ -1,16 +1,22 @@
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { basename } from 'node:path/posix';
 import { listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
 import { copyErrors } from '../backupFolder/copies/errors';
-import { idsOf } from '../core/backups/backup';
-import { joinAddress, locationText } from '../core/copies/copyAddress';
-import { copyFolders } from '../core/copies/copyNames';
-import { throwIfCancelled } from '../core/errors';
-import type { BackupFile } from '../core/model';
-import type { BackupFolderProblem } from '../core/ports';
-import { untilCancelled } from '../core/util/untilCancelled';
 import { withCopyTimeouts } from '../backupFolder/copies/timeouts';
+import { idsOf } from '../core/backups/backup';
+import { isRemote, joinAddress, locationText } from '../core/copies/copyAddress';
+import { copyFolders, copyName } from '../core/copies/copyNames';
+import { throwIfCancelled } from '../core/errors';
+import type { BackupFile, Manifest } from '../core/model';
+import { toPolicyBackup } from '../core/policy/policyBackup';
+import type { BackupFolderProblem, CopyStore } from '../core/ports';
+import { isVerified } from '../core/retention/guards';
+import { withLinkedSignal } from '../core/util/linkedSignal';
+import { untilCancelled } from '../core/util/untilCancelled';
 import { openCopyLocation } from './openFolderOrCopies';
 
-/** How long a location may take to respond, if the answer depends on it, and if it only adds to the answer. */
+/** How long a location may take for each response, if the answer depends on it, and if it only adds to the answer. */
 const NEEDED_TIMEOUT_SECONDS = 10;
 const OPTIONAL_TIMEOUT_SECONDS = 2;
 
@@ -22,32 +28,76 @@ export async function listLocation(
 ): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[] }> {
   const { cluster, inFolder, isNeeded } = request;
   const seconds = isNeeded ? NEEDED_TIMEOUT_SECONDS : OPTIONAL_TIMEOUT_SECONDS;
+  const folders = copyFolders(cluster, inFolder);
+  const known = knownManifests(address, inFolder);
+  const { copies, unreadable } = await withImpatientStore(address, seconds, signal, (store, stop) =>
+    listCopies(store, { address, folders, known, signal: stop }),
+  );
+  // Another cluster may now have a previous name of this one.
+  const ids = new Set(inFolder.flatMap(idsOf));
+  const isOwn = (name: string) => name.startsWith(`${cluster}/`);
+  return {
+    files: copies.flatMap(({ name, backup }) =>
+      isOwn(name) || ids.has(backup.manifest.id) ? backup : [],
+    ),
+    problems: unreadable
+      .filter(({ name }) => isOwn(name))
+      .map(({ name, error }) => ({ path: joinAddress(address, name), error })),
+  };
+}
+
+/** The copy of an intact file in the backup folder changes no answer, so its manifest is not downloaded. */
+function knownManifests(address: string, inFolder: readonly BackupFile[]) {
+  const byName = new Map<string, Manifest>();
+  for (const file of inFolder) {
+    const { manifest } = file;
+    const record = manifest.copies?.find(({ at }) => at === address);
+    if (record?.unreadable === undefined && isVerified(toPolicyBackup(file)))
+      byName.set(copyName(manifest), manifest);
+  }
+  return (name: string) => byName.get(basename(name));
+}
+
+/** Opens a location, and gives up as soon as it is silent for that long. */
+async function withImpatientStore<T>(
+  address: string,
+  seconds: number,
+  outer: AbortSignal,
+  work: (store: CopyStore, signal: AbortSignal) => Promise<T>,
+): Promise<T> {
   const store = withCopyTimeouts(await openCopyLocation(address), locationText(address));
-  try {
-    const timeout = AbortSignal.timeout(seconds * 1000);
-    const either = AbortSignal.any([signal, timeout]);
-    await untilCancelled(store.list(cluster, either), either).catch((error: unknown) => {
-      throwIfCancelled(signal);
-      if (!timeout.aborted) throw error;
+  return withLinkedSignal(outer, async (signal, controller) => {
+    const timer = setTimeout(() => controller.abort(), seconds * 1000);
+    const watched: CopyStore = {
+      ...store,
+      list: (...args) => store.list(...args).finally(() => timer.refresh()),
+      read: (...args) => store.read(...args).finally(() => timer.refresh()),
+    };
+    try {
+      if (!isRemote(address)) await untilFolderResponds(address, signal);
+      return await untilCancelled(work(watched, signal), signal);
+    } catch (error) {
+      throwIfCancelled(outer);
+      if (!signal.aborted) throw error;
       throw copyErrors.unreachable({
         message: `${locationText(address)} did not respond within ${seconds} seconds.`,
         next: 'To wait longer, run "cluster-backup list --copies ADDRESS".',
       });
-    });
-    const folders = copyFolders(cluster, inFolder);
-    const { copies, unreadable } = await listCopies(store, { address, folders, signal });
-    // Another cluster may now have a previous name of this one.
-    const ids = new Set(inFolder.flatMap(idsOf));
-    const isOwn = (name: string) => name.startsWith(`${cluster}/`);
-    return {
-      files: copies.flatMap(({ name, backup }) =>
-        isOwn(name) || ids.has(backup.manifest.id) ? backup : [],
-      ),
-      problems: unreadable
-        .filter(({ name }) => isOwn(name))
-        .map(({ name, error }) => ({ path: joinAddress(address, name), error })),
-    };
-  } finally {
-    store.close();
-  }
+    } finally {
+      clearTimeout(timer);
+      store.close();
+    }
+  });
+}
+
+/**
+ * Lets another process read the folder first. A call to a disconnected share blocks one of Node's threads, and this
+ * process could then no longer exit.
+ */
+async function untilFolderResponds(folder: string, signal: AbortSignal): Promise<void> {
+  if (process.platform === 'win32') return;
+  const child = spawn('ls', ['--', folder], { stdio: 'ignore', signal, killSignal: 'SIGKILL' });
+  child.unref();
+  // The listing itself reports a missing folder, and works without `ls`.
+  await once(child, 'exit').catch(() => throwIfCancelled(signal));
 }

@@ -1,6 +1,5 @@
 import { isUsableFile } from '../core/backups/backup';
 import { copyFolders } from '../core/copies/copyNames';
-import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile } from '../core/model';
 import { isRemote, locationText } from '../core/copies/copyAddress';
@@ -51,26 +50,5 @@ export async function copyStatusAt(
     return unreadable[0]?.error ?? 'missing';
   } finally {
     store.close();
-  }
-}
-
-/** The timeout for each location in a search that the user did not ask for. */
-const SEARCH_TIMEOUT_SECONDS = 10;
-
-/** Returns why a location can't list a cluster's files within the timeout, or undefined if it can. */
-export async function findListingProblem(
-  to: string,
-  cluster: string,
-  signal: AbortSignal,
-): Promise<string | undefined> {
-  const timeout = AbortSignal.timeout(SEARCH_TIMEOUT_SECONDS * 1000);
-  try {
-    await copyStatusAt(to, cluster, undefined, AbortSignal.any([signal, timeout]));
-    return undefined;
-  } catch (error) {
-    throwIfCancelled(signal);
-    return timeout.aborted
-      ? `it did not respond within ${SEARCH_TIMEOUT_SECONDS} seconds. To wait longer, run "cluster-backup list --at ADDRESS".`
-      : `it can't be listed. ${toErrorInfo(error).message}`;
   }
 }

@@ -176,6 +176,10 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     problems: (cluster) =>
       problems.filter(({ path }) => cluster === undefined || dirname(path) === join(root, cluster)),
     list,
+    clusters: async () => {
+      await identity.assertMounted();
+      return withFileTimeout(root, () => listClusterFolders(root), LISTING_TIMEOUT_MS);
+    },
     vanished: (cluster, listed) => knownIds.vanished(cluster, listed),
     forgetVanished: (cluster, ids) => knownIds.forget(cluster, ids),
     get: async (id) => (await find(id))?.backup,
@@ -226,8 +230,14 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       remove: async (cluster) => removeIndexFile(clusterFolder(cluster)),
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
-    waitingFiles: (cluster) =>
-      findWaitingFiles(root, cluster, { endings, settleMs, staleMs, isBackup }, reader),
+    waitingFiles: async (cluster) => {
+      await identity.assertMounted();
+      const find = () =>
+        findWaitingFiles(root, cluster, { endings, settleMs, staleMs, isBackup }, reader);
+      return withFileTimeout(root, find, LISTING_TIMEOUT_MS).catch((error: unknown) => {
+        throw backupFolderError(error, 'Listing the backup folder', root, 'read');
+      });
+    },
     importFile: async (path, manifest, previousId) => {
       if (previousId !== undefined) await knownIds.forget(manifest.cluster, [previousId]);
       const file = await importUnmanagedFile(root, resolve(path), manifest, step, previousId);

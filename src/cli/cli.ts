@@ -1,10 +1,11 @@
 import type { Operations } from '../app/operations';
-import type { BackupFile, HostedBackup } from '../core/model';
+import type { HostedBackup } from '../core/model';
 import type { RunContext } from '../core/ports';
 import { untilCancelled } from '../core/util/untilCancelled';
 import { configurationFile, loadConfiguration } from './configuration';
 import type { Configuration } from './configuration';
 import { EXIT } from './cliErrors';
+import type { ListedBackup } from './lookup/folderBackups';
 import { Output } from './terminal/output';
 import type { Services } from './services';
 import type { Terminal } from './terminal/terminal';
@@ -17,8 +18,7 @@ export interface GlobalOptions {
 }
 
 /** A backup in a backup folder, or on the platform of a cluster. */
-export type ChosenBackup =
-  { backupFolder: string; backup: BackupFile } | { cluster: string; hosted: HostedBackup };
+export type ChosenBackup = ListedBackup | { cluster: string; hosted: HostedBackup };
 
 /** Everything that one invocation of the command line works with. */
 export interface Cli {
@@ -30,7 +30,7 @@ export interface Cli {
   readonly interactive: boolean;
   /** The secrets that the user typed, by purpose, so that each is asked for only once. */
   readonly typedSecrets: Map<string, string>;
-  /** The backups that `--at` chose, by ID, so that a command finds exactly these. */
+  /** The backups that were chosen for a cluster's name, by ID, so that a command finds exactly these. */
   readonly chosenBackups: Map<string, ChosenBackup>;
   /** The exit code if nothing throws: `EXIT.done`, unless a command changes it. */
   readonly outcome: { exit: number };

@@ -127,6 +127,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'permanently delete a backup',
       load: async () => (await import('./commands/backup/delete')).deleteCommand,
     },
+    acknowledge: {
+      summary: 'accept that backups have vanished',
+      load: async () => (await import('./commands/backup/acknowledge')).acknowledgeCommand,
+    },
     pin: {
       summary: 'pin backups, so that no policy deletes them',
       load: async () => (await import('./commands/policy/pin')).pinCommand,

@@ -1,14 +1,16 @@
 import { existsSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { configErrors } from '../core/config/configErrors';
 import type { ClusterConfig, ConfigProblem } from '../core/config/parse';
 import { CONFIG_FILE } from '../app/environment/userFolders';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { Log } from '../core/ports';
+import { tryParse } from '../core/util/catchErrors';
 import { cliErrors } from './cliErrors';
 import type { Output } from './terminal/output';
 import type { Services } from './services';
+import { absolutePath } from './terminal/terminal';
 import type { Terminal } from './terminal/terminal';
 
 /** The configuration of this invocation. */
@@ -36,7 +38,7 @@ export async function configurationFile(
   option: string | undefined,
 ): Promise<string> {
   const path = option ?? (terminal.env.CLUSTER_BACKUP_CONFIG || undefined);
-  return path === undefined ? (await services.folders()).configFile : resolve(terminal.cwd, path);
+  return path === undefined ? (await services.folders()).configFile : absolutePath(terminal, path);
 }
 
 /**
@@ -115,7 +117,7 @@ function knownClustersText({ clusters }: Configuration): string {
 }
 
 function localConfigHint(terminal: Terminal, file: string): string {
-  const localFile = join(terminal.cwd, CONFIG_FILE);
-  if (localFile === file || !existsSync(localFile)) return '';
+  const localFile = tryParse(() => join(terminal.cwd, CONFIG_FILE));
+  if (localFile === undefined || localFile === file || !existsSync(localFile)) return '';
   return `There is a ${CONFIG_FILE} in this folder. It is not used automatically. If you trust it, add --config ${CONFIG_FILE}.`;
 }

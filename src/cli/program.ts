@@ -3,7 +3,7 @@ import { VERSION } from '../core/version';
 import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS } from './commandGroups';
-import { addAtOptions, requiredArguments } from './options/atOption';
+import { addAtOptions, backupArgumentCount } from './options/atOption';
 
 export interface ProgramHooks {
   /** Creates the `Cli` for the actions, once the options are parsed. */
@@ -50,9 +50,10 @@ export async function createProgram(
     async (...params) => {
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
-      const args = requiredArguments.has(command)
-        ? await (await import('./lookup/backupsAtTimes')).argumentsAtTimes(cli, command)
-        : command.processedArgs;
+      const args =
+        backupArgumentCount(command) > 0
+          ? await (await import('./lookup/backupArguments')).argumentsWithIds(cli, command)
+          : command.processedArgs;
       await action(cli, args as string[], command.opts<object>() as never);
     };
   await addCommands(program, withCli, argv);
@@ -94,8 +95,13 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   clusters: ['clusters'],
   create: ['create prod --label before-upgrade', 'create --all --quiet'],
-  list: ['list prod --since 7d', 'list --label before- --limit 5', 'list --at s3://bucket/prefix'],
-  show: ['show 7f3k2a'],
+  list: [
+    'list prod --since 7d',
+    'list --label before- --limit 5',
+    'list prod --at 2026-12-15T14:00',
+    'list --copies s3://bucket/prefix',
+  ],
+  show: ['show 7f3k2a', 'show prod'],
   inspect: ['inspect 7f3k2a', 'inspect backup.snap --json'],
   ls: ['ls 7f3k2a kv/config'],
   cat: [
@@ -106,8 +112,9 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   find: ['find 7f3k2a postgres://', 'find --all db.internal', 'find --cluster prod --show-secrets'],
   diff: ['diff 7f3k2a', 'diff 7f3k2a 9k2m4c', 'diff prod --at 2026-12-14 --at 2026-12-15T14:00'],
   history: ['history prod kv/config/limits --patch'],
-  verify: ['verify 7f3k2a'],
+  verify: ['verify 7f3k2a', 'verify prod'],
   restore: [
+    'restore prod --dry-run',
     'restore 7f3k2a --to prod --dry-run',
     'restore 7f3k2a --to prod --only kv/config/limits',
   ],
@@ -118,6 +125,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   copy: ['copy', 'copy prod --to /mnt/usb'],
   prune: ['prune prod --dry-run'],
   delete: ['delete 7f3k2a'],
+  acknowledge: ['acknowledge prod'],
   agent: ['agent', 'agent unit systemd'],
   doctor: ['doctor'],
   completion: [

@@ -189,6 +189,8 @@ export interface HostedRestorePlan extends PlannedRestore {
 /** The plan for deleting a backup in a backup folder or on the platform. */
 export interface RemovePlan<B extends BackupFile | HostedBackup = BackupFile | HostedBackup> {
   backup: B;
+  /** The backup's other files in the backup folder. */
+  twins?: BackupFile[];
   items: PlanLine[];
 }
 

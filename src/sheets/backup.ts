@@ -1,4 +1,5 @@
 import { notUnderstoodNotice } from '../core/contents/errors';
+import type { StoredBackup } from '../core/backups/backup';
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
@@ -176,12 +177,12 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
  * @param policies by backup ID
  */
 export function backupsTable(
-  backups: readonly BackupFile[],
+  backups: readonly StoredBackup[],
   now: Date,
   policies: ReadonlyMap<string, PolicyFacts> = new Map(),
 ): Table {
-  const showsKept = policies.size > 0 || backups.some(({ manifest }) => manifest.pin);
-  const rows = backups.map((backup) => {
+  const showsKept = policies.size > 0 || backups.some(({ pinned }) => pinned);
+  const rows = backups.map(({ files: [backup], created, undated, pinned }) => {
     const { manifest } = backup;
     const policy = policies.get(manifest.id);
     const state = backupState(backup);
@@ -194,14 +195,14 @@ export function backupsTable(
     const cells = applicableEntries([
       { text: manifest.id, short: manifest.id.slice(-6).toLowerCase() },
       manifest.cluster,
-      utcTimeText(manifest.created),
-      ageText(manifest.created, now),
+      undated ? 'not known' : utcTimeText(new Date(created).toISOString()),
+      undated ? 'not known' : ageText(created, now),
       manifest.bytes,
       manifest.snapshot?.index ?? '-',
       manifest.mode ?? '-',
       encryptionText(manifest.encryption),
       verified.join(', '),
-      showsKept && (keptBy ?? (manifest.pin ? 'pin' : '-')),
+      showsKept && (keptBy ?? (pinned ? 'pin' : '-')),
       manifest.label ?? (manifest.origin.kind === 'manual' ? '' : `(${manifest.origin.kind})`),
     ]);
     return { cells };

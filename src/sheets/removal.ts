@@ -26,7 +26,8 @@ export function removalSheet(
   const singlePlan = plans.length === 1 ? plans[0] : undefined;
   const stored = plans.map(({ backup }) => backup).filter(isInBackupFolder);
   const hostedCount = plans.length - stored.length;
-  const size = bytesText(stored.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
+  const files = [...stored, ...plans.flatMap(({ twins = [] }) => twins)];
+  const size = bytesText(files.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
   const effects = applicableEntries([
     stored.length > 0 &&
@@ -34,6 +35,7 @@ export function removalSheet(
     hostedCount > 0 &&
       `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,
   ]);
+  const hasCopies = [...lines.values()].some(({ code }) => code === 'vault.copiesKept');
   const names = plans.map(({ name, cluster }) => `${name} (${cluster})`);
   const details = singlePlan ? backupDetails(singlePlan, terminal) : {};
   return {
@@ -45,7 +47,9 @@ export function removalSheet(
     notices: [...applicableEntries(details.notices), ...planNotices([...lines.values()])],
     verdict: {
       tone: 'warning',
-      title: terminal ? 'This permanently deletes the backup.' : effects.join(' '),
+      title: terminal
+        ? `This permanently deletes the backup${hasCopies ? ' from the backup folder' : ''}.`
+        : effects.join(' '),
     },
   };
 }

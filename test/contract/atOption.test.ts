@@ -24,19 +24,20 @@ describe('the --at option', () => {
         name === 'id' ? isHostedCommand(command) : !OTHER_ARGUMENTS.test(name);
       const count = names.filter(isBackup).length;
       const hasOption = command.options.some(({ flags }) => flags === '--at <time>');
-      assert.equal(hasOption, count > 0, command.name());
+      const isList = command.name() === 'list' && !isHostedCommand(command);
+      assert.equal(hasOption, count > 0 || isList, command.name());
       assert.equal(Math.min(backupArgumentCount(command), names.length), count, command.name());
       const leading = names.slice(isHostedCommand(command) ? 1 : 0).slice(0, count);
       assert.ok(leading.every(isBackup), `The backups of ${command.name()} come first.`);
     }
   });
 
-  it('has another meaning only in preview and list', () => {
+  it('has another meaning only in preview', () => {
     const others = commands.flatMap((command) =>
       command.options
         .filter(({ long, flags }) => long === '--at' && flags !== '--at <time>')
         .map(({ flags }) => `${command.name()} ${flags}`),
     );
-    assert.deepEqual(others, ['list --at <address>', 'preview --at <date>']);
+    assert.deepEqual(others, ['preview --at <date>']);
   });
 });

@@ -121,13 +121,24 @@ export function createBackupFolderOperations({ record }: Runtime) {
       return record(about, context, run, ({ manifest }) => manifest.id);
     },
 
-    /** Accepts the loss of vanished backups, so that they are no longer reported. */
+    /** Accepts the loss of these backups: forgets the vanished ones, and deletes the manifests of missing files. */
     async acknowledgeVanished(
       params: { backupFolder: string; cluster: string; ids: readonly string[] },
       context: RunContext,
     ) {
       const { backupFolder: folder, cluster, ids } = params;
-      await openBackupFolder(backupFolderOptions(folder, context.log)).forgetVanished(cluster, ids);
+      const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
+      const files = await backupFolder.list(cluster);
+      const vanished = (await backupFolder.vanished(cluster, files)).map(({ id }) => id);
+      const accepted = new Set(ids);
+      await backupFolder.forgetVanished(
+        cluster,
+        vanished.filter((id) => accepted.has(id)),
+      );
+      for (const { manifest, state } of files) {
+        if (state === 'missing' && accepted.has(manifest.id))
+          await backupFolder.remove(manifest.id);
+      }
     },
 
     /** Copies a backup's file out of the backup folder, as it is stored. */

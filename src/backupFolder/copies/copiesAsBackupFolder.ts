@@ -41,6 +41,7 @@ const DAMAGED_MANIFEST_ADVICE =
  *
  * @param folders default: all
  * @param file lists only the copy of this file
+ * @param known returns the manifest of a copy, so that it is not read if the copy has its size
  * @throws if the location can't be listed, so that the state of its copies is unknown
  */
 export async function listCopies(
@@ -49,8 +50,15 @@ export async function listCopies(
     address,
     folders = [''],
     file: only = '',
+    known,
     signal,
-  }: { address: string; folders?: readonly string[]; file?: string; signal: AbortSignal },
+  }: {
+    address: string;
+    folders?: readonly string[];
+    file?: string;
+    known?: (name: string) => Manifest | undefined;
+    signal: AbortSignal;
+  },
 ): Promise<CopyListing> {
   // By name, because a location may list a file twice.
   const sizes = new Map<string, number>();
@@ -78,6 +86,11 @@ export async function listCopies(
   await mapLimited(manifests, PARALLEL_MANIFEST_READS, async (file) => {
     const name = file.name.slice(0, -MANIFEST_SUFFIX.length);
     const bytes = sizes.get(name);
+    const expected = known?.(name);
+    if (expected !== undefined && expected.bytes === bytes) {
+      copies.push({ name, backup: backupOf(expected, joinAddress(address, name), bytes) });
+      return;
+    }
     throwIfCancelled(either);
     try {
       const path = joinAddress(address, file.name);
@@ -198,6 +211,7 @@ export function openCopiesAsBackupFolder(
   return {
     location: address,
     list,
+    clusters: async () => [...new Set((await list()).map(({ manifest }) => manifest.cluster))],
     problems: (cluster) =>
       problems.filter(
         ({ path }) => cluster === undefined || basename(dirname(locationText(path))) === cluster,

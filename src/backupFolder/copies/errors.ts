@@ -40,7 +40,7 @@ export const copyErrors = errorTable('copies', {
   /** A copy no longer exists. */
   notThere: {
     category: 'usage',
-    next: 'To see the copies, run "cluster-backup list --at ADDRESS".',
+    next: 'To see the copies, run "cluster-backup list --copies ADDRESS".',
   },
   /** An rclone address is used, but rclone is not in the PATH. */
   noRclone: {

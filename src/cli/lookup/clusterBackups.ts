@@ -1,13 +1,18 @@
 import { existsSync } from 'node:fs';
+import type { ListedCluster } from '../../app/clusterBackups';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
-import type { ClusterConfig } from '../../core/config/parse';
-import { toErrorInfo } from '../../core/errors';
+import { hasCode, toErrorInfo } from '../../core/errors';
 import { isHostedMode } from '../../core/policy/hostedPolicy';
 import type { Cli } from '../cli';
+import { requireCluster } from '../configuration';
 import { listPlatformInTime } from './hostedBackups';
 
 export interface ListOptions {
   locations: LocationsToList;
+  /** Waits longer for the locations, because the answer depends on them. */
+  isPatient?: boolean;
+  /** Changes nothing in the backup folder. */
+  skipImport?: boolean;
   /** Includes the platform, if the cluster's backups are made there. It never prompts for a secret. */
   platform?: boolean;
   /** How long the platform may take. */
@@ -22,28 +27,57 @@ export interface ListOptions {
  */
 export async function listBackupsOf(
   cli: Cli,
-  cluster: ClusterConfig,
-  { locations, platform = false, platformTimeoutMs }: ListOptions,
+  cluster: ListedCluster,
+  { locations, isPatient = false, skipImport, platform, platformTimeoutMs }: ListOptions,
 ): Promise<BackupList> {
-  await importWaitingFiles(cli, cluster.backupFolder);
-  const definition = (await cli.services.systems()).find(({ id }) => id === cluster.system);
+  const { name, system, policy } = cluster;
+  if (!skipImport) await importWaitingFiles(cli, cluster.backupFolder);
+  const definition = (await cli.services.systems()).find(({ id }) => id === system);
   const listPlatform =
-    platform && definition !== undefined && isHostedMode({ definition }, cluster.policy?.mode)
-      ? () => listPlatformInTime(cli, cluster, platformTimeoutMs)
+    platform && definition !== undefined && isHostedMode({ definition }, policy?.mode)
+      ? async () =>
+          listPlatformInTime(
+            cli,
+            requireCluster(await cli.configuration(), name),
+            platformTimeoutMs,
+          )
       : undefined;
   const { backupsOfCluster } = await import('../../app/clusterBackups');
-  const backupFolder = await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log);
-  return backupsOfCluster(cluster, locations, cli.context, { backupFolder, listPlatform });
+  return backupsOfCluster(cluster, locations, cli.context, {
+    backupFolder: await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log),
+    listPlatform,
+    async listLocation(at, { inFolder, isNeeded }) {
+      const { unreachable } = memoryOf(cli);
+      if (unreachable.has(at)) throw unreachable.get(at);
+      const { listLocation } = await import('../../app/listLocation');
+      const request = { cluster: name, inFolder, isNeeded: isNeeded || isPatient };
+      return listLocation(at, request, cli.context.signal).catch((error: unknown) => {
+        if (hasCode(error, 'copies.unreachable')) unreachable.set(at, error);
+        throw error;
+      });
+    },
+  });
 }
 
-/** The imports of each invocation, by backup folder. */
-const imports = new WeakMap<Cli['context'], Map<string, Promise<void>>>();
+/** What a command does only once: importing into a backup folder, and waiting for a location that does not respond. */
+interface Memory {
+  imports: Map<string, Promise<void>>;
+  unreachable: Map<string, unknown>;
+}
+
+const memories = new WeakMap<Cli['context'], Memory>();
+
+function memoryOf({ context }: Cli): Memory {
+  const memory = memories.get(context) ?? { imports: new Map(), unreachable: new Map() };
+  memories.set(context, memory);
+  return memory;
+}
 
 /** Imports the files that were put into a backup folder by hand, and cleans up after crashes. Once for each command. */
 export function importWaitingFiles(cli: Cli, folder: string): Promise<void> {
-  const started = imports.get(cli.context) ?? new Map<string, Promise<void>>();
-  const importing = started.get(folder) ?? cleanUpAndImport(cli, folder);
-  imports.set(cli.context, started.set(folder, importing));
+  const { imports } = memoryOf(cli);
+  const importing = imports.get(folder) ?? cleanUpAndImport(cli, folder);
+  imports.set(folder, importing);
   return importing;
 }
 

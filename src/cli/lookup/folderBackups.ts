@@ -1,182 +1,73 @@
-import { basename, dirname, resolve } from 'node:path';
-import { coreErrors, fromErrorInfo, toErrorInfo } from '../../core/errors';
-import type { BackupFile } from '../../core/model';
-import type { BackupFolder, BackupFolderProblem } from '../../core/ports';
+import { basename } from 'node:path';
+import { backupsOf, filesInFolder } from '../../core/backups/backup';
+import type { StoredBackup } from '../../core/backups/backup';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
-import { clusterOfFolder, samePath } from '../../core/util/paths';
+import { coreErrors, fromErrorInfo, unlessCancelled } from '../../core/errors';
+import type { BackupFile } from '../../core/model';
+import { samePath } from '../../core/util/paths';
+import { truncatedListText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { invalidConfigError, configuredBackupFolders } from '../configuration';
-import type { ConfiguredBackupFolder } from '../configuration';
-import { importWaitingFiles } from './clusterBackups';
+import { invalidConfigError } from '../configuration';
+import { absolutePath } from '../terminal/terminal';
+import {
+  failureOf,
+  folderErrorOf,
+  listBackupFolders,
+  locationsOf,
+  unknownTexts,
+  usingCopiesText,
+  withCopies,
+} from './allBackups';
+import type { ClusterBackups } from './allBackups';
 import { findHostedBackup, hostedHint } from './hostedBackups';
 import type { FoundHosted } from './hostedBackups';
 
-/** A backup and the backup folder that contains it. */
+/** A stored file, and where it is. */
 export interface FoundBackup {
-  /** Absolute folder. */
+  /** An absolute folder, or the address of a location. */
   backupFolder: string;
   backup: BackupFile;
 }
 
-export interface BackupList {
-  found: FoundBackup[];
-  /** The errors of backup folders that could not be read. Their backups are missing from the list. */
-  failures: unknown[];
-  /** Backups that are missing from the list because their manifests can't be read. */
-  problems: BackupFolderProblem[];
-  /** A backup folder is empty or lost, and a location with its copies could not be searched. */
-  copiesUnknown?: boolean;
+/** A backup with all its files. `backup` is the file that was named, or else its first. */
+export interface ListedBackup extends FoundBackup {
+  stored: StoredBackup;
+  list: ClusterBackups;
 }
 
 /** The minimum length of a partial ID. */
 const MIN_PARTIAL_ID_LENGTH = 6;
 
-/**
- * Lists the backups of all configured backup folders, newest first.
- *
- * @param options.backupFolder only the backup folder in this folder
- * @param options.adopt first imports files that were put into a backup folder by hand, and cleans up after crashes
- */
-export async function listBackups(
-  cli: Cli,
-  options: { cluster?: string | undefined; backupFolder?: string; adopt: boolean },
-): Promise<BackupList> {
-  const result: BackupList = { found: [], failures: [], problems: [] };
-  for (const configured of configuredBackupFolders(await cli.configuration())) {
-    if (options.backupFolder !== undefined && !samePath(configured.folder, options.backupFolder))
-      continue;
-    if (options.adopt) await importWaitingFiles(cli, configured.folder);
-    let failure: unknown;
-    try {
-      const backupFolder = await cli.services.openFolderOrCopies(
-        configured.folder,
-        cli.context.log,
-      );
-      const backups = await backupFolder.list(options.cluster);
-      const named =
-        options.cluster === undefined ? withConfiguredNames(backups, configured) : backups;
-      for (const backup of named) result.found.push({ backupFolder: configured.folder, backup });
-      const problems = listingProblems(backupFolder, options.cluster);
-      result.problems.push(...problems);
-      // A whole cluster folder is unreadable, not just a manifest, so the number of missing backups is unknown.
-      const folderProblems = problems.filter(({ path }) => dirname(path) === configured.folder);
-      if (backups.length > 0) {
-        result.failures.push(...folderProblems.map(({ error }) => fromErrorInfo(error)));
-      }
-      if (backups.length > 0) continue;
-      // A backup folder in which nothing can be read is not empty.
-      if (problems[0] !== undefined) failure = fromErrorInfo(problems[0].error);
-    } catch (error) {
-      failure = error;
-    }
-    const copies = await listFallbackCopies(cli, configured, options.cluster, failure);
-    result.found.push(...copies.found);
-    if (copies.isUnknown) result.copiesUnknown = true;
-    if (failure !== undefined && !copies.isComplete) result.failures.push(failure);
-  }
-  result.found.sort((a, b) =>
-    createdTime(a) < createdTime(b) ? 1 : createdTime(a) > createdTime(b) ? -1 : 0,
-  );
-  return result;
+export function listedBackup(
+  list: ClusterBackups,
+  stored: StoredBackup,
+  file = stored.files[0],
+): ListedBackup {
+  return { backupFolder: file.location ?? list.cluster.backupFolder, backup: file, stored, list };
 }
 
-/** Returns what the backup folder's last listing could not read, for one cluster or for all. */
-function listingProblems(
-  backupFolder: BackupFolder,
-  cluster: string | undefined,
-): BackupFolderProblem[] {
-  return backupFolder
-    .problems()
-    .filter(({ path }) => cluster === undefined || basename(dirname(path)) === cluster);
+export function listedBackups(lists: readonly ClusterBackups[]): ListedBackup[] {
+  return lists.flatMap((list) => list.backups.map((stored) => listedBackup(list, stored)));
 }
 
 /**
- * Lists the copies of a backup folder that is unreadable or empty, because it may have been lost with its disk.
- *
- * @param failure the error from reading the backup folder
- * @returns `isComplete`: every cluster has a location that could be read
- */
-async function listFallbackCopies(
-  cli: Cli,
-  { folder, clusters }: ConfiguredBackupFolder,
-  cluster: string | undefined,
-  failure: unknown,
-): Promise<{ found: FoundBackup[]; isComplete: boolean; isUnknown: boolean }> {
-  const found: FoundBackup[] = [];
-  let isComplete = true;
-  let isUnknown = false;
-  for (const { name, policy } of clusters) {
-    if (cluster !== undefined && name !== cluster) continue;
-    const locations = policy?.copies?.map(({ to }) => to) ?? [];
-    const copies = await searchLocations(cli, name, locations);
-    if (copies === 'unknown') isUnknown = true;
-    if (copies === 'unknown' || locations.length === 0) isComplete = false;
-    if (typeof copies === 'string') continue;
-    const reason =
-      failure === undefined
-        ? `The backup folder ${folder} has no backups of "${name}".`
-        : toErrorInfo(failure).message;
-    cli.out.warn(`${reason} Using the copies at ${locationText(copies.at)}.`);
-    found.push(...copies.backups.map((backup) => ({ backupFolder: copies.at, backup })));
-  }
-  return { found, isComplete, isUnknown };
-}
-
-/** The locations that a command failed to list, so that it waits only once for each. */
-const failedLocations = new WeakMap<Cli, Set<string>>();
-
-/** Returns a cluster's copies at the first location that has any. */
-async function searchLocations(
-  cli: Cli,
-  cluster: string,
-  locations: readonly string[],
-): Promise<{ at: string; backups: BackupFile[] } | 'none' | 'unknown'> {
-  const skipped = failedLocations.get(cli) ?? new Set<string>();
-  failedLocations.set(cli, skipped);
-  let isKnown = true;
-  for (const at of locations) {
-    if (isRemote(at) && !skipped.has(at)) {
-      const { findListingProblem } = await import('../../app/openFolderOrCopies');
-      const reason = await findListingProblem(at, cluster, cli.context.signal);
-      if (reason !== undefined) {
-        skipped.add(at);
-        cli.out.warn(`Whether ${locationText(at)} has copies is not known, because ${reason}`);
-      }
-    }
-    const copies = skipped.has(at)
-      ? undefined
-      : await (await cli.operations()).firstCopies({ cluster, locations: [at] }, cli.context);
-    if (copies === undefined) isKnown = false;
-    else if (copies.backups.length > 0) return copies;
-  }
-  return isKnown ? 'none' : 'unknown';
-}
-
-/** Returns the backups with the cluster names that the configuration uses. */
-function withConfiguredNames(
-  backups: readonly BackupFile[],
-  { clusters }: ConfiguredBackupFolder,
-): BackupFile[] {
-  const names = new Map<string, string>();
-  return backups.map((backup) => {
-    const { cluster } = backup.manifest;
-    const name = names.get(cluster) ?? clusterOfFolder(clusters, cluster)?.name ?? cluster;
-    names.set(cluster, name);
-    return name === cluster
-      ? backup
-      : { ...backup, manifest: { ...backup.manifest, cluster: name } };
-  });
-}
-
-/**
- * Finds a backup by its ID, file name or path, or by a unique prefix or suffix of its ID (at least 6 characters).
+ * Finds a backup by an ID, file name or path that it has or had, or by a unique prefix or suffix of such an ID (at
+ * least 6 characters).
  *
  * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable backup folder
  */
-export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
-  const found = await tryFindBackup(cli, text, { adopt: true });
-  if (found !== undefined) return found;
+export async function findBackup(cli: Cli, text: string): Promise<ListedBackup> {
+  return (await tryFindBackup(cli, text)) ?? throwUnknownBackup(cli, text);
+}
+
+/** Like `findBackup`, but also searches the backups on platforms. */
+export async function findAnyBackup(cli: Cli, text: string): Promise<ListedBackup | FoundHosted> {
+  const found = (await tryFindBackup(cli, text)) ?? (await findHostedBackup(cli, text));
+  return found ?? throwUnknownBackup(cli, text);
+}
+
+async function throwUnknownBackup(cli: Cli, text: string): Promise<never> {
   const { file, problems } = await cli.configuration();
   // The backup may be in the backup folder of a cluster with an invalid configuration.
   for (const problem of problems)
@@ -191,123 +82,147 @@ export async function findBackup(cli: Cli, text: string): Promise<FoundBackup> {
   });
 }
 
-/**
- * Like `findBackup`, but also searches the backups on platforms.
- *
- * @throws `core.unknownBackup`, `cli.ambiguousBackup`, or the error of an unreadable backup folder
- */
-export async function findAnyBackup(cli: Cli, text: string): Promise<FoundBackup | FoundHosted> {
-  const found = await tryFindBackup(cli, text, { adopt: true });
-  return found ?? (await findHostedBackup(cli, text)) ?? (await findBackup(cli, text));
-}
-
-/**
- * Like `findBackup`, but returns undefined if nothing matches.
- *
- * @param options.adopt searches again after importing the files that were put into the backup folders by hand
- */
-export async function tryFindBackup(
-  cli: Cli,
-  text: string,
-  options: { adopt: boolean },
-): Promise<FoundBackup | undefined> {
+/** Like `findBackup`, but returns undefined if nothing matches. Locations are only asked if no folder has it. */
+export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBackup | undefined> {
   const chosen = cli.chosenBackups.get(text);
   if (chosen !== undefined) return 'backup' in chosen ? chosen : undefined;
-  let unreadable: BackupFolderProblem | undefined;
-  for (const adopt of options.adopt ? [false, true] : [false]) {
-    const { found, failures, problems } = await listBackups(cli, { adopt });
-    const matches = matchBackups(found, text, cli.terminal.cwd);
-    const exact = matches[0]?.backup.manifest.id === text.toUpperCase();
-    // An unreadable backup folder may contain another backup with the same prefix.
-    if (failures.length > 0 && !exact) throw failures[0];
-    if (matches.length > 1) throw ambiguousBackupError(text, matches);
-    if (matches[0] !== undefined) return matches[0];
-    unreadable = problems.find(({ path }) => matchesFileName(path, text));
+  const select = (lists: ClusterBackups[]) =>
+    selectBackup(cli, lists, text) ?? selectBackup(cli, lists, idInFileName(text));
+  let lists = await listBackupFolders(cli, { skipImport: true });
+  let found = select(lists);
+  if (found === undefined && lists.some(({ unknown }) => unknown.length > 0)) {
+    lists = await listBackupFolders(cli);
+    found = select(lists);
   }
-  if (!options.adopt) return undefined;
-  const copy = await findBackupInCopies(cli, text);
-  if (copy === undefined && unreadable !== undefined) throw fromErrorInfo(unreadable.error);
-  return copy;
+  if (found === undefined) {
+    lists = await withCopies(cli, lists, { isPatient: true });
+    found = select(lists) ?? select(await listOtherCopies(cli, lists));
+  }
+  const failure = lists.map(found === undefined ? failureOf : folderErrorOf).find(Boolean);
+  const isCertain = found?.stored.ids.includes(text.toUpperCase()) || found?.stored.copyOnly;
+  // An unreadable backup folder may contain this backup, or another one with the same prefix.
+  if (failure !== undefined && !isCertain) throw fromErrorInfo(failure);
+  if (found !== undefined) {
+    warnIfOnlyCopy(cli, found);
+    return found;
+  }
+  const unknown = lists.flatMap((list) => list.unknown);
+  const unreadable = unknown.find(({ where }) => matchesFileName(where, text));
+  if (unreadable !== undefined) throw fromErrorInfo(unreadable.error);
+  for (const warning of unknownTexts(unknown)) cli.out.warn(warning);
+  return undefined;
+}
+
+/** Says that a copy is used, if the backup has no file in the backup folder. */
+export function warnIfOnlyCopy(cli: Cli, { stored, list, backupFolder }: ListedBackup): void {
+  if (stored.copyOnly === undefined) return;
+  if (list.backups.every(({ copyOnly }) => copyOnly))
+    cli.out.warn(usingCopiesText(list, [backupFolder]));
+  else
+    cli.out.note(
+      `The backup folder does not contain this backup. Using its copy at ${locationText(backupFolder)}.`,
+    );
+}
+
+/** Lists the copies of clusters that have another name in this configuration, as on a new machine. */
+async function listOtherCopies(cli: Cli, lists: ClusterBackups[]): Promise<ClusterBackups[]> {
+  const unreachable = new Set(lists.flatMap(({ unknown }) => unknown.map(({ where }) => where)));
+  const locations = new Set(lists.flatMap(({ cluster }) => locationsOf(cluster)));
+  const byCluster = new Map<string, BackupFile[]>();
+  for (const location of [...locations].filter((one) => !unreachable.has(one))) {
+    const opened = await cli.services.openFolderOrCopies(location, cli.context.log);
+    for (const file of await opened.list().catch(unlessCancelled((): BackupFile[] => []))) {
+      const files = byCluster.get(file.manifest.cluster) ?? [];
+      files.push({ ...file, location });
+      byCluster.set(file.manifest.cluster, files);
+    }
+  }
+  const backupFolder = lists[0]?.cluster.backupFolder ?? '';
+  return Array.from(byCluster, ([name, files]) => ({
+    cluster: { name, system: '', backupFolder },
+    backups: backupsOf(files),
+    vanished: [],
+    unknown: [],
+  }));
+}
+
+/** Returns the end of the ID in a generated file name, which also finds the backup after its file was replaced. */
+function idInFileName(text: string): string {
+  return /^[\w-]+-\d{8}T\d{6}Z-(?:[^/\\]+-)?([0-9a-z]{6})\.[^/\\]+$/.exec(text)?.[1] ?? '';
+}
+
+/** Whether a text matches a file: by its name, or by the end of the ID, which is part of the name. */
+function matchesFileName(path: string, text: string): boolean {
+  const file = `${basename(path).toLowerCase()}.`;
+  const name = text.toLowerCase();
+  return (
+    file.startsWith(`${name}.`) ||
+    (/^[0-9a-z]{6,26}$/.test(name) && file.includes(`-${name.slice(-6)}.`))
+  );
 }
 
 /**
- * Whether a text matches a file in the backup folder: by its name, or by the end of the ID, which is part of the name.
+ * Returns the backup that matches a text. Only the most exact kind of match counts.
+ *
+ * @throws `cli.ambiguousBackup`
  */
-function matchesFileName(path: string, text: string): boolean {
-  const file = basename(path).toLowerCase();
-  const name = text.toLowerCase();
-  return (
-    file.startsWith(`${name}.`) || (/^[0-9a-z]{6,26}$/.test(name) && file.includes(name.slice(-6)))
-  );
-}
-
-/** Searches the copies, for users who have lost the backup folder or never had it on this machine. */
-async function findBackupInCopies(cli: Cli, text: string): Promise<FoundBackup | undefined> {
-  const { clusters } = await cli.configuration();
-  const locations = new Set(
-    clusters.flatMap(({ policy }) => policy?.copies?.map(({ to }) => to) ?? []),
-  );
-  for (const location of locations) {
-    try {
-      const backupFolder = await cli.services.openFolderOrCopies(location, cli.context.log);
-      const found = (await backupFolder.list()).map((backup) => ({
-        backupFolder: location,
-        backup,
-      }));
-      const matches = matchBackups(found, text, cli.terminal.cwd);
-      if (matches.length > 1) throw ambiguousBackupError(text, matches);
-      if (matches[0] === undefined) continue;
-      cli.out.note(
-        `The backup folder does not contain this backup. Using its copy at ${locationText(location)}.`,
-      );
-      return matches[0];
-    } catch (error) {
-      const info = toErrorInfo(error);
-      if (info.category === 'cancelled' || info.category === 'usage') throw error;
-      cli.out.warn(`Not searched: ${info.message}`);
-    }
+export function selectBackup(
+  { terminal }: { terminal: Pick<Cli['terminal'], 'cwd'> },
+  lists: readonly ClusterBackups[],
+  text: string,
+): ListedBackup | undefined {
+  const id = text.toUpperCase();
+  // As `create` prints it.
+  const path = /[/\\]/.test(text) ? absolutePath(terminal, text) : undefined;
+  const isPartOf = (whole: string) =>
+    id.length >= MIN_PARTIAL_ID_LENGTH && (whole.startsWith(id) || whole.endsWith(id));
+  const matchers: ((backup: StoredBackup) => BackupFile | undefined)[] = [
+    ({ ids, files }) => (ids.includes(id) ? files[0] : undefined),
+    ({ files }) => files.find(({ manifest }) => manifest.file === text),
+    ({ files }) => files.find((file) => path !== undefined && samePath(file.path, path)),
+    ({ ids, files }) => (ids.some(isPartOf) ? files[0] : undefined),
+  ];
+  for (const match of matchers) {
+    const hits = lists.flatMap((list) =>
+      list.backups.flatMap((stored) => {
+        const file = match(stored);
+        return file === undefined ? [] : listedBackup(list, stored, file);
+      }),
+    );
+    if (hits.length === 1) return hits[0];
+    if (hits.length === 0) continue;
+    const names = hits.map(({ backup: { manifest } }) => `${manifest.id} (${manifest.file})`);
+    throw cliErrors.ambiguousBackup({
+      message: `"${text}" matches ${hits.length} backups: ${truncatedListText(names, 10)}.`,
+    });
   }
   return undefined;
 }
 
 /**
- * Returns the backups that match a text. Only the most exact kind of match counts.
+ * Changes the manifests of a backup's files in the backup folder. Without such a file, it changes a copy in a folder.
  *
- * @param folder the base for a relative path in the text
+ * @param change returns the changed file
+ * @throws `copies.readOnly`
  */
-export function matchBackups(
-  found: readonly FoundBackup[],
-  text: string,
-  folder: string,
-): FoundBackup[] {
-  const id = text.toUpperCase();
-  const matchers: ((b: BackupFile) => boolean)[] = [
-    ({ manifest }) => manifest.id === id,
-    ({ manifest }) => manifest.file === text,
-    // The path, as `create` prints it.
-    ({ path }) => samePath(path, resolve(folder, text)),
-    ({ manifest }) =>
-      id.length >= MIN_PARTIAL_ID_LENGTH &&
-      (manifest.id.startsWith(id) || manifest.id.endsWith(id)),
-  ];
-  for (const matches of matchers) {
-    const hits = found.filter(({ backup }) => matches(backup));
-    if (hits.length > 0) return hits;
+export async function changeFiles(
+  found: ListedBackup,
+  change: (file: FoundBackup) => Promise<BackupFile>,
+): Promise<ListedBackup> {
+  const { stored, list } = found;
+  const own = stored.copyOnly === undefined ? filesInFolder(stored) : [found.backup];
+  const files: StoredBackup['files'] = [...stored.files];
+  for (const file of own) {
+    const target = listedBackup(list, stored, file);
+    if (isRemote(target.backupFolder)) throw await onlyCopyError(found);
+    files[files.indexOf(file)] = { ...file, ...(await change(target)) };
   }
-  return [];
+  return listedBackup(list, { ...stored, files });
 }
 
-function ambiguousBackupError(text: string, matches: readonly FoundBackup[]) {
-  const list = matches
-    .slice(0, 10)
-    .map(({ backup: { manifest } }) => `${manifest.id} (${manifest.file})`)
-    .join(', ');
-  const more = matches.length > 10 ? ` and ${matches.length - 10} more` : '';
-  return cliErrors.ambiguousBackup({
-    message: `"${text}" matches ${matches.length} backups: ${list}${more}.`,
+export async function onlyCopyError({ stored, backupFolder }: ListedBackup): Promise<Error> {
+  const { copyErrors } = await import('../../backupFolder/copies/errors');
+  return copyErrors.readOnly({
+    message: `Backup ${stored.id} exists only as a copy at ${locationText(backupFolder)}, and this command does not change copies.`,
   });
-}
-
-function createdTime({ backup }: FoundBackup): string {
-  return backup.manifest.created;
 }

@@ -1,5 +1,5 @@
 import { realpath, stat } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, relative, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, relative } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
 import type { SourceRef } from '../../app/createClusterDependencies';
@@ -11,8 +11,10 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { DecryptionSecrets } from '../../core/ports';
-import { listBackups, tryFindBackup } from './folderBackups';
-import type { FoundBackup } from './folderBackups';
+import { tryParse } from '../../core/util/catchErrors';
+import { listBackupFolders, locationsOf } from './allBackups';
+import { listedBackup, selectBackup, tryFindBackup } from './folderBackups';
+import type { FoundBackup, ListedBackup } from './folderBackups';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { configuredBackupFolders } from '../configuration';
@@ -20,6 +22,7 @@ import { hostedHint } from './hostedBackups';
 import { promptLine } from '../terminal/prompt';
 import { readSecretVariable, resolveDecryptionSecrets } from '../secrets';
 import type { EncryptionKind } from '../services';
+import { absolutePath } from '../terminal/terminal';
 
 /** The backup or file that a FILE|BACKUP argument refers to. */
 export interface ResolvedSource {
@@ -48,28 +51,12 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
   if (text === STDIN)
     return { ref: { kind: 'file', path: STDIN }, name: 'standard input', path: STDIN };
   if (isRemote(text)) return findCopySource(cli, text);
-  const path = resolve(cli.terminal.cwd, text);
   const isPath = /[/\\]/.test(text);
-  const realPath = await realFilePath(path);
-  if (isPath) {
-    if (realPath === undefined) {
-      const copyAddress = parseCopyAddress(text);
-      throw configErrors.unreadable({
-        message: `The file ${text} can't be read.`,
-        next: `Check that the file exists and that you may read it.${typeof copyAddress === 'string' ? ` If it is a copy at another location: ${copyAddress}.` : ''}`,
-      });
-    }
-    const backupAtPath = await findBackupAtPath(cli, realPath);
-    return backupAtPath === undefined ? fileSource(text, path) : backupSource(backupAtPath);
-  }
-  let found: FoundBackup | undefined;
-  try {
-    found = await tryFindBackup(cli, text, { adopt: realPath === undefined });
-  } catch (error) {
-    // Without a configuration there is no backup folder, so the text can only be a file.
-    if (realPath === undefined || !isNoConfigurationError(error)) throw error;
-  }
-  if (realPath === undefined) {
+  const path = isPath ? absolutePath(cli.terminal, text) : pathInCurrentFolder(cli, text);
+  const realPath = path === undefined ? undefined : await realFilePath(path);
+  if (path === undefined || realPath === undefined || cli.chosenBackups.has(text)) {
+    if (isPath) throw unreadableFileError(text);
+    const found = await tryFindBackup(cli, text);
     if (found !== undefined) return backupSource(found);
     const hint = await hostedHint(cli);
     throw configErrors.unreadable({
@@ -80,10 +67,39 @@ export async function resolveSource(cli: Cli, text: string): Promise<ResolvedSou
       ].join(' '),
     });
   }
+  if (isPath) {
+    const backupAtPath = await findBackupAtPath(cli, realPath);
+    return backupAtPath === undefined ? fileSource(text, path) : backupSource(backupAtPath);
+  }
+  const lists = await listBackupFolders(cli, { skipImport: true }).catch((error: unknown) => {
+    // Without a configuration there is no backup folder, so the text can only be a file.
+    if (hasCode(error, 'cli.noConfiguration')) return [];
+    throw error;
+  });
+  const found = selectBackup(cli, lists, text);
   if (found === undefined) return fileSource(text, path);
   if ((await realFilePath(found.backup.path)) === realPath) return backupSource(found);
   throw cliErrors.ambiguousSource({
     message: `"${text}" matches a file in this folder and also backup ${found.backup.manifest.id} of ${found.backupFolder}.`,
+  });
+}
+
+/** Whether the current folder has a file of this name. */
+export async function isFileInCurrentFolder(cli: Cli, name: string): Promise<boolean> {
+  const path = pathInCurrentFolder(cli, name);
+  return path !== undefined && (await realFilePath(path)) !== undefined;
+}
+
+/** Returns undefined if the current folder was deleted. */
+function pathInCurrentFolder({ terminal }: Cli, name: string): string | undefined {
+  return tryParse(() => absolutePath(terminal, name));
+}
+
+function unreadableFileError(text: string) {
+  const copyAddress = parseCopyAddress(text);
+  return configErrors.unreadable({
+    message: `The file ${text} can't be read.`,
+    next: `Check that the file exists and that you may read it.${typeof copyAddress === 'string' ? ` If it is a copy at another location: ${copyAddress}.` : ''}`,
   });
 }
 
@@ -109,7 +125,7 @@ export async function resolveSourceDecryption(
       : await cli.services.detectEncryption(source.path));
   if (kind === 'none') return {};
   if (options.privateKey !== undefined) {
-    const key = await readKeyFile(resolve(cli.terminal.cwd, options.privateKey));
+    const key = await readKeyFile(absolutePath(cli.terminal, options.privateKey));
     return { privateKeys: [key], ...defined({ keyPassphrase: givenPassphrase }) };
   }
   if (kind === 'passphrase' && givenPassphrase !== undefined)
@@ -174,7 +190,7 @@ async function findCopySource(cli: Cli, text: string): Promise<ResolvedSource> {
   if (backup !== undefined) return backupSource({ backupFolder: address, backup });
   throw coreErrors.unknownBackup({
     message: `There is no copy of a backup ${file === '' ? 'at' : 'named'} ${text}.`,
-    next: 'To see the copies and their addresses, run "cluster-backup list --at ADDRESS".',
+    next: 'To see the copies and their addresses, run "cluster-backup list --copies ADDRESS".',
   });
 }
 
@@ -189,10 +205,18 @@ function fileSource(name: string, path: string): ResolvedSource {
   return { ref: { kind: 'file', path }, name, path };
 }
 
-export function backupSource(found: FoundBackup): ResolvedSource {
+export function backupSource(found: FoundBackup | ListedBackup): ResolvedSource {
   const { backup, backupFolder } = found;
+  const cluster = 'list' in found ? found.list.cluster : undefined;
+  const locations = cluster === undefined ? [] : locationsOf(cluster);
+  const more = cluster !== undefined &&
+    locations.length > 0 && {
+      backupFolder: cluster.backupFolder,
+      cluster: cluster.name,
+      locations,
+    };
   return {
-    ref: { kind: 'backup', backupFolder, id: backup.manifest.id },
+    ref: { kind: 'backup', backupFolder, id: backup.manifest.id, ...more },
     name: backup.manifest.file,
     path: backup.path,
     backup: found,
@@ -200,12 +224,15 @@ export function backupSource(found: FoundBackup): ResolvedSource {
 }
 
 /** Finds the backup that is stored at this path. A missing configuration is not an error, because a file needs none. */
-async function findBackupAtPath(cli: Cli, realPath: string): Promise<FoundBackup | undefined> {
+async function findBackupAtPath(cli: Cli, realPath: string): Promise<ListedBackup | undefined> {
   try {
-    const { found } = await listBackups(cli, { adopt: false });
-    for (const candidate of found) {
-      if (candidate.backup.manifest.file !== basename(realPath)) continue;
-      if ((await realFilePath(candidate.backup.path)) === realPath) return candidate;
+    for (const list of await listBackupFolders(cli, { skipImport: true })) {
+      for (const stored of list.backups) {
+        const named = stored.files.filter(({ manifest }) => manifest.file === basename(realPath));
+        for (const file of named) {
+          if ((await realFilePath(file.path)) === realPath) return listedBackup(list, stored, file);
+        }
+      }
     }
   } catch (error) {
     if (!isUsageError(error)) throw error;
@@ -250,16 +277,12 @@ async function realFilePath(path: string): Promise<string | undefined> {
   }
 }
 
-function isNoConfigurationError(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'cli.noConfiguration';
-}
-
 function isUsageError(error: unknown): error is Error {
   return error instanceof Error && 'category' in error && error.category === 'usage';
 }
 
 export const SOURCE_HELP =
-  'a backup (ID, at least 6 characters of its start or end, or file name), the path of a file, or - for standard input';
+  'a backup (ID, at least 6 characters of its start or end, or file name), a cluster for its newest restorable backup, the path of a file, or - for standard input';
 
 /** Adds the options for commands that may open encrypted backups. */
 export function withDecryptionOptions(command: Command): Command {

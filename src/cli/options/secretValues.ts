@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Command } from 'commander';
 import { open } from '../../backupFolder/fs/retryingFs';
@@ -10,6 +9,7 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { readSecretVariable } from '../secrets';
 import { enforceMinimumRate } from '../../backupFolder/reader';
+import { absolutePath } from '../terminal/terminal';
 
 /** More than any system accepts for one secret. */
 const MAX_SECRET_BYTES = 1 << 20;
@@ -104,7 +104,7 @@ function validateAndEncode(cli: Cli, name: string, bytes: Buffer): string {
 }
 
 async function readSecretFile(cli: Cli, file: string): Promise<Buffer> {
-  const path = resolve(cli.terminal.cwd, file);
+  const path = absolutePath(cli.terminal, file);
   try {
     return await withFileTimeout(path, async () => {
       const handle = await open(path, 'r');

@@ -1,10 +1,13 @@
 import { defined } from '../../core/util/defined';
+import { backupOfFile } from '../../core/backups/backup';
+import type { StoredBackup } from '../../core/backups/backup';
+import { toPolicyBackup } from '../../core/policy/policyBackup';
 import type { BackupFile, Manifest } from '../../core/model';
 import type { BackupFolderProblem } from '../../core/ports';
 import type { PolicyFacts } from '../../sheets/backup';
 import { newBackupSheet } from '../../sheets/result';
 import { warningsOf } from '../../sheets/row';
-import type { FoundBackup } from '../lookup/folderBackups';
+import type { FoundBackup, ListedBackup } from '../lookup/folderBackups';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 
@@ -16,14 +19,53 @@ export interface BackupDocument {
   state: BackupFile['state'];
   /** The decision of the cluster's policy, if it has one. */
   policy?: PolicyFacts;
+  /** All IDs that the backup has had. */
+  ids: string[];
+  /** When the cluster was in this state, in ISO 8601. Absent if it is not known. */
+  takenAt?: string;
+  purpose: 'scheduled' | 'manual' | 'safety' | 'imported';
+  /** Its files in the backup folder, and at the locations that were listed. */
+  files: { id: string; path: string; location?: string; state: FileState }[];
 }
 
+type FileState = 'intact' | 'damaged' | 'missing' | 'unknown';
+
 export function backupDocument(
-  { backup, backupFolder }: FoundBackup,
+  found: FoundBackup | ListedBackup,
   policy?: PolicyFacts,
 ): BackupDocument {
+  const { backup, backupFolder } = found;
   const { manifest, path, state } = backup;
-  return { manifest, path, vault: backupFolder, state, ...defined({ policy }) };
+  const stored = 'stored' in found ? found.stored : backupOfFile(backup);
+  const takenAt = stored.undated ? undefined : new Date(stored.created).toISOString();
+  return {
+    manifest,
+    path,
+    vault: backupFolder,
+    state,
+    ...defined({ policy, takenAt }),
+    ids: stored.ids,
+    purpose: purposeOf(stored),
+    files: stored.files.map((file) => ({
+      id: file.manifest.id,
+      path: file.path,
+      ...defined({ location: file.location }),
+      state: fileStateOf(file),
+    })),
+  };
+}
+
+function purposeOf({ safety, scheduled, files }: StoredBackup): BackupDocument['purpose'] {
+  if (safety) return 'safety';
+  if (scheduled) return 'scheduled';
+  return files.every(({ manifest }) => manifest.origin.kind === 'adopted') ? 'imported' : 'manual';
+}
+
+function fileStateOf(file: BackupFile): FileState {
+  const { missing, check } = toPolicyBackup(file);
+  return missing
+    ? 'missing'
+    : ({ ok: 'intact', damaged: 'damaged', none: 'unknown' } as const)[check];
 }
 
 /** Returns the `unreadable` field of the `--json` output, which is omitted if everything could be read. */

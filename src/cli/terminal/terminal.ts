@@ -1,3 +1,4 @@
+import { isAbsolute, resolve } from 'node:path';
 import { isatty } from 'node:tty';
 import type { Readable, Writable } from 'node:stream';
 import { tryParse } from '../../core/util/catchErrors';
@@ -37,6 +38,11 @@ export function processTerminal(): Terminal {
       });
     },
   };
+}
+
+/** Resolves a path that the user typed. An absolute one needs no current folder, which may have been deleted. */
+export function absolutePath(terminal: Pick<Terminal, 'cwd'>, path: string): string {
+  return isAbsolute(path) ? resolve(path) : resolve(terminal.cwd, path);
 }
 
 function ignoreWriteErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {

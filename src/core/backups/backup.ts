@@ -85,6 +85,11 @@ export function backupsOf(files: readonly BackupFile[]): StoredBackup[] {
     .sort(newerFirst);
 }
 
+/** Returns a file as a backup of its own. */
+export function backupOfFile(file: BackupFile): StoredBackup {
+  return toBackup([file]);
+}
+
 /** Compares backups by age. One without a known time never comes before another one. */
 export function newerFirst(a: PolicyBackup, b: PolicyBackup): number {
   return Number(a.undated ?? false) - Number(b.undated ?? false) || olderFirst(b, a);

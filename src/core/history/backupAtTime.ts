@@ -1,81 +1,96 @@
 import { counted, spanText, truncatedListText } from '../../text/figures';
-import type { BackupFile, HostedBackup } from '../model';
-import { isPartialScope } from '../policy/policyBackup';
+import { isStored, isUsableFile } from '../backups/backup';
+import type { Backup } from '../backups/backup';
+import { covers } from '../backups/covers';
+import { lacksParts } from '../backups/restorable';
+import type { Requirement } from '../backups/restorable';
+import type { SystemDefinition } from '../ports';
 import { wallTimeText, zonedTimeText } from './pastTime';
 import type { TimeProblem } from './pastTime';
 
 /**
- * Why a backup does not show the whole cluster at a time. `undated`: it was imported, and the time of its content is
- * not known. `unavailable`: the platform is still making it, or is deleting it.
+ * Why a backup does not show what is asked for. `undated`: the time of its state is not known. `unavailable`: the
+ * platform is still making it, or is deleting it.
  */
 export type SkipReason =
-  'missing' | 'damaged' | 'incomplete' | 'partial' | 'undated' | 'failed' | 'unavailable';
+  | 'missing'
+  | 'damaged'
+  | 'incomplete'
+  | 'partial'
+  | 'undated'
+  | 'failed'
+  | 'unavailable'
+  | 'unverified';
 
-/** A backup in a backup folder or on a platform, with the facts that the choice needs. */
-export interface Candidate<T> {
-  backup: T;
+export interface SkippedBackup {
   id: string;
-  /** When the backup started, in milliseconds since 1970. */
+  /** In milliseconds since 1970. */
   created: number;
-  skip: SkipReason | undefined;
+  reason: SkipReason;
+}
+
+/** What a backup must contain: these paths, or without any, what the policy asks for. */
+export interface Wanted extends Requirement {
+  definition?: SystemDefinition | undefined;
+  paths?: readonly string[];
 }
 
 /** The backup that shows a cluster at a time. */
-export interface BackupAtTime<T> {
-  used: Candidate<T>;
+export interface BackupAtTime<B extends Backup = Backup> {
+  used: B;
   /** How much older the backup is than the time. */
   olderBySeconds: number;
-  /** The backups between the used one and the time, newest first. */
-  skipped: Candidate<T>[];
+  /** The backups between the used one and the time. */
+  skipped: SkippedBackup[];
   /** Which backup is used, and how much older it is. */
   message: string;
   /** Which backups were skipped, and why. */
   warning: string | undefined;
 }
 
-export function backupFolderCandidate(backup: BackupFile): Candidate<BackupFile> {
-  const { id, created, origin, snapshot } = backup.manifest;
-  // For an encrypted file, `created` is the time of its import. A verification adds the time of its content.
-  const time = (origin.kind === 'adopted' ? snapshot?.time : undefined) ?? created;
-  return { backup, id, created: Date.parse(time), skip: backupFolderSkipReason(backup) };
+/** Returns why a backup can't show what is wanted, or undefined if it can. */
+export function skipReasonOf(backup: Backup, wanted: Wanted): SkipReason | undefined {
+  if (!isStored(backup)) {
+    if (backup.failed) return 'failed';
+    if (!['ready', 'restoring'].includes(backup.onPlatform.state)) return 'unavailable';
+    return backup.undated ? 'undated' : undefined;
+  }
+  if (!backup.files.some(isUsableFile)) return backup.missing ? 'missing' : 'damaged';
+  const { paths = [], definition } = wanted;
+  const hasWanted =
+    paths.length === 0
+      ? backup.incomplete === undefined && !backup.singleObjects && !lacksParts(backup, wanted)
+      : backup.files.every(({ manifest }) => paths.every((at) => covers(manifest, definition, at)));
+  if (!hasWanted) return backup.incomplete === undefined ? 'partial' : 'incomplete';
+  return backup.undated ? 'undated' : undefined;
 }
 
-function backupFolderSkipReason({ manifest, state }: BackupFile): SkipReason | undefined {
-  if (state === 'missing') return 'missing';
-  if (manifest.verification?.result === 'damaged') return 'damaged';
-  if (manifest.incomplete !== undefined) return 'incomplete';
-  if (manifest.origin.kind === 'adopted' && manifest.snapshot?.time === undefined) return 'undated';
-  return isPartialScope(manifest.scope) ? 'partial' : undefined;
-}
-
-/** `created` is NaN if the platform reports no time. Such a backup is never chosen. */
-export function hostedCandidate(backup: HostedBackup): Candidate<HostedBackup> {
-  const { id, state, created, finished } = backup;
-  const isReady = state === 'ready' || state === 'restoring';
-  const skip = isReady ? undefined : state === 'failed' ? 'failed' : 'unavailable';
-  return { backup, id, created: Date.parse(created ?? finished ?? ''), skip };
+/** Compares to the second, so that a time from a listing selects its backup. */
+export function secondsBefore({ created }: Pick<Backup, 'created'>, time: number): number {
+  return Math.floor(time / 1000) - Math.floor(created / 1000);
 }
 
 /**
- * Chooses the newest usable backup that was started at or before a time. Times are compared to the second, so that a
- * time from a listing selects its backup.
+ * Chooses the newest backup whose state is from a time or earlier, and that has what is wanted.
  *
- * @param at.zone for the times in texts
+ * @param backups in the order of a `BackupList`
+ * @param request.zone for the times in texts
  */
-export function chooseBackupAtTime<T>(
-  candidates: readonly Candidate<T>[],
-  { cluster, time, zone }: { cluster: string; time: number; zone: string },
-): BackupAtTime<T> | TimeProblem {
-  const secondsBefore = ({ created }: Candidate<T>) =>
-    Math.floor(time / 1000) - Math.floor(created / 1000);
-  const newestFirst = candidates
-    .filter(({ created }) => !Number.isNaN(created))
-    .sort((a, b) => b.created - a.created || (a.id < b.id ? 1 : -1));
-  const earlier = newestFirst.filter((one) => secondsBefore(one) >= 0);
-  const used = earlier.find(({ skip }) => skip === undefined);
-  const skipped = used === undefined ? earlier : earlier.slice(0, earlier.indexOf(used));
-  const next = newestFirst.findLast((one) => one.skip === undefined && secondsBefore(one) < 0);
-  const warning = skipped.length === 0 ? undefined : skippedText(skipped);
+export function chooseBackupAtTime<B extends Backup>(
+  backups: readonly B[],
+  request: Wanted & { cluster: string; time: number; zone: string },
+): BackupAtTime<B> | TimeProblem {
+  const { cluster, time, zone } = request;
+  const isEarlier = (backup: B) => secondsBefore(backup, time) >= 0;
+  const fitting = backups.filter((backup) => skipReasonOf(backup, request) === undefined);
+  const used = fitting.find(isEarlier);
+  const next = fitting.findLast((backup) => !isEarlier(backup));
+  const skipped = backups.filter(isEarlier).flatMap((backup) => {
+    const { id, created } = backup;
+    const reason = created >= (used?.created ?? 0) ? skipReasonOf(backup, request) : undefined;
+    return reason === undefined ? [] : { id, created, reason };
+  });
+  const warning = skippedText(skipped);
   const asked = zonedTimeText(time, zone);
   if (used === undefined) {
     const what = warning === undefined ? 'backup' : 'usable backup';
@@ -94,21 +109,23 @@ export function chooseBackupAtTime<T>(
       },
     };
   }
-  const olderBySeconds = secondsBefore(used);
+  const olderBySeconds = secondsBefore(used, time);
   const when =
     olderBySeconds === 0
       ? asked
       : `${wallTimeText(used.created, zone)}, ${spanText(olderBySeconds)} before ${asked}`;
   // A backup that is scheduled for 14:00 starts a little later, and may be the one that the person wants.
   const hint =
-    next !== undefined && -secondsBefore(next) < olderBySeconds
+    next !== undefined && -secondsBefore(next, time) < olderBySeconds
       ? ` The next backup is from ${wallTimeText(next.created, zone)}.`
       : '';
   const message = `Using backup ${used.id} of "${cluster}" from ${when}.${hint}`;
   return { used, olderBySeconds, skipped, message, warning };
 }
 
-function skippedText(skipped: readonly Candidate<unknown>[]): string {
-  const names = skipped.map(({ id, skip }) => `${id} (${skip})`);
+/** Returns undefined if no backup was skipped. */
+export function skippedText(skipped: readonly SkippedBackup[]): string | undefined {
+  if (skipped.length === 0) return undefined;
+  const names = skipped.map(({ id, reason }) => `${id} (${reason})`);
   return `Skipped ${counted(skipped.length, 'backup')}: ${truncatedListText(names)}.`;
 }

@@ -59,6 +59,8 @@ export interface BackupFolder {
    * has the wrong size is damaged, whatever its last verification found.
    */
   list(cluster?: string): Promise<BackupFile[]>;
+  /** Returns the names of the clusters that have a folder. */
+  clusters(): Promise<string[]>;
   /** Backups that the last `list()` found and could not read, of one cluster or of all. */
   problems(cluster?: string): readonly BackupFolderProblem[];
   /**

@@ -1,4 +1,3 @@
-import type { PlanLine } from '../plan';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { FolderRetention } from '../config/policy';
 import type { DateFormatter } from './dateText';
@@ -87,37 +86,6 @@ export function pruneStopOf(
     text: `${made} is ${percent}% smaller than the previous one, made ${dates.moment(before.created)}. The limit is ${smallerBy}%.`,
     next: `Check whether data is missing from the cluster. If not, ${another}, or set smallerBy higher.`,
   };
-}
-
-/**
- * Returns warnings for the manual deletion of a backup that no policy would delete.
- *
- * @param backups all backups of the cluster, in any order
- */
-export function deletionWarnings(
-  id: string,
-  backups: readonly PolicyBackup[],
-  now: Date,
-): PlanLine[] {
-  const warning = (code: string, title: string): PlanLine => ({ severity: 'warning', code, title });
-  const isGood = (backup: PolicyBackup) =>
-    backup.created <= now.getTime() && isVerified(backup) && isCompleteBackup(backup);
-  const good = backups.filter(isGood);
-  const isLast = good.length === 1 && good[0]?.id === id;
-  const isRestored = lastRestored(backups)?.id === id;
-  return [
-    ...(isLast
-      ? [warning('vault.lastWhole', 'This is the last backup of this cluster that can be restored')]
-      : []),
-    ...(isRestored
-      ? [
-          warning(
-            'vault.lastRestored',
-            'This is the backup from which the cluster was last restored',
-          ),
-        ]
-      : []),
-  ];
 }
 
 /** Why nothing is deleted for now, although the policy would delete something. */

@@ -1,7 +1,6 @@
 import * as vscode from 'vscode';
 import { backupName } from '../tree/backupItem';
 import { backupDisplayName } from '../../sheets/backup';
-import { filesInFolder } from '../../core/backups/backup';
 import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { BackupFile, HostedBackup } from '../../core/model';
 import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
@@ -98,9 +97,9 @@ async function planDeletion(
   entry: ClusterEntry,
   rows: readonly ChosenBackup[],
 ): Promise<Removal> {
-  const stored = rows.flatMap(({ backup }) => (backup ? filesInFolder(backup) : []));
+  const stored = rows.flatMap(({ backup }) => backup ?? []);
   const hostedBackups = rows.flatMap(({ hosted }) => hosted ?? []);
-  const plans: RemovePlan[] = planRemoval(stored, entry.backups.flatMap(filesInFolder), new Date());
+  const plans: RemovePlan[] = planRemoval(stored, entry.backups, entry.config, new Date());
   if (hostedBackups.length === 0) return { entry, plans };
   const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
   for (const hosted of hostedBackups) {

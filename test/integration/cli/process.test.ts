@@ -198,11 +198,18 @@ describe('The command line as a process', function () {
     const wrong = await at.run(['--config', 'x', 'list', '--limit', 'x']);
     assert.match(wrong.err, /"cluster-backup list --help"/);
     const script = 'mkdir gone; cd gone; rmdir ../gone; exec "$@"';
-    const deleted = spawnSync('sh', ['-c', script, 'sh', process.execPath, CLI, 'list'], {
-      cwd: at.folder,
-      env: at.environment(),
-    });
-    assert.match(String(deleted.stderr), /^Error: The current folder no longer exists\..*\nNext: /);
+    const inDeletedFolder = (...args: string[]) =>
+      spawnSync('sh', ['-c', script, 'sh', process.execPath, CLI, ...args], {
+        cwd: at.folder,
+        env: at.environment(),
+        encoding: 'utf8',
+      });
+    for (const args of [['list'], ['verify', 'prod']]) {
+      const { status, stderr } = inDeletedFolder(...args);
+      assert.equal(status, 0, stderr);
+    }
+    const { stderr } = inDeletedFolder('verify', './a.snap');
+    assert.match(stderr, /^Error: The current folder no longer exists\..*\nNext: /);
     await writeFile(join(at.folder, 'plain.snap'), gunzipSync(await readFile(path)));
     assert.match((await at.run(['verify', './plain.snap'])).err, /without its gzip compression/);
     await writeFile(

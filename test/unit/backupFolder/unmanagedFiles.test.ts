@@ -49,6 +49,20 @@ describe('the import of files that were copied into a backup folder', () => {
     assert.equal((await patient.findUnmanagedFiles()).length, 1);
   });
 
+  it('names the files that wait for it, but not a backup that is being made', async () => {
+    const patient = openBackupFolder({ folder, clock, settleMs: 3_600_000 });
+    const waiting = async () =>
+      (await patient.waitingFiles('prod')).map(({ path }) => basename(path));
+    await writeFile(join(folder, 'root.snap'), content);
+    await writeFile(join(folder, 'prod', 'a.snap'), content);
+    const lock = await patient.lock('prod', 'backup');
+    const made = 'prod-20261120T120000Z-7f3k2a.snap';
+    await writeFile(join(folder, 'prod', made), content);
+    assert.deepEqual(await waiting(), ['root.snap', 'a.snap']);
+    await lock.release();
+    assert.deepEqual((await waiting()).sort(), ['a.snap', made, 'root.snap']);
+  });
+
   it('ignores files that arrived while the cluster is locked, until it is unlocked', async () => {
     await writeFile(join(folder, 'prod', 'before.snap'), content);
     await delay(20);

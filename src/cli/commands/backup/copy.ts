@@ -1,4 +1,3 @@
-import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import type { ErrorInfo } from '../../../core/errors';
 import { expandHome } from '../../../core/util/home';
@@ -13,6 +12,7 @@ import { requireCluster, assertAllClustersValid } from '../../configuration';
 import { copyBusyText, copyToLocations } from '../../copyToLocations';
 import type { WithCli } from '../../cli';
 import type { Terminal } from '../../terminal/terminal';
+import { absolutePath } from '../../terminal/terminal';
 
 interface Options {
   to?: string;
@@ -93,7 +93,7 @@ export function parseLocationOption(
       next: `${problem}.`,
     });
   }
-  return isFolder ? resolve(terminal.cwd, expandHome(address.path)) : text;
+  return isFolder ? absolutePath(terminal, expandHome(address.path)) : text;
 }
 
 /** Removes the details of errors, which are only for the log. */

@@ -1,8 +1,14 @@
 import type { Command } from 'commander';
-import { planRemoval, assertRemovable } from '../../../core/operations/prune/deleteBackup';
+import { filesInFolder } from '../../../core/backups/backup';
+import { locationText } from '../../../core/copies/copyAddress';
+import {
+  assertRemovable,
+  locationsWithCopies,
+  planRemoval,
+} from '../../../core/operations/prune/deleteBackup';
 import type { Notice } from '../../../core/sheet';
-import { findAnyBackup } from '../../lookup/folderBackups';
-import type { FoundBackup } from '../../lookup/folderBackups';
+import { findAnyBackup, onlyCopyError } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { Cli, WithCli } from '../../cli';
 import { hostedRefOf } from '../../lookup/hostedBackups';
@@ -10,6 +16,7 @@ import type { FoundHosted } from '../../lookup/hostedBackups';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { backupDisplayName } from '../../../sheets/backup';
 import { removalSheet } from '../../../sheets/removal';
+import { listText } from '../../../text/figures';
 
 interface Options {
   yes?: boolean;
@@ -18,7 +25,7 @@ interface Options {
 export function deleteCommand(program: Command, withCli: WithCli): void {
   program
     .command('delete')
-    .description('permanently delete a backup')
+    .description('permanently delete a backup; its copies are kept')
     .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
     .option('--yes', 'do not ask for confirmation')
     .action(
@@ -32,7 +39,7 @@ export function deleteCommand(program: Command, withCli: WithCli): void {
 /** Shows what will be deleted, asks for confirmation, and deletes a backup from its backup folder or platform. */
 export async function confirmAndDeleteBackup(
   cli: Cli,
-  found: FoundBackup | FoundHosted,
+  found: ListedBackup | FoundHosted,
   { dryRun, yes }: Options & { dryRun?: boolean },
 ): Promise<void> {
   const { out, context } = cli;
@@ -62,14 +69,20 @@ export async function confirmAndDeleteBackup(
     out.text(`\nDeleted ${id} (${name}).\n`);
     return;
   }
-  const { id, file, cluster } = found.backup.manifest;
-  const backupFolder = await cli.services.openFolderOrCopies(found.backupFolder, context.log);
-  const plans = planRemoval([found.backup], await backupFolder.list(cluster), now);
+  const { stored, list } = found;
+  if (stored.copyOnly !== undefined) throw await onlyCopyError(found);
+  const { id } = stored;
+  const cluster = list.cluster.name;
+  const plans = planRemoval([stored], list.backups, list.cluster, now);
   const name = backupDisplayName(found.backup.manifest);
   const named = plans.map((plan) => ({ ...plan, name, cluster }));
   const { verdict, ...sheet } = removalSheet(named, { backupFolder: found.backupFolder, now });
   if (!yes) out.note(out.sheetText(sheet, now));
   await remove(id, verdict, { plans, backupFolder: found.backupFolder });
-  out.document({ deleted: backupDocument(found) });
-  out.text(`Deleted ${id} (${file}).\n`);
+  const keptCopies = locationsWithCopies(stored);
+  out.document({ deleted: backupDocument(found), keptCopies });
+  const files = filesInFolder(stored).map(({ manifest }) => manifest.file);
+  out.text(`Deleted ${id} (${files.join(', ')}).\n`);
+  if (keptCopies.length > 0)
+    out.text(`Its copies are kept at ${listText(keptCopies.map(locationText))}.\n`);
 }

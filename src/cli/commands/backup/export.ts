@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Writable } from 'node:stream';
 import type { Command } from 'commander';
 import { readSource } from '../../../app/reading/readSource';
@@ -17,6 +17,7 @@ import { cliErrors, EXIT } from '../../cliErrors';
 import { openContents } from '../../lookup/openContents';
 import { backupSource, sourceDocument, withDecryptionOptions } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
+import { absolutePath } from '../../terminal/terminal';
 
 /** The target that means standard output. */
 const STDOUT = '-';
@@ -30,13 +31,16 @@ export function exportCommand(program: Command, withCli: WithCli): void {
     program
       .command('export')
       .description('copy a backup file, or part of its contents, out of the backup folder')
-      .argument('<backup>', 'ID, at least 6 characters of its start or end, or file name')
+      .argument(
+        '<backup>',
+        'ID, at least 6 characters of its start or end, file name, or a cluster for its newest restorable backup',
+      )
       .argument('<target>', 'folder or file to export to, or - for standard output')
       .option('--only <path>', 'export only this file or folder of the backup, as shown by "ls"'),
   ).action(
     withCli<Options>(async (cli, [text = '', target = ''], options) => {
       if (options.only !== undefined) {
-        await exportObjects(cli, text, resolve(cli.terminal.cwd, target), {
+        await exportObjects(cli, text, absolutePath(cli.terminal, target), {
           ...options,
           only: options.only,
         });
@@ -48,7 +52,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
         return;
       }
       const { id, file } = found.backup.manifest;
-      const path = resolve(cli.terminal.cwd, target);
+      const path = absolutePath(cli.terminal, target);
       const to = isExistingFolder(path) ? join(path, file) : path;
       // "missing/" means a folder, and must not become a file of that name.
       const folder = /[/\\]$/.test(target) ? path : dirname(to);

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
-import { findBackup } from '../../lookup/folderBackups';
+import { changeFiles, findBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { WithCli } from '../../cli';
 
@@ -17,16 +17,14 @@ export function labelCommand(program: Command, withCli: WithCli): void {
         if (problem !== undefined) {
           throw coreErrors.badLabel({ message: `The label "${label}" can't be used: ${problem}` });
         }
-        const found = await findBackup(cli, text);
-        const backupFolder = await cli.services.openFolderOrCopies(
-          found.backupFolder,
-          cli.context.log,
-        );
-        const backup = await backupFolder.update(
-          found.backup.manifest.id,
-          ({ label: _old, ...manifest }) => (label === '' ? manifest : { ...manifest, label }),
-        );
-        cli.out.document({ backup: backupDocument({ backup, backupFolder: found.backupFolder }) });
+        const changed = await changeFiles(await findBackup(cli, text), async (file) => {
+          const folder = await cli.services.openFolderOrCopies(file.backupFolder, cli.context.log);
+          return folder.update(file.backup.manifest.id, ({ label: _old, ...manifest }) =>
+            label === '' ? manifest : { ...manifest, label },
+          );
+        });
+        const { backup } = changed;
+        cli.out.document({ backup: backupDocument(changed) });
         cli.out.text(
           label === ''
             ? `${backup.manifest.id} no longer has a label.\n`

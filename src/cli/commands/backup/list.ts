@@ -1,45 +1,32 @@
-import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
+import { backupOfFile, newerFirst } from '../../../core/backups/backup';
+import type { UnknownPart } from '../../../core/backups/backupList';
+import { locationText } from '../../../core/copies/copyAddress';
+import { fromErrorInfo } from '../../../core/errors';
 import { backupsTable } from '../../../sheets/backup';
-import { listBackups } from '../../lookup/folderBackups';
-import type { FoundBackup } from '../../lookup/folderBackups';
-import { backupDocument, unreadableDocument } from '../../terminal/backupOutput';
+import { hostedTable } from '../../../sheets/hosted';
+import { counted, truncatedListText } from '../../../text/figures';
+import type { WithCli, Cli } from '../../cli';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
+import {
+  failureOf,
+  folderErrorOf,
+  listBackupFolders,
+  unknownTexts,
+  usingCopiesText,
+  withCopies,
+} from '../../lookup/allBackups';
+import type { ClusterBackups } from '../../lookup/allBackups';
+import { listedBackups } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/folderBackups';
 import { listAllHostedBackups } from '../../lookup/hostedBackups';
 import type { HostedList } from '../../lookup/hostedBackups';
-import type { BackupFolderProblem } from '../../../core/ports';
-import { hostedTable } from '../../../sheets/hosted';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
-import type { WithCli, Cli } from '../../cli';
+import { filterOf, isAddress, isSelected, parseSince } from '../../options/listOptions';
+import type { Filter, ListOptions as Options } from '../../options/listOptions';
+import { backupDocument, unreadableDocument } from '../../terminal/backupOutput';
 import { parsePositiveInteger } from '../setup/activities';
 import { parseLocationOption } from './copy';
-
-interface Options {
-  limit?: number;
-  since?: Date;
-  label?: string;
-  at?: string;
-}
-
-/** The units of `--since`. */
-const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
-
-/**
- * Parses a date (`2026-05-03`) or an age (`12h`, `7d`).
- *
- * @throws `InvalidArgumentError`
- */
-function parseSince(text: string): Date {
-  const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
-  const time =
-    count === undefined
-      ? Date.parse(text)
-      : Date.now() - Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-  if (Number.isNaN(time)) {
-    throw new InvalidArgumentError('Use a date like 2026-05-03, or an age like 12h, 7d or 2w.');
-  }
-  return new Date(time);
-}
 
 export function listCommand(program: Command, withCli: WithCli): void {
   program
@@ -57,105 +44,181 @@ export function listCommand(program: Command, withCli: WithCli): void {
       parseSince,
     )
     .option('--label <text>', 'only backups whose label starts with this text')
-    .option('--at <address>', 'list the copies at this address; needs no configuration')
+    .option('--at <time>', 'only backups from this time or earlier, e.g. 2026-12-15T14:00')
+    .option('--copies <address>', 'list the copies at this address; needs no configuration')
     .action(
-      withCli<Options>(async (cli, [cluster], { limit, since, label = '', at }) => {
-        const matchesFilters = (created: string | undefined, backupLabel: string | undefined) =>
-          (since === undefined ||
-            (created !== undefined && Date.parse(created) >= since.getTime())) &&
-          (backupLabel ?? '').startsWith(label);
-        const { out } = cli;
-        if (at !== undefined) {
-          const address = parseLocationOption(cli, at);
-          const backupFolder = await cli.services.openFolderOrCopies(address, cli.context.log);
-          const copies = (await backupFolder.list(cluster))
-            .filter(({ manifest }) => matchesFilters(manifest.created, manifest.label))
-            .slice(0, limit)
-            .map((backup) => ({ backupFolder: address, backup }));
-          printCopies(cli, copies, backupFolder.problems());
-          return;
-        }
-        const configuration = await cli.configuration();
-        // Platforms are queried in parallel, so that they don't delay the backup folders' backups. With --quiet,
-        // scripts get only the backup folders' backups.
-        const platforms = out.options.quiet
-          ? Promise.resolve([])
-          : listAllHostedBackups(cli, cluster).then((lists) =>
-              lists.map(({ backups, ...list }): HostedList => ({
-                ...list,
-                ...(backups && {
-                  backups: backups
-                    .filter((one) => matchesFilters(one.created, one.name))
-                    .slice(0, limit),
-                }),
-              })),
-            );
-        platforms.catch(() => undefined);
-        const {
-          found: all,
-          failures,
-          problems,
-          copiesUnknown,
-        } = await listBackups(cli, { cluster, adopt: true });
-        // Backups outlive their cluster's configuration, so an unknown name is only an error if it has no backups.
-        if (cluster !== undefined && all.length === 0 && failures.length === 0) {
-          requireCluster(configuration, cluster);
-        }
-        // The policy's decision about a backup depends on all other backups, so this comes before filtering.
-        const facts = await loadPolicyFacts(cli, all);
-        const found = all
-          .filter(({ backup: { manifest } }) => matchesFilters(manifest.created, manifest.label))
-          .slice(0, limit);
-        const backups = found.map((one) => backupDocument(one, facts.get(one.backup.manifest.id)));
-        if (out.options.json) {
-          const hosted = (await platforms).map(hostedDocument);
-          out.document({
-            backups,
-            ...(hosted.length > 0 && { hosted }),
-            ...unreadableDocument(problems),
-          });
-        } else if (out.options.quiet) {
-          out.text(found.map(({ backup }) => `${backup.manifest.id}\n`).join(''));
-        } else if (found.length === 0) {
-          // A backup folder or platform that could not be read may contain backups.
-          const mayHaveHosted = (await platforms).some(
-            ({ backups = [], error }) => backups.length > 0 || error,
-          );
-          const isKnown = failures.length === 0 && configuration.problems.length === 0;
-          if (isKnown && !mayHaveHosted && !copiesUnknown) out.note('No backups.');
-        } else {
-          const shown = found.map(({ backup }) => backup);
-          out.sheet({ tables: [backupsTable(shown, cli.services.clock.now(), facts)] });
-        }
-        for (const list of await platforms) printHostedList(cli, list);
-        if (cluster === undefined) assertAllClustersValid(out, configuration);
-        if (failures.length > 0) throw failures[0];
+      withCli<Options>((cli, [cluster], given) => {
+        // Earlier versions took the address with --at.
+        const { at, ...rest } = given;
+        const isOldForm = at !== undefined && given.copies === undefined && isAddress(cli, at);
+        const options: Options = isOldForm ? { ...rest, copies: at } : given;
+        return options.copies === undefined
+          ? printBackups(cli, cluster, options)
+          : printCopies(cli, parseLocationOption(cli, options.copies), cluster, options);
       }),
     );
 }
 
-/** Prints the copies with their addresses, which are used to restore, verify and open them. */
-function printCopies(
-  { out, services }: Cli,
-  copies: readonly FoundBackup[],
-  problems: readonly BackupFolderProblem[],
-): void {
-  const pathLines = (paths: readonly string[]) => paths.map((path) => `  ${path}\n`).join('');
+/** Prints the backup folders' backups at once, then what the locations and the platforms add. */
+async function printBackups(cli: Cli, name: string | undefined, options: Options): Promise<void> {
+  const { out } = cli;
+  const { json, quiet } = out.options;
+  const configuration = await cli.configuration();
+  const filter = filterOf(cli, options);
+  const select = (found: ListedBackup[]) =>
+    found
+      .filter(({ stored, list }) => isSelected(filter, stored, list.cluster.policy?.timeZone))
+      .sort((a, b) => newerFirst(a.stored, b.stored))
+      .slice(0, options.limit);
+  // With --quiet, scripts get only the backup folders' backups.
+  const platforms = quiet ? Promise.resolve([]) : listPlatforms(cli, name, filter, options);
+  platforms.catch(() => undefined);
+
+  const folders = await listBackupFolders(cli, { name });
+  // Backups outlive their cluster's configuration, so an unknown name is only an error if it has no backups.
+  if (
+    name !== undefined &&
+    folders.every((list) => list.backups.length + list.unknown.length === 0)
+  )
+    requireCluster(configuration, name);
+  const facts = await loadPolicyFacts(cli, folders);
+  const tableText = (found: ListedBackup[]) => {
+    const backups = found.map(({ stored }) => stored);
+    return out.sheetText({ tables: [backupsTable(backups, cli.services.clock.now(), facts)] });
+  };
+  const inFolders = select(listedBackups(folders));
+  if (!json && !quiet && inFolders.length > 0) out.text(tableText(inFolders));
+
+  // For scripts, the copies take the place of a backup folder without any backup.
+  const filled = new Set(
+    folders.flatMap(({ backups, cluster }) => (backups.length > 0 ? cluster.backupFolder : [])),
+  );
+  const isFilled = ({ cluster }: ClusterBackups) => filled.has(cluster.backupFolder);
+  const needsCopies = (list: ClusterBackups) => json || !quiet || !isFilled(list);
+  const lists = [
+    ...folders.filter((list) => !needsCopies(list)),
+    ...(await withCopies(cli, folders.filter(needsCopies))),
+  ];
+  const all = listedBackups(lists);
+  const onlyCopies = select(all.filter(({ stored }) => stored.copyOnly));
+  const main = select(all.filter(({ stored, list }) => !stored.copyOnly || !isFilled(list)));
+  const unknown = lists.flatMap((list) => list.unknown);
+  const problems = unknown.filter(({ what }) => what === 'manifest');
+  for (const list of lists) warnAboutCluster(cli, list, isFilled(list));
+  // The backup folder has logged its unreadable manifests, and its own error ends the command.
+  const unreported = unknown.filter(({ what }) => what !== 'manifest' && what !== 'backupFolder');
+  for (const text of unknownTexts(unreported)) out.warn(text);
+
+  if (json) {
+    const hosted = (await platforms).map(hostedDocument);
+    out.document({
+      backups: main.map((one) => backupDocument(one, facts.get(one.stored.id))),
+      onlyCopies: onlyCopies.map((one) => backupDocument(one)),
+      vanished: lists.flatMap(vanishedDocuments),
+      unknown: unknown.map(unknownDocument),
+      ...(hosted.length > 0 && { hosted }),
+      ...unreadableDocument(problems.map(({ where, error }) => ({ path: where, error }))),
+    });
+  } else if (quiet) out.text(main.map(({ stored }) => `${stored.id}\n`).join(''));
+  else if (onlyCopies.length > 0) {
+    for (const at of new Set(onlyCopies.map(({ backupFolder }) => backupFolder))) {
+      const table = tableText(onlyCopies.filter(({ backupFolder }) => backupFolder === at));
+      out.text(`\nOnly as copies, at ${locationText(at)}:\n${table}`);
+    }
+  } else if (inFolders.length === 0) {
+    // Whatever could not be read may contain backups.
+    const mayHaveHosted = (await platforms).some(
+      ({ backups = [], error }) => backups.length > 0 || error,
+    );
+    const isKnown = unknown.length === 0 && configuration.problems.length === 0;
+    if (isKnown && !mayHaveHosted) out.note('No backups.');
+  }
+  for (const list of await platforms) printHostedList(cli, list);
+  if (name === undefined) assertAllClustersValid(out, configuration);
+  const failure =
+    lists.map(failureOf).find(Boolean) ?? (all.length === 0 ? problems[0]?.error : undefined);
+  if (failure !== undefined) throw fromErrorInfo(failure);
+}
+
+function warnAboutCluster({ out }: Cli, list: ClusterBackups, isFolderFilled: boolean): void {
+  const { cluster, backups, vanished } = list;
+  if (backups.length > 0 && (!isFolderFilled || folderErrorOf(list) !== undefined))
+    out.warn(
+      usingCopiesText(
+        list,
+        backups.flatMap(({ files }) => files[0].location ?? []),
+      ),
+    );
+  // Without its configuration, a cluster's vanished backups can't be acknowledged.
+  if (vanished.length === 0 || cluster.system === '') return;
+  const ids = truncatedListText(vanished.map(({ id }) => id));
+  out.warn(
+    `${counted(vanished.length, 'backup')} of "${cluster.name}" vanished from the backup folder: ${ids}. To see them and accept the loss, run "cluster-backup acknowledge ${cluster.name}".`,
+  );
+}
+
+function vanishedDocuments({ cluster, vanished }: ClusterBackups) {
+  return vanished.map(({ id, created }) => ({
+    cluster: cluster.name,
+    id,
+    created: new Date(created).toISOString(),
+  }));
+}
+
+function unknownDocument({ error: { detail: _, ...error }, ...part }: UnknownPart) {
+  return { ...part, error };
+}
+
+/** Prints the files at a location with their addresses, which are used to restore, verify and open them. */
+async function printCopies(
+  cli: Cli,
+  address: string,
+  cluster: string | undefined,
+  options: Options,
+): Promise<void> {
+  const { out, services } = cli;
+  const filter = filterOf(cli, options);
+  const location = await services.openFolderOrCopies(address, cli.context.log);
+  const copies = (await location.list(cluster))
+    .map(backupOfFile)
+    .filter((copy) => isSelected(filter, copy))
+    .sort(newerFirst)
+    .slice(0, options.limit);
+  const files = copies.map(({ files: [file] }) => file);
+  const problems = location.problems();
+  const pathLines = (list: readonly { path: string }[], indent = '  ') =>
+    list.map(({ path }) => `${indent}${path}\n`).join('');
   out.document({
-    backups: copies.map((one) => backupDocument(one)),
+    backups: files.map((backup) => backupDocument({ backupFolder: address, backup })),
     ...unreadableDocument(problems),
   });
   if (out.options.quiet) {
-    out.text(copies.map(({ backup }) => `${backup.path}\n`).join(''));
+    out.text(pathLines(files, ''));
     return;
   }
   if (copies.length > 0) {
-    const backups = copies.map(({ backup }) => backup);
-    out.sheet({ tables: [backupsTable(backups, services.clock.now())] });
-    out.text(`\nTo use a copy, write its address:\n${pathLines(backups.map(({ path }) => path))}`);
+    out.sheet({ tables: [backupsTable(copies, services.clock.now())] });
+    out.text(`\nTo use a copy, write its address:\n${pathLines(files)}`);
   } else if (problems.length === 0) out.note('No copies.');
-  if (problems.length > 0)
-    out.text(`Copies that can't be read:\n${pathLines(problems.map(({ path }) => path))}`);
+  if (problems.length > 0) out.text(`Copies that can't be read:\n${pathLines(problems)}`);
+}
+
+async function listPlatforms(
+  cli: Cli,
+  name: string | undefined,
+  filter: Filter,
+  { limit }: Options,
+): Promise<HostedList[]> {
+  return (await listAllHostedBackups(cli, name)).map(({ backups, ...list }) => {
+    const selected = backups?.filter(({ created, name: label }) =>
+      filter(
+        created === undefined ? undefined : Date.parse(created),
+        label,
+        list.config.policy?.timeZone,
+      ),
+    );
+    return { ...list, ...(selected && { backups: selected.slice(0, limit) }) };
+  });
 }
 
 /** Prints a platform's backups, below those of the backup folders. */

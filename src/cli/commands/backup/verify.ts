@@ -38,7 +38,10 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
     program
       .command('verify')
       .description('verify a backup: read all of it, and check checksums and records')
-      .argument('[source]', `${SOURCE_HELP}; with --due, the name of a cluster`)
+      .argument(
+        '[source]',
+        `${SOURCE_HELP.replace('newest restorable', 'newest')}; with --due, the name of a cluster`,
+      )
       .option('--due', 'verify the backups that are due according to the policy')
       .option('--all', 'with --due: for all clusters that have a policy'),
   ).action(

@@ -18,6 +18,7 @@ import {
   SOURCE_HELP,
   withDecryptionOptions,
 } from '../../lookup/source';
+import { isClusterName } from '../../lookup/backupArguments';
 import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 
 interface Options extends DecryptionOptions {
@@ -33,7 +34,10 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       .command('diff')
       .description('show the differences between two backups, or between a backup and the cluster')
       .argument('<before>', SOURCE_HELP)
-      .argument('[after]', 'second backup (default: the current contents of the cluster)')
+      .argument(
+        '[after]',
+        'second backup, or a cluster (default: the current contents of the cluster)',
+      )
       .option('--to <cluster>', 'cluster to compare with (default: the cluster of the backup)')
       .option('-p, --patch', 'also show each change as a diff'),
   ).action(
@@ -52,8 +56,8 @@ export function diffCommand(program: Command, withCli: WithCli): void {
       }
       const before = await storedSide(cli, first, options);
       const after =
-        second === undefined
-          ? await liveSide(cli, before.source, options.to)
+        second === undefined || (await isClusterName(cli, second))
+          ? await liveSide(cli, before.source, second ?? options.to)
           : await storedSide(cli, second, options);
       const sides = { before: before.side, after: after.side };
       const compared =

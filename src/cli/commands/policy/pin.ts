@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import { findBackup } from '../../lookup/folderBackups';
-import type { FoundBackup } from '../../lookup/folderBackups';
+import { changeFiles, findBackup } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/folderBackups';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { BackupDocument } from '../../terminal/backupOutput';
 import type { WithCli } from '../../cli';
@@ -26,14 +26,17 @@ export function unpinCommand(program: Command, withCli: WithCli): void {
 function pinAction(withCli: WithCli, pin: boolean): ReturnType<WithCli> {
   return withCli<object>(async (cli, [texts]) => {
     // Finds all backups before changing any.
-    const found: FoundBackup[] = [];
+    const found: ListedBackup[] = [];
     for (const text of [texts ?? []].flat()) found.push(await findBackup(cli, text));
     const operations = await cli.operations();
     const backups: BackupDocument[] = [];
-    for (const { backupFolder, backup } of found) {
-      const { id, cluster } = backup.manifest;
-      const changed = await operations.pin({ backupFolder, cluster, id, pin }, cli.context);
-      backups.push(backupDocument({ backup: changed, backupFolder }));
+    for (const one of found) {
+      const changed = await changeFiles(one, ({ backupFolder, backup: { manifest } }) => {
+        const { id, cluster } = manifest;
+        return operations.pin({ backupFolder, cluster, id, pin }, cli.context);
+      });
+      backups.push(backupDocument(changed));
+      const { id } = one.stored;
       cli.out.text(`${id} is ${pin ? 'pinned: no policy will delete it' : 'no longer pinned'}.\n`);
     }
     cli.out.document({ backups });

@@ -2,15 +2,11 @@ import type { Command } from 'commander';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model';
-import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
 import type { Cli, WithCli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
-import { listBackups } from '../../lookup/folderBackups';
 import { findHostedBackup, resolveHostedCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import { restoreSheet } from '../../../sheets/restore';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import {
-  backupSource,
   resolveSource,
   findClusterOfSource,
   resolveSourceDecryption,
@@ -29,7 +25,7 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
   const command = program
     .command('rehearse')
     .description('test a restore: restore a backup into a temporary system and compare the result')
-    .argument('<backup>', 'a backup, or a cluster to use its newest backup')
+    .argument('<backup>', 'a backup, or a cluster for its newest restorable backup')
     .option('--dry-run', 'for backups on a platform: show the plan, then exit')
     .option(
       '--yes',
@@ -71,23 +67,17 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
   );
 }
 
-/** A backup on a platform. Without `ref`, the default backup for rehearsals is used. */
+/** A backup on a platform. `--remove` needs no `ref`. */
 interface HostedSource {
   name: string;
   cluster: ResolvedCluster;
   ref?: HostedRef;
 }
 
-/** Returns the named backup, or the newest backup of the named cluster, from a backup folder or a platform. */
+/** Returns the named backup, from a backup folder or a platform. With `--remove`, the text may be a cluster. */
 async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSource | HostedSource> {
-  const { clusters } = await cli.configuration();
-  const config = clusters.find(({ name }) => name === text);
-  if (config !== undefined) {
-    const systems = await cli.services.systems();
-    const system = systems.find(({ id }) => id === config.system);
-    if (!isHostedByDefault(system)) return findNewestBackup(cli, text);
+  if ((await cli.configuration()).clusters.some(({ name }) => name === text))
     return { name: text, cluster: (await resolveHostedCluster(cli, text, {})).cluster };
-  }
   try {
     return await resolveSource(cli, text);
   } catch (error) {
@@ -98,22 +88,6 @@ async function findRehearsalSource(cli: Cli, text: string): Promise<ResolvedSour
     if (found === undefined) throw error;
     return { name: found.config.name, cluster: found.cluster, ref: hostedRefOf(found.hosted) };
   }
-}
-
-async function findNewestBackup(cli: Cli, name: string): Promise<ResolvedSource> {
-  const { found, failures } = await listBackups(cli, { cluster: name, adopt: true });
-  const undamaged = found.filter(
-    ({ backup }) => backup.manifest.verification?.result !== 'damaged',
-  );
-  // A safety backup may be of a cluster that was still empty.
-  const newest =
-    undamaged.find(({ backup }) => backup.manifest.origin.kind !== 'safety') ?? undamaged[0];
-  if (newest !== undefined) return backupSource(newest);
-  if (failures.length > 0) throw failures[0];
-  throw cliErrors.usage({
-    message: `There is no backup of "${name}" to rehearse.`,
-    next: `Run "cluster-backup create ${name}".`,
-  });
 }
 
 /**

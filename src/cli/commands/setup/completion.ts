@@ -1,6 +1,7 @@
 import { Argument } from 'commander';
 import type { Command, Option } from 'commander';
-import { listBackups } from '../../lookup/folderBackups';
+import { newerFirst } from '../../../core/backups/backup';
+import { listBackupFolders } from '../../lookup/allBackups';
 import type { Cli, WithCli } from '../../cli';
 import { loadConfiguration } from '../../configuration';
 
@@ -136,11 +137,15 @@ async function findCompletions(
   if (argument?.argChoices !== undefined) return argument.argChoices.filter(hasPrefix);
   if (argument?.name() === 'cluster') return (await clusterNames(cli)).filter(hasPrefix);
   if (!['backup', 'source', 'before', 'after'].includes(argument?.name() ?? '')) return [];
-  const { found } = await listBackups(cli, { adopt: false });
-  return found
-    .map(({ backup }) => backup.manifest.id)
-    .filter(hasPrefix)
-    .slice(0, MAX_BACKUPS);
+  const lists = await listBackupFolders(cli, { skipImport: true });
+  const ids = lists
+    .flatMap(({ backups }) => backups)
+    .sort(newerFirst)
+    .map(({ id }) => id);
+  return [
+    ...(await clusterNames(cli)).filter(hasPrefix),
+    ...ids.filter(hasPrefix).slice(0, MAX_BACKUPS),
+  ];
 }
 
 const optionsOf = (command: Command, program: Command) => [...command.options, ...program.options];

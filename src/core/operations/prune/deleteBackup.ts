@@ -1,11 +1,17 @@
+import { listText } from '../../../text/figures';
+import { filesInFolder } from '../../backups/backup';
+import type { StoredBackup } from '../../backups/backup';
+import { lacksParts, newestRestorable } from '../../backups/restorable';
+import type { Requirement } from '../../backups/restorable';
+import { locationText } from '../../copies/copyAddress';
 import { defined } from '../../util/defined';
 import { coreErrors } from '../../errors';
 import type { BackupFile, HostedBackup, HostedRef } from '../../model';
 import type { PlanLine, RemovePlan } from '../../plan';
-import { warning } from '../../planLines';
-import { toPolicyBackup } from '../../policy/policyBackup';
+import { applicableLines, info, warning } from '../../planLines';
+import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolderLock } from '../../ports';
-import { deletionWarnings } from '../../retention/guards';
+import { lastRestored } from '../../retention/guards';
 import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
 import { hostedAction } from '../clusterDependencies';
 import { assertPlanUnchanged } from '../planGuards';
@@ -17,26 +23,71 @@ export function isInBackupFolder(backup: BackupFile | HostedBackup): backup is B
 }
 
 /**
- * Plans the deletion of backups in a backup folder. Each is planned as if the others were already deleted.
+ * Plans the deletion of all files that these backups have in the backup folder. Each backup is planned as if the others
+ * were already deleted. Copies are kept.
  *
  * @param all all backups of their cluster
  */
 export function planRemoval(
-  toDelete: readonly BackupFile[],
-  all: readonly BackupFile[],
+  toDelete: readonly StoredBackup[],
+  all: readonly PolicyBackup[],
+  requirement: Requirement,
   now: Date,
 ): RemovePlan<BackupFile>[] {
-  const ids = new Set(toDelete.map(({ manifest }) => manifest.id));
-  const remaining = all.filter(({ manifest }) => !ids.has(manifest.id)).map(toPolicyBackup);
-  return toDelete.map((backup) => {
-    const { id, cluster } = backup.manifest;
-    if (remaining.length > 0) {
-      return { backup, items: deletionWarnings(id, [...remaining, toPolicyBackup(backup)], now) };
-    }
-    const title = `This is the last backup of cluster "${cluster}" in the backup folder`;
-    const none = warning('vault.noneLeft', title);
-    return { backup, items: [none] };
+  const ids = new Set(toDelete.map(({ id }) => id));
+  const remaining = all.filter(({ id, copyOnly }) => !ids.has(id) && copyOnly === undefined);
+  return toDelete.flatMap((stored) => {
+    const [backup, ...twins] = filesInFolder(stored);
+    if (backup === undefined) return [];
+    const { cluster } = backup.manifest;
+    const names = twins.map(({ manifest }) => manifest.file);
+    const locations = locationsWithCopies(stored);
+    const items = applicableLines(
+      remaining.length === 0
+        ? warning(
+            'vault.noneLeft',
+            `This is the last backup of cluster "${cluster}" in the backup folder`,
+          )
+        : isLastRestorable(stored, remaining, requirement, now) &&
+            warning(
+              'vault.lastWhole',
+              'This is the last backup of this cluster that can be restored',
+            ),
+      remaining.length > 0 &&
+        lastRestored([...remaining, stored]) === stored &&
+        warning(
+          'vault.lastRestored',
+          'This is the backup from which the cluster was last restored',
+        ),
+      twins.length > 0 &&
+        info(
+          'vault.otherFiles',
+          `Its other files in the backup folder are deleted too: ${listText(names)}`,
+        ),
+      locations.length > 0 &&
+        info('vault.copiesKept', `Its copies are kept at ${listText(locations.map(locationText))}`),
+    );
+    return { backup, ...(twins.length > 0 && { twins }), items };
   });
+}
+
+/** Returns the locations at which a copy was listed or recorded. */
+export function locationsWithCopies({ files, copies = [] }: StoredBackup): string[] {
+  return [...new Set([...copies, ...files.flatMap(({ location }) => location ?? [])])];
+}
+
+/** Whether no other backup can be restored, or only one that lacks data which this one has. */
+function isLastRestorable(
+  backup: PolicyBackup,
+  remaining: readonly PolicyBackup[],
+  requirement: Requirement,
+  now: Date,
+): boolean {
+  if (newestRestorable([...remaining, backup], requirement, now) !== backup) return false;
+  const next = newestRestorable(remaining, requirement, now);
+  const hasAllData = (one: PolicyBackup) =>
+    one.incomplete === undefined && !lacksParts(one, requirement);
+  return next === undefined || (hasAllData(backup) && !hasAllData(next));
 }
 
 /**
@@ -47,16 +98,21 @@ export function planRemoval(
  */
 export async function deleteBackup(
   storage: BackupStorage,
-  { backup, items }: RemovePlan,
+  { backup, twins = [], items }: RemovePlan,
   context: RunContext,
   discard?: (path: string) => Promise<void>,
 ): Promise<void> {
   if (!isInBackupFolder(backup)) assertRemovable({ backup, items });
-  await withStorageLock(storage, 'delete', context, (c) => {
-    if (isInBackupFolder(backup)) return storage.backupFolder.remove(backup.manifest.id, discard);
+  await withStorageLock(storage, 'delete', context, async (c) => {
+    if (isInBackupFolder(backup)) {
+      // The best file comes last, so that an interruption leaves it.
+      for (const { manifest } of [...twins, backup])
+        await storage.backupFolder.remove(manifest.id, discard);
+      return;
+    }
     if (storage.platform === undefined) throw new Error(`Whose platform keeps ${backup.name}?`);
     c.progress({ phase: 'Checking the plan' });
-    return removeOnPlatform(storage.platform, backup, c, items);
+    await removeOnPlatform(storage.platform, backup, c, items);
   });
 }
 

@@ -1,10 +1,9 @@
 import * as vscode from 'vscode';
 import { fromErrorInfo } from '../../../core/errors';
-import { chooseBackupAtTime, backupFolderCandidate } from '../../../core/history/backupAtTime';
+import { chooseBackupAtTime } from '../../../core/history/backupAtTime';
 import type { BackupAtTime } from '../../../core/history/backupAtTime';
 import { parsePastTime, wallTimeText, zonedTimeText } from '../../../core/history/pastTime';
 import type { TimeProblem } from '../../../core/history/pastTime';
-import type { BackupFile } from '../../../core/model';
 import { editorErrors } from '../../editorErrors';
 import {
   clusterFolderUri,
@@ -73,19 +72,18 @@ async function askForTime(
   { ui }: Services,
   { config, backups, unknown }: ClusterEntry,
   zone: string,
-): Promise<BackupAtTime<BackupFile> | undefined> {
-  const candidates = backups.map(({ files }) => backupFolderCandidate(files[0]));
-  const choose = (text: string): BackupAtTime<BackupFile> | TimeProblem => {
+): Promise<BackupAtTime | undefined> {
+  const choose = (text: string): BackupAtTime | TimeProblem => {
     const parsed = parsePastTime(text, zone, new Date());
     if ('problem' in parsed) return parsed;
-    const at = { cluster: config.name, time: parsed.time, zone };
-    const choice = chooseBackupAtTime(candidates, at);
+    const at = { cluster: config.name, time: parsed.time, zone, policy: config.policy };
+    const choice = chooseBackupAtTime(backups, at);
     if ('problem' in choice) return choice;
     const unread = unknown[0] && `Not searched: ${unknown[0].error.message}`;
     const parts = [choice.message, choice.warning, parsed.warning, unread];
     return { ...choice, message: parts.filter((part) => part !== undefined).join(' ') };
   };
-  const oldest = wallTimeText(Math.min(...candidates.map(({ created }) => created)), zone);
+  const oldest = wallTimeText(Math.min(...backups.map(({ created }) => created)), zone);
   const text = await ui.input({
     title: `Open "${config.name}" at a Time`,
     prompt: `Enter a date, or a date and a time. The time zone is ${zone}. The oldest backup is from ${oldest}.`,

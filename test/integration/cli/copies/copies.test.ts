@@ -121,7 +121,7 @@ describe('Copies on the command line', function () {
     const id = await create(at);
     const bare = new CliWorkspace(join(folder.path, 'new'), { ...s3.env, ...PASSPHRASE });
     await mkdir(bare.folder, { recursive: true });
-    const { backups } = listed.parse(await bare.json(['list', '--at', bucket]));
+    const { backups } = listed.parse(await bare.json(['list', '--copies', bucket]));
     const { path = '' } = backups.find(({ manifest }) => manifest.id === id) ?? {};
     assert.match(path, /^s3:\/\/backups\/ours\/prod\/prod-.*\?endpoint=/);
     const verified = await bare.run(['verify', path, ...OPENED]);

@@ -73,11 +73,7 @@ describe('A copy location that never responds', function () {
     };
     await at.configure({ prod, staging: prod });
     const { out, err } = await at.run(['list']);
-    assert.equal(
-      err.match(/not known, because it did not respond within 10 seconds/g)?.length,
-      1,
-      err,
-    );
+    assert.equal(err.match(/are not known: .* did not respond within 10 seconds/g)?.length, 1, err);
     assert.doesNotMatch(out + err, /No backups/);
   });
 });

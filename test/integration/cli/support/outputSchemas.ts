@@ -8,6 +8,17 @@ const backup = z.strictObject({
   path: z.string(),
   vault: z.string(),
   state: z.enum(['present', 'missing']),
+  ids: z.array(z.string()),
+  takenAt: z.string().optional(),
+  purpose: z.enum(['scheduled', 'manual', 'safety', 'imported']),
+  files: z.array(
+    z.strictObject({
+      id: z.string(),
+      path: z.string(),
+      location: z.string().optional(),
+      state: z.enum(['intact', 'damaged', 'missing', 'unknown']),
+    }),
+  ),
 });
 
 const error = z.strictObject({
@@ -165,11 +176,14 @@ export const outputSchemas = {
   label: z.strictObject({ backup }),
   list: z.strictObject({
     backups: z.array(backup),
+    onlyCopies: z.array(backup),
+    vanished: z.array(z.strictObject({ cluster: z.string(), id: z.string(), created: z.string() })),
+    unknown: z.array(z.strictObject({ what: z.string(), where: z.string(), error })),
     hosted: z
       .array(hostedOutputSchemas.list.omit({ hosted: true }).extend({ backups: z.array(hosted) }))
       .optional(),
   }),
-  delete: z.strictObject({ deleted: backup }),
+  delete: z.strictObject({ deleted: backup, keptCopies: z.array(z.string()) }),
   export: z.strictObject({ backup, exported: z.string() }),
   verify: z.strictObject({
     source,

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, realpath, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { matchBackups } from '../../../../src/cli/lookup/folderBackups';
+import { backupsOf } from '../../../../src/core/backups/backup';
+import { selectBackup } from '../../../../src/cli/lookup/folderBackups';
 import type { BackupFile } from '../../../../src/core/model';
 import { paramsOfCall, backup, cluster, ID, manifest, OTHER_ID, report, run } from '../mocks';
 import type { CliScenario } from '../mocks';
@@ -20,13 +21,25 @@ const verified = {
   cleanUpBackupFolder: () => Promise.resolve({ adopted: [], removed: [] }),
 };
 
+const PREVIOUS_ID = '01M7ZEAAAAPPPPPPPPPPPPPPPP';
+
 describe('BACKUP on the command line', () => {
-  const found = [backup(), backup({ id: OTHER_ID, file: 'other.snap' })].map((b) => ({
-    backupFolder: '/vault',
-    backup: b,
-  }));
-  const ids = (text: string) =>
-    matchBackups(found, text, '/vault/prod').map((f) => f.backup.manifest.id);
+  const backups = [
+    backup({ previousIds: [PREVIOUS_ID] }),
+    backup({ id: OTHER_ID, file: 'other.snap', created: '2026-11-19T12:00:00.000Z' }),
+  ];
+  const lists = [{ cluster: cluster(), backups: backupsOf(backups), vanished: [], unknown: [] }];
+  const ids = (text: string) => {
+    const found = selectBackup({ terminal: { cwd: '/vault/prod' } }, lists, text);
+    return found === undefined ? [] : [found.stored.id];
+  };
+
+  it('may be an ID or a file name that the backup had before it was re-encrypted', async () => {
+    for (const text of [PREVIOUS_ID, 'pppppp', 'prod-20261120T120000Z-a-label-pppppp.snap']) {
+      const { out, err } = await run(['show', text], { backups });
+      assert.match(out, new RegExp(`${ID}[^]*Other ID +${PREVIOUS_ID}`), err);
+    }
+  });
 
   it('is an ID, a file name, a path, or at least 6 characters from either end of an ID', () => {
     assert.deepEqual(ids(ID), [ID]);
@@ -42,7 +55,7 @@ describe('BACKUP on the command line', () => {
   });
 
   it('names every candidate if it is ambiguous', async () => {
-    const outcome = await run(['show', '01M7ZEBK'], { backups: found.map((f) => f.backup) });
+    const outcome = await run(['show', '01M7ZEBK'], { backups });
     assert.equal(outcome.code, 2);
     assert.match(outcome.err, /\[cli\.ambiguousBackup\]/);
     for (const id of [ID, OTHER_ID]) assert.ok(outcome.err.includes(id));

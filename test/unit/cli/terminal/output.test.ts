@@ -39,7 +39,10 @@ describe('Output of the command line', () => {
   it('is one document on stdout and JSON lines on stderr with --json', async () => {
     const { out, err } = await run(['create', 'prod', '--json'], { operations });
     const b = backup({ notes: ['Answered by a follower.'] });
-    assert.deepEqual(JSON.parse(out), { backup: { ...b, vault: '/vault' } });
+    const { id, created } = b.manifest;
+    const files = [{ id, path: b.path, state: 'intact' }];
+    const added = { vault: '/vault', ids: [id], takenAt: created, purpose: 'manual', files };
+    assert.deepEqual(JSON.parse(out), { backup: { ...b, ...added } });
     assert.equal(err, '{"type":"warning","message":"Mind this."}\n');
   });
 
@@ -86,7 +89,10 @@ ${ID}  prod     2026-11-20 12:00:00Z  1 day ago      36.4 kB   3272  consistent 
 
   it('fits the list into a terminal of 80 columns', async () => {
     const label = 'before the change of the database, as agreed with the team';
-    const backups = [backup({ label }), backup({ id: OTHER_ID })];
+    const backups = [
+      backup({ label }),
+      backup({ id: OTHER_ID, created: '2026-11-20T11:00:00.000Z' }),
+    ];
     assert.equal(
       (await run(['list'], { backups, typed: '' })).out,
       `ID      CLUSTER  AGE           SIZE  VERIFIED  LABEL

@@ -1,18 +1,19 @@
 import assert from 'node:assert/strict';
-import {
-  chooseBackupAtTime,
-  hostedCandidate,
-  backupFolderCandidate,
-} from '../../../../src/core/history/backupAtTime';
-import type { Candidate } from '../../../../src/core/history/backupAtTime';
-import type { HostedState, Manifest } from '../../../../src/core/model';
+import { backupsOf, newerFirst } from '../../../../src/core/backups/backup';
+import type { Backup } from '../../../../src/core/backups/backup';
+import { platformBackupsOf } from '../../../../src/core/backups/platformBackups';
+import { chooseBackupAtTime } from '../../../../src/core/history/backupAtTime';
+import type { Wanted } from '../../../../src/core/history/backupAtTime';
+import type { HostedBackup, HostedState, Manifest } from '../../../../src/core/model';
+import { systemById } from '../../../../src/systems/registry';
 import { backup } from '../../cli/mocks';
 
 const iso = (time: string) => `2026-12-15T${time}Z`;
 const made = (id: string, time: string, changes: Partial<Manifest> = {}) =>
-  backup({ id, created: iso(time), ...changes });
-const choose = (candidates: Candidate<unknown>[], time: string) =>
-  chooseBackupAtTime(candidates, {
+  backup({ id, created: iso(time), sha256: { stored: id }, ...changes });
+const choose = (backups: Backup[], time: string, wanted: Wanted = {}) =>
+  chooseBackupAtTime([...backups].sort(newerFirst), {
+    ...wanted,
     cluster: 'prod',
     time: Date.parse(iso(time)),
     zone: 'Europe/Berlin',
@@ -20,9 +21,7 @@ const choose = (candidates: Candidate<unknown>[], time: string) =>
 const damaged = { verification: { at: iso('20:00:00'), by: '1', result: 'damaged' } } as const;
 
 describe('The backup for a time', () => {
-  const good = [made('B', '12:00:05.400'), made('C', '14:00:00'), made('A', '10:00:00')].map(
-    backupFolderCandidate,
-  );
+  const good = backupsOf([made('B', '12:00:05.400'), made('C', '14:00:00'), made('A', '10:00:00')]);
 
   it('is the newest at or before that second, in any order of the list', () => {
     for (const [time, id, seconds] of [
@@ -57,7 +56,7 @@ describe('The backup for a time', () => {
       made('P', '10:03:00', { scope: { only: [{ kind: 'stack', name: 'web' }] } }),
       made('I', '10:04:00', { incomplete: ['volume/node1/data'] }),
     ];
-    const choice = choose(backups.map(backupFolderCandidate), '11:00:00');
+    const choice = choose(backupsOf(backups), '11:00:00');
     assert.ok('used' in choice);
     assert.equal(choice.used.id, 'A');
     assert.equal(
@@ -66,23 +65,41 @@ describe('The backup for a time', () => {
     );
   });
 
+  it('has what the policy asks for, or covers the path that is read', () => {
+    const backups = backupsOf([
+      made('complete', '09:00:00'),
+      made('definitions', '10:00:00', { scope: { parts: ['definitions'] } }),
+    ]);
+    const usedFor = (wanted: Wanted) => {
+      const choice = choose(backups, '11:00:00', { definition: systemById('swarm'), ...wanted });
+      return 'used' in choice && choice.used.id;
+    };
+    const policy = { parts: ['definitions'] };
+    assert.equal(usedFor({}), 'complete');
+    assert.equal(usedFor({ policy }), 'definitions');
+    assert.equal(usedFor({ paths: ['service/web'] }), 'definitions');
+    assert.equal(usedFor({ policy, paths: ['volume/node1/data/'] }), 'complete');
+  });
+
   it('on a platform is finished and has a time', () => {
-    const hosted = (id: string, state: HostedState, time?: string) =>
-      hostedCandidate({
-        id,
-        name: id,
-        state,
-        stateText: state,
-        facts: [],
-        ...(time !== undefined && { created: iso(time) }),
-      });
+    const hosted = (id: string, state: HostedState, time?: string): HostedBackup => ({
+      id,
+      name: id,
+      state,
+      stateText: state,
+      facts: [],
+      ...(time !== undefined && { created: iso(time) }),
+    });
     const choice = choose(
-      [
-        hosted('undated', 'ready'),
-        hosted('running', 'inProgress', '10:02:00'),
-        hosted('broken', 'failed', '10:01:00'),
-        hosted('A', 'ready', '10:00:00'),
-      ],
+      platformBackupsOf({
+        warnings: [],
+        backups: [
+          hosted('undated', 'ready'),
+          hosted('running', 'inProgress', '10:02:00'),
+          hosted('broken', 'failed', '10:01:00'),
+          hosted('A', 'ready', '10:00:00'),
+        ],
+      }),
       '11:00:00',
     );
     assert.ok('used' in choice);
@@ -91,10 +108,7 @@ describe('The backup for a time', () => {
   });
 
   it('does not exist before the oldest usable backup', () => {
-    const choice = choose(
-      [...good, backupFolderCandidate(made('D', '08:00:00', damaged))],
-      '09:00:00',
-    );
+    const choice = choose([...good, ...backupsOf([made('D', '08:00:00', damaged)])], '09:00:00');
     assert.ok('problem' in choice);
     const { message, next } = choice.problem;
     assert.match(message, /no usable .*"prod".* before 2026-12-15 10:00:00 \(Europe\/Berlin\)/);
@@ -105,11 +119,11 @@ describe('The backup for a time', () => {
 
   it('is an imported file only by the time of its content, not of its import', () => {
     const origin = { kind: 'adopted' } as const;
-    const backups = [
+    const backups = backupsOf([
       made('A', '10:00:00'),
       made('verified', '10:30:00', { origin, snapshot: { time: iso('08:00:00') } }),
       made('encrypted', '10:31:00', { origin, snapshot: undefined }),
-    ].map(backupFolderCandidate);
+    ]);
     const [late, early] = [choose(backups, '11:00:00'), choose(backups, '09:00:00')];
     assert.ok('used' in late && 'used' in early);
     assert.deepEqual([late.used.id, early.used.id], ['A', 'verified']);
@@ -117,10 +131,7 @@ describe('The backup for a time', () => {
   });
 
   it('must be selected by its ID if all candidates were skipped', () => {
-    const choice = choose(
-      [backupFolderCandidate(made('P', '10:00:00', { incomplete: ['a'] }))],
-      '11:00:00',
-    );
+    const choice = choose(backupsOf([made('P', '10:00:00', { incomplete: ['a'] })]), '11:00:00');
     assert.match(JSON.stringify(choice), /select it by its ID/);
   });
 });

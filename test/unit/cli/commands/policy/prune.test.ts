@@ -191,7 +191,10 @@ describe('cluster-backup pin', () => {
   const operations: Partial<Operations> = {
     pin: ({ id, pin }) => Promise.resolve(backup({ id, ...(pin ? { pin } : {}) })),
   };
-  const two = [backup(), backup({ id: OTHER_ID, file: 'b.snap' })];
+  const two = [
+    backup(),
+    backup({ id: OTHER_ID, file: 'b.snap', created: '2026-11-19T12:00:00.000Z' }),
+  ];
 
   it('pins several backups, and unpins them', async () => {
     const pinned = await run(['pin', ID, OTHER_ID], { backups: two, operations });

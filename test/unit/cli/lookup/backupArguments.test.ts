@@ -5,6 +5,7 @@ import type { CliScenario } from '../mocks';
 
 const DAMAGED = '01M7ZEBKDDDDDDDDDDDDDDDDDD';
 const STAGING = '01M7ZEBKSSSSSSSSSSSSSSSSSS';
+const SAFETY = '01M7ZEBKFFFFFFFFFFFFFFFFFF';
 const backups = [
   backup({ id: OTHER_ID, file: 'old.snap', created: '2026-11-18T12:00:00.000Z' }),
   backup({
@@ -147,5 +148,87 @@ describe('--at', () => {
       const { err } = await call('hosted show prod --group main --at 2026-11-19', both);
       assert.match(err, /^Using backup old /);
     });
+  });
+});
+
+describe('A cluster in the position of a backup', () => {
+  const newer = [
+    backup({ id: SAFETY, created: '2026-11-21T11:00:00.000Z', origin: { kind: 'safety' } }),
+    backup({
+      id: DAMAGED,
+      created: '2026-11-21T10:00:00.000Z',
+      verification: { at: '2026-11-21T10:30:00.000Z', by: '1', result: 'damaged' },
+    }),
+  ];
+  const world = { backups: [...newer, backup()] };
+
+  it('is its newest restorable backup, and the output says so', async () => {
+    for (const [line, operation] of [
+      ['restore prod --dry-run', 'planRestore'],
+      ['cat prod kv/a', 'contentsOpen'],
+      ['rehearse prod', 'rehearse'],
+    ] as const) {
+      const outcome = await call(line, world);
+      assert.equal((paramsOfCall(outcome, operation) as { source: { id: string } }).source.id, ID);
+      assert.match(outcome.err, new RegExp(`${DAMAGED} \\(damaged\\).*\nUsing backup ${ID} from `));
+    }
+    const { out } = await call('show prod --json', world);
+    const { usedBackups } = JSON.parse(out) as { usedBackups: { id: string }[] };
+    assert.deepEqual(
+      usedBackups.map(({ id }) => id),
+      [ID],
+    );
+  });
+
+  it('is its newest backup in any state for verify', async () => {
+    const outcome = await call('verify prod', { backups: [...newer.slice(1), backup()] });
+    const { source } = paramsOfCall(outcome, 'verify') as { source: { id: string } };
+    assert.equal(source.id, DAMAGED);
+  });
+
+  it('fails with the reason of the verdict if no backup is restorable', async () => {
+    const { code, err } = await call('restore prod --yes', { backups: newer });
+    assert.equal(code, 2);
+    assert.match(err, new RegExp(`${DAMAGED} .* is damaged.*\nNext: Make a backup`));
+  });
+
+  it('is refused by the commands that change a backup', async () => {
+    for (const line of ['delete prod --yes', 'unpin prod']) {
+      const { code, err } = await call(line);
+      assert.equal(code, 2);
+      assert.match(err, /"prod" is a cluster.*\nNext: Use an ID .*--at TIME/);
+    }
+  });
+});
+
+describe('list', () => {
+  it('takes a time with --at, and an address with --copies or --at', async () => {
+    const printed = async (options: string) => (await call(`list prod -q ${options}`)).out;
+    assert.equal(await printed('--at 2026-11-19'), `${DAMAGED}\n${OTHER_ID}\n`);
+    assert.match((await call('list prod --at Tuesday')).err, /not a valid time/);
+    for (const option of ['--copies', '--at'])
+      assert.match(await printed(`${option} s3://bucket`), /^\/vault\/prod\//);
+  });
+
+  it('shows each state once at its time, and marks an unknown time', async () => {
+    const origin = { kind: 'adopted' } as const;
+    const files = [
+      backup({ id: STAGING, origin, snapshot: undefined, sha256: { stored: 'a' } }),
+      backup({
+        id: DAMAGED,
+        origin,
+        snapshot: { time: '2020-01-01T00:00:00.000Z' },
+        sha256: { stored: 'b' },
+      }),
+      backup(),
+      backup({ id: OTHER_ID }),
+    ];
+    const rows = (await call('list', { backups: files })).out.trim().split('\n').slice(1);
+    assert.equal(rows.length, 3);
+    assert.match(rows.join('\n'), /2026-11-20.*\n.*2020-01-01.*\n.*not known/);
+  });
+
+  it('includes the backups of a cluster that is no longer configured', async () => {
+    assert.equal((await call('list staging -q')).out, `${STAGING}\n`);
   });
 });

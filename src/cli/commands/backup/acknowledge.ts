@@ -1,0 +1,80 @@
+import type { Command } from 'commander';
+import { filesInFolder } from '../../../core/backups/backup';
+import { locationText } from '../../../core/copies/copyAddress';
+import { fromErrorInfo } from '../../../core/errors';
+import type { Table } from '../../../core/sheet';
+import { counted } from '../../../text/figures';
+import { utcTimeText } from '../../../text/terminal';
+import type { WithCli } from '../../cli';
+import { requireCluster } from '../../configuration';
+import { folderErrorOf, listStoredBackups, unknownTexts } from '../../lookup/allBackups';
+import type { ClusterBackups } from '../../lookup/allBackups';
+import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
+
+/** A backup whose file is gone, in the `--json` output. Fields may be added, never changed. */
+interface LostBackup {
+  id: string;
+  created: string;
+  /** The locations that have a copy. */
+  copies: string[];
+}
+
+export function acknowledgeCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('acknowledge')
+    .description(
+      'accept that backups have vanished from the backup folder, and stop reporting them',
+    )
+    .argument('<cluster>', 'name of a cluster of the configuration')
+    .option('--yes', 'do not ask for confirmation')
+    .action(
+      withCli<{ yes?: boolean }>(async (cli, [name = ''], { yes }) => {
+        const { out } = cli;
+        const config = requireCluster(await cli.configuration(), name);
+        const list = await listStoredBackups(cli, config, { locations: 'ifNeeded' });
+        const failure = folderErrorOf(list);
+        if (failure !== undefined) throw fromErrorInfo(failure);
+        for (const text of unknownTexts(list.unknown)) out.warn(text);
+        const lost = lostBackupsOf(list);
+        if (lost.length === 0) out.text(`No backup of "${name}" has vanished.\n`);
+        else {
+          const count = counted(lost.length, 'vanished backup');
+          out.sheet({ tables: [lostTable(lost)] });
+          assertCanConfirm(cli, yes, 'Accepting the loss');
+          const question = `${count} will no longer be reported. Copies are kept. Type the cluster's name to confirm: `;
+          await confirmByTyping(cli, yes, question, name);
+          const ids = lost.map(({ id }) => id);
+          const params = { backupFolder: config.backupFolder, cluster: name, ids };
+          await (await cli.operations()).acknowledgeVanished(params, cli.context);
+          out.text(`\nAcknowledged ${count} of "${name}".\n`);
+        }
+        out.document({ cluster: name, acknowledged: lost });
+      }),
+    );
+}
+
+/** Returns the vanished backups, and those of which only the manifest is left. */
+function lostBackupsOf({ backups, vanished }: ClusterBackups): LostBackup[] {
+  const withoutFile = backups.flatMap((backup) =>
+    filesInFolder(backup)
+      .filter(({ state }) => state === 'missing')
+      .map(({ manifest: { id } }) => ({ id, created: backup.created })),
+  );
+  const byId = new Map(backups.flatMap((backup) => backup.ids.map((id) => [id, backup] as const)));
+  return [...vanished, ...withoutFile].map(({ id, created }) => {
+    const backup = byId.get(id);
+    return {
+      id,
+      created: new Date(backup?.created ?? created).toISOString(),
+      copies: [...new Set(backup?.files.flatMap(({ location }) => location ?? []))],
+    };
+  });
+}
+
+function lostTable(lost: readonly LostBackup[]): Table {
+  const rows = lost.map(({ id, created, copies }) => ({
+    cells: [id, utcTimeText(created), copies.map(locationText).join(', ') || 'none found'],
+  }));
+  const columns = ['ID', 'Created', 'Copies'].map((title) => ({ title }));
+  return { id: 'vanished', title: '', noun: ['backup', 'backups'], columns, rows };
+}

@@ -1,0 +1,205 @@
+import type { Command } from 'commander';
+import { judgedCluster } from '../../app/verdictSources';
+import { isStored, newerFirst } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
+import type { BackupList } from '../../core/backups/backupList';
+import { isProtection } from '../../core/backups/restorable';
+import { verdictOf } from '../../core/backups/verdict';
+import type { ClusterConfig } from '../../core/config/parse';
+import { coreErrors, fromErrorInfo } from '../../core/errors';
+import {
+  chooseBackupAtTime,
+  secondsBefore,
+  skippedText,
+  skipReasonOf,
+} from '../../core/history/backupAtTime';
+import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
+import { zonedTimeText } from '../../core/history/pastTime';
+import type { TimeProblem } from '../../core/history/pastTime';
+import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
+import type { SystemDefinition } from '../../core/ports';
+import { listText } from '../../text/figures';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+import { requireCluster } from '../configuration';
+import { isHostedCommand } from '../options/atOption';
+import { parseAt } from '../options/listOptions';
+import { failureOf, listStoredBackups, locationsOf, unknownTexts } from './allBackups';
+import type { ClusterBackups } from './allBackups';
+import { listedBackup, warnIfOnlyCopy } from './folderBackups';
+import { resolveHostedCluster } from './hostedBackups';
+
+/** The commands that also take a backup on a platform. The others use the backup folder of such a cluster. */
+const PLATFORM_COMMANDS = ['show', 'restore', 'rehearse', 'delete'];
+
+/** A cluster in the position of a backup. */
+export interface NamedCluster {
+  cluster: string;
+  /** The text of `--at`. */
+  at?: string;
+}
+
+/** An entry of `usedBackups` in the `--json` output. Fields may be added, never changed. */
+export interface UsedBackupDocument {
+  cluster: string;
+  /** The time of `--at`, or else the current time, in ISO 8601. */
+  at: string;
+  timeZone: string;
+  id: string;
+  created: string;
+  olderBySeconds: number;
+  skipped: { id: string; created: string; reason: SkipReason }[];
+}
+
+interface Request {
+  config: ClusterConfig;
+  definition: SystemDefinition | undefined;
+  time: number;
+  zone: string;
+}
+
+type Choice = BackupAtTime | TimeProblem;
+
+/**
+ * Chooses the backup that a cluster's name stands for, and prints which it is.
+ *
+ * @param pathsOf returns the paths that the command reads
+ * @throws `cli.usage`, `core.unknownCluster`, `core.unknownBackup`, or the error of an unreadable backup folder or
+ * platform
+ */
+export async function chooseBackup(
+  cli: Cli,
+  command: Command,
+  { cluster, at }: NamedCluster,
+  pathsOf: (definition: SystemDefinition | undefined) => string[],
+): Promise<UsedBackupDocument> {
+  const config = requireCluster(await cli.configuration(), cluster);
+  const definition = (await cli.services.systems()).find(({ id }) => id === config.system);
+  const { policy } = config;
+  const zone = policy?.timeZone ?? 'UTC';
+  const time = at === undefined ? cli.services.clock.now().getTime() : parseAt(cli, at, zone);
+  const request = { config, definition, time, zone };
+  const wanted = { cluster, time, zone, policy, definition, paths: pathsOf(definition) };
+  const choose = (list: BackupList): Choice =>
+    at !== undefined
+      ? chooseBackupAtTime(list.backups, wanted)
+      : command.name() === 'verify'
+        ? chooseNewest(list, request)
+        : chooseRestorable(list, request);
+  const usesPlatform =
+    isHostedCommand(command) ||
+    (PLATFORM_COMMANDS.includes(command.name()) && isHostedByDefault(definition));
+  const stored = usesPlatform
+    ? undefined
+    : await listStored(cli, request, at === undefined ? undefined : choose);
+  const choice = choose(stored ?? (await listPlatform(cli, command, cluster, at !== undefined)));
+  if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
+  const { used, olderBySeconds, skipped, message, warning } = choice;
+  if (warning !== undefined) cli.out.alert(warning);
+  cli.out.announce(message);
+  if (!isStored(used)) cli.chosenBackups.set(used.id, { cluster, hosted: used.onPlatform });
+  else if (stored !== undefined) {
+    cli.chosenBackups.set(used.id, listedBackup(stored, used));
+    warnIfOnlyCopy(cli, listedBackup(stored, used));
+  }
+  const iso = (value: number) => new Date(value).toISOString();
+  return {
+    cluster,
+    at: iso(time),
+    timeZone: zone,
+    id: used.id,
+    created: iso(used.created),
+    olderBySeconds,
+    skipped: skipped.map((one) => ({ ...one, created: iso(one.created) })),
+  };
+}
+
+/** Chooses the backup that the cluster's verdict rests on. */
+function chooseRestorable(list: BackupList, request: Request): Choice {
+  const { config, time } = request;
+  // An export can't be restored, but it is what the commands that read files can open.
+  const backups = list.backups.map(({ isExport: _, ...backup }): Backup => backup);
+  const verdict = verdictOf({ ...list, backups }, judgedCluster(config), new Date(time));
+  const { backup: used, reasons } = verdict;
+  if (used === undefined) {
+    const texts = reasons.map(({ text }) => text).join(' ');
+    const message = `No backup of "${config.name}" is known to be restorable. ${texts}`;
+    return { problem: { message, next: reasons[0]?.next ?? '' } };
+  }
+  const skipped = backups
+    .filter((one) => isProtection(one) && one.copyOnly !== 'deleted')
+    .filter(({ created }) => created > used.created && created <= time)
+    .map((one) => {
+      const reason = skipReasonOf(one, config) ?? 'unverified';
+      return { id: one.id, created: one.created, reason };
+    });
+  const choice = describeChoice(used, 'newest restorable backup', request);
+  return { ...choice, skipped, warning: skippedText(skipped) };
+}
+
+/** Chooses the newest backup, whatever its state. */
+function chooseNewest({ backups }: BackupList, request: Request): Choice {
+  const used = backups.find(({ copyOnly }) => copyOnly !== 'deleted') ?? backups[0];
+  if (used !== undefined) return describeChoice(used, 'newest backup', request);
+  const { name } = request.config;
+  const next = `Make a backup: run "cluster-backup create ${name}".`;
+  return { problem: { message: `The backup folder has no backup of "${name}".`, next } };
+}
+
+function describeChoice(used: Backup, what: string, { config, time, zone }: Request): BackupAtTime {
+  const when = used.undated ? 'an unknown time' : zonedTimeText(used.created, zone);
+  const message = `Using backup ${used.id} from ${when}, the ${what} of "${config.name}".`;
+  const olderBySeconds = secondsBefore(used, time);
+  return { used, olderBySeconds, skipped: [], message, warning: undefined };
+}
+
+/** @param chooseAtTime set for `--at`, where any copy may be closer to the time than the backup folder's backups */
+async function listStored(
+  cli: Cli,
+  { config, definition }: Request,
+  chooseAtTime: ((list: BackupList) => Choice) | undefined,
+): Promise<ClusterBackups> {
+  let list = await listStoredBackups(cli, config, {
+    locations: chooseAtTime === undefined ? 'ifNeeded' : 'never',
+  });
+  const choice = locationsOf(config).length === 0 ? undefined : chooseAtTime?.(list);
+  if (choice !== undefined && ('problem' in choice || choice.olderBySeconds > 0)) {
+    const isPatient = 'problem' in choice || choice.skipped.length > 0;
+    list = await listStoredBackups(cli, config, { locations: 'always', isPatient });
+  }
+  const failure = failureOf(list);
+  if (failure !== undefined) throw fromErrorInfo(failure);
+  const unknown = list.unknown.filter(({ what }) => what !== 'backupFolder');
+  for (const text of unknownTexts(unknown)) cli.out.alert(text);
+  const isOnPlatform = definition && isHostedMode({ definition }, config.policy?.mode);
+  if (isOnPlatform && definition.capabilities.hosted?.download !== undefined) {
+    cli.out.alert(
+      `Not searched: the backups on the platform. To see them, run "cluster-backup hosted list ${config.name}".`,
+    );
+  }
+  return list;
+}
+
+/** @param needsOneGroup refuses backups of several groups, because the closest of any would be a matter of chance */
+async function listPlatform(
+  cli: Cli,
+  command: Command,
+  name: string,
+  needsOneGroup: boolean,
+): Promise<BackupList> {
+  const options = command.opts<{ group?: string }>();
+  const { cluster } = await resolveHostedCluster(cli, name, options);
+  const listing = await (await cli.operations()).listHosted({ cluster }, cli.context);
+  const backups = listing.backups.filter(({ group }) => (options.group ?? group) === group);
+  const groups = new Set(backups.flatMap(({ group }) => group ?? []));
+  if (needsOneGroup && groups.size > 1) {
+    throw cliErrors.usage({
+      message: `The backups of "${name}" are in several groups: ${listText([...groups])}.`,
+      next: `Name the group: run "cluster-backup hosted show ${name} --group NAME --at TIME". "hosted restore" and "hosted delete" take the same options.`,
+    });
+  }
+  for (const warning of listing.warnings) cli.out.alert(warning);
+  const sorted = platformBackupsOf({ ...listing, backups }).sort(newerFirst);
+  return { backups: sorted, vanished: [], unknown: [] };
+}

@@ -1,0 +1,110 @@
+import assert from 'node:assert/strict';
+import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { delimiter, join } from 'node:path';
+import { z } from 'zod';
+import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import { temporaryFolder } from '../../../programs/folders';
+import { requireUnixFeature } from '../../../support/platform';
+import { CliWorkspace } from '../support/cliWorkspace';
+import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
+
+const backupList = z.array(
+  z.object({ ids: z.array(z.string()), files: z.array(z.object({ state: z.string() })) }),
+);
+const listed = z.object({
+  backups: backupList,
+  onlyCopies: backupList,
+  vanished: z.array(z.object({ id: z.string() })),
+  unknown: z.array(z.object({ what: z.string(), where: z.string() })),
+});
+
+describe('The backups of a cluster with copies', function () {
+  this.timeout(180_000);
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  before(async () => (folder = await temporaryFolder('one-list')));
+  after(() => folder.remove());
+
+  /** Makes two backups, and copies them. */
+  async function place(name: string) {
+    const at = new CliWorkspace(join(folder.path, name));
+    const there = join(at.folder, 'there');
+    // Nothing listens at this address. The test does not need the cluster.
+    await at.configure({ prod: { system: 'consul', address: '127.0.0.1:1', copies: [there] } });
+    const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
+    const verification = { at: clock.now().toISOString(), by: 'test', result: 'ok' } as const;
+    const make = async (created: string) => {
+      const { manifest } = await writeBackup(backupFolder, Buffer.from(created));
+      return backupFolder.update(manifest.id, (one) => ({ ...one, created, verification }));
+    };
+    const [older, newer] = [
+      await make('2026-01-01T12:00:00.000Z'),
+      await make('2026-01-03T12:00:00.000Z'),
+    ];
+    await at.json(['copy']);
+    const list = async (env = {}) =>
+      listed.parse(JSON.parse((await at.run(['list', '--json'], env)).out));
+    return { at, there, older, newer, list };
+  }
+
+  it('include a vanished backup, which is found at its location until the loss is acknowledged and after it', async () => {
+    const { at, older, newer, list } = await place('vanished');
+    const { id } = older.manifest;
+    await Promise.all([rm(older.path), rm(`${older.path}.manifest.json`), rm(newer.path)]);
+    const before = await list();
+    assert.deepEqual(
+      before.backups.map(({ files }) => files),
+      [[{ state: 'missing' }, { state: 'intact' }]],
+    );
+    assert.deepEqual(
+      [before.onlyCopies.map(({ ids }) => ids), before.vanished],
+      [[[id]], [{ id }]],
+    );
+    const exported = await at.run(['export', 'prod', '-', '--at', '2026-01-02']);
+    assert.equal(exported.out, '2026-01-01T12:00:00.000Z', exported.err);
+
+    const unasked = await at.run(['acknowledge', 'prod']);
+    assert.equal(unasked.code, 2);
+    assert.match(unasked.out, new RegExp(`${id} .*there`));
+    await at.json(['acknowledge', 'prod', '--yes']);
+    const after = await list();
+    assert.deepEqual([after.vanished, after.onlyCopies.length], [[], 2]);
+    assert.deepEqual(
+      (await readdir(join(at.backupFolder, 'prod'))).filter((name) =>
+        name.endsWith('.manifest.json'),
+      ),
+      [],
+    );
+  });
+
+  it('are pinned and deleted with all files in the backup folder, and keep their copies', async () => {
+    const { at, there, older, list } = await place('twins');
+    const twin = {
+      id: '01M7ZEBK9SYYYYYYYYYYYYYYYY',
+      file: 'twin.snap',
+      previousIds: [older.manifest.id],
+    };
+    const path = join(at.backupFolder, 'prod', twin.file);
+    await copyFile(older.path, path);
+    await writeFile(`${path}.manifest.json`, JSON.stringify({ ...older.manifest, ...twin }));
+    await at.json(['pin', older.manifest.id.slice(-6)]);
+    for (const file of [path, older.path])
+      assert.match(await readFile(`${file}.manifest.json`, 'utf8'), /"pin": true/);
+    const deleted = await at.run(['delete', older.manifest.id, '--yes']);
+    assert.ok(deleted.out.includes(`Its copies are kept at ${there}.`), deleted.out + deleted.err);
+    const { backups, onlyCopies, vanished } = await list();
+    assert.deepEqual([backups.length, onlyCopies.length, vanished], [1, 1, []]);
+    assert.match((await at.run(['delete', older.manifest.id, '--yes'])).err, /only as a copy/);
+  });
+
+  it('are listed while a mounted location hangs, which is named as not known', async () => {
+    requireUnixFeature('shell scripts');
+    const { at, there, list } = await place('hanging');
+    // The program that reads the location first hangs, as it does on a disconnected share.
+    const programs = join(at.folder, 'programs');
+    await mkdir(programs);
+    await writeFile(join(programs, 'ls'), '#!/bin/sh\nexec sleep 600\n');
+    await chmod(join(programs, 'ls'), 0o755);
+    const { backups, unknown } = await list({ PATH: `${programs}${delimiter}${process.env.PATH}` });
+    assert.deepEqual([backups.length, unknown], [2, [{ what: 'location', where: there }]]);
+  });
+});
