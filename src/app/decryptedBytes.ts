@@ -1,6 +1,6 @@
 import { setImmediate as turn } from 'node:timers/promises';
 import { isRemote } from '../core/copies/copyAddress';
-import { throwIfCancelled } from '../core/errors';
+import { hasCode, throwIfCancelled } from '../core/errors';
 import { openPlain } from '../core/operations/storedSource';
 import type { StoredSource } from '../core/operations/storedSource';
 import type {
@@ -13,12 +13,13 @@ import { snapshotErrors } from '../systems/shared/snapshotErrors';
 import { open } from '../backupFolder/fs/retryingFs';
 import { loadEncryptor } from './createClusterDependencies';
 import type { SourceRef } from './createClusterDependencies';
+import { MAX_FILE_BYTES } from './state/encryptedTempFile';
 import { STDIN } from './stdinSource';
 
 /**
  * Reads byte ranges of a backup that was read before. An unencrypted file is read only at those ranges. An encrypted
  * one is streamed up to them the first time; the second time it is copied to a temporary file, because more requests
- * are likely. A pass through the whole backup makes no copy.
+ * are likely. If it does not fit there, it is streamed each time. A pass through the whole backup makes no copy.
  *
  * @param createTempFile its files are closed with the contents
  */
@@ -37,12 +38,27 @@ export function createPlainBytesReader(
       : path !== STDIN;
   const quiet = { ...context, progress: () => undefined };
   let requestCount = 0;
-  let copy: Promise<EncryptedTempFile> | undefined;
+  let copy: Promise<EncryptedTempFile | undefined> | undefined;
   const open = async () => openPlain(stored, await loadEncryptor(), decryption, quiet, 'Reading');
+  const makeCopy = async () => {
+    const { stream, encryption } = await open();
+    try {
+      if (encryption.kind === 'none' && isFile) return undefined;
+      return await copyToTempFile(stream as AsyncIterable<Buffer>, createTempFile);
+    } finally {
+      stream.destroy();
+    }
+  };
   return async (ranges, fullPass) => {
     const reportProgress = createProgressReporter(fullPass, stored.size);
-    if (copy !== undefined) {
-      await readRangesFromTempFile(await copy, ranges, reportProgress);
+    const wantsCopy = fullPass === undefined && requestCount++ > 0 && stored.size <= MAX_FILE_BYTES;
+    if (wantsCopy && copy === undefined) {
+      copy = makeCopy();
+      copy.catch(() => (copy = undefined));
+    }
+    const tempFile = await copy;
+    if (tempFile !== undefined) {
+      await readRangesFromTempFile(tempFile, ranges, reportProgress);
       return;
     }
     const plain = await open();
@@ -50,13 +66,7 @@ export function createPlainBytesReader(
     try {
       if (plain.encryption.kind === 'none' && isFile)
         await readRangesFromFile(path, ranges, reportProgress);
-      else if (fullPass !== undefined || requestCount++ === 0) {
-        await fillRanges(ranges, streamWindows(bytes, reportProgress));
-      } else {
-        copy = copyToTempFile(bytes, createTempFile());
-        copy.catch(() => (copy = undefined));
-        await readRangesFromTempFile(await copy, ranges, reportProgress);
-      }
+      else await fillRanges(ranges, streamWindows(bytes, reportProgress));
     } finally {
       plain.stream.destroy();
     }
@@ -96,12 +106,21 @@ interface Window {
   bytes: Buffer;
 }
 
+/** Returns undefined if the bytes exceed the limit of a temporary file, or the free space. */
 async function copyToTempFile(
   bytes: AsyncIterable<Buffer>,
-  tempFile: EncryptedTempFile,
-): Promise<EncryptedTempFile> {
-  for await (const chunk of bytes) tempFile.write(chunk);
-  return tempFile;
+  createTempFile: () => EncryptedTempFile,
+): Promise<EncryptedTempFile | undefined> {
+  let tempFile: EncryptedTempFile | undefined;
+  try {
+    tempFile = createTempFile();
+    for await (const chunk of bytes) tempFile.write(chunk);
+    return tempFile;
+  } catch (error) {
+    tempFile?.close();
+    if (hasCode(error, 'contents.noScratch')) return undefined;
+    throw error;
+  }
 }
 
 async function readRangesFromTempFile(

@@ -20,7 +20,7 @@ const PAGE_BYTES = 64 * 1024;
 /** Pages kept in memory: 8 MB. */
 const MAX_CACHED_PAGES = 128;
 /** A larger snapshot could not be restored either. */
-const MAX_FILE_BYTES = 32 * 1024 ** 3;
+export const MAX_FILE_BYTES = 32 * 1024 ** 3;
 
 /** The limit for encrypted bytes that are queued for the disk. */
 const MAX_QUEUED_BYTES = 4 << 20;
@@ -56,6 +56,7 @@ class EncryptedFile implements EncryptedTempFile {
   /** The write in progress. */
   #batch: Promise<unknown> | undefined;
   #failure: Error | undefined;
+  #isClosed = false;
 
   constructor(private readonly folder: string) {
     this.#file = withTempFileError(folder, () => openUnlinkedFile(folder));
@@ -93,6 +94,8 @@ class EncryptedFile implements EncryptedTempFile {
   }
 
   close(): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
     this.#pages.clear();
     const close = () => closeSync(this.#file);
     if (this.#writing === undefined) close();
