@@ -21,7 +21,7 @@ export const openpgpErrors = errorTable('openpgp', {
   wrongPassphrase: { category: 'refused', next: 'Try again with the right passphrase.' },
   /** The encrypted file was truncated or changed. */
   damaged: {
-    category: 'failed',
+    category: 'refused',
     next: 'Do not restore it. Use another backup, or another copy of this file.',
   },
   /**
