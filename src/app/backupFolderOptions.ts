@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { systems } from '../systems/registry';
 import type { Log, SystemDefinition } from '../core/ports';
-import { detectFile, formatOfFile } from '../systems/formats';
+import { detectFile, detectOtherFile, formatOfFile } from '../systems/formats';
 import { openKnownBackupFolders } from './state/knownBackupFolders';
 import type { BackupFolderOptions } from '../backupFolder/backupFolder';
 import { userFolders } from './environment/userFolders';
@@ -35,7 +35,7 @@ export async function isBackupWithGenericEnding(
 }
 
 async function isBackup(path: string): Promise<boolean> {
-  if (formatOfFile(path) !== undefined) return true;
+  if (formatOfFile(path) !== undefined) return (await detectOtherFile(path)) === undefined;
   for (const system of systems) if (await isBackupWithGenericEnding(path, system)) return true;
   return false;
 }

@@ -132,7 +132,7 @@ export async function openFileSource(path: string): Promise<StoredSource> {
   return {
     name: basename(path),
     size,
-    manifest: manifest?.bytes === size ? manifest : undefined,
+    ...(manifest?.bytes === size ? { manifest } : { outdatedManifest: manifest }),
     open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),
   };
 }

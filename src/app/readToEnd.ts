@@ -1,8 +1,13 @@
-import { isClusterBackupError, throwIfCancelled, toErrorInfo } from '../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { ErrorInfo } from '../core/errors';
 import type { Verification } from '../core/model';
 import type { PlainSource, StoredSource } from '../core/operations/storedSource';
-import { assertMatchesManifest, openPlainOrDamaged } from '../core/operations/verify/verifySource';
+import {
+  assertMatchesManifest,
+  damageBehind,
+  openPlainOrDamaged,
+} from '../core/operations/verify/verifySource';
+import { isUnsupportedFileCode } from '../core/operations/verify/otherFiles';
 import type { DecryptionSecrets, RunContext, SnapshotChecker } from '../core/ports';
 import { VERSION } from '../core/version';
 import { loadEncryptor } from './createClusterDependencies';
@@ -10,8 +15,9 @@ import { loadEncryptor } from './createClusterDependencies';
 /** The result of reading a backup to its end. */
 export interface ReadToEndResult {
   encryption: PlainSource['encryption'];
-  verification: Verification;
-  /** The damage, if the backup is damaged. */
+  /** Absent for a file that is no backup, or has a newer format. */
+  verification?: Verification;
+  /** The damage, or why the file can't be verified. */
   error?: ErrorInfo;
 }
 
@@ -45,10 +51,12 @@ export async function readToEnd(
     assertMatchesManifest(stored, plain.storedSha256(), plain.storedBytes());
   } catch (problem) {
     throwIfCancelled(context.signal);
-    const isDamage =
-      isClusterBackupError(problem) && /^(snapshot|verify)\.|^openpgp\.damaged$/.test(problem.code);
-    if (!isDamage) throw problem;
-    error = toErrorInfo(problem);
+    error = await damageBehind(problem, stored, context);
+    if (error === undefined) {
+      const unsupported = toErrorInfo(problem);
+      if (!isUnsupportedFileCode(unsupported.code)) throw problem;
+      return { encryption: plain.encryption, error: unsupported };
+    }
   } finally {
     plain.stream.destroy();
     checker.destroy();

@@ -1,3 +1,4 @@
+import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import type { StoredBackup } from '../core/backups/backup';
 import { locationText } from '../core/copies/copyAddress';
@@ -51,6 +52,17 @@ export function backupState({ state, manifest }: BackupFile): keyof typeof STATE
   return verification === undefined ? 'unverified' : (verification.of ?? 'verified');
 }
 
+/** An import that is no backup counts as little as a damaged one, but is not called so. */
+function stateTexts(backup: BackupFile) {
+  const state = backupState(backup);
+  const { origin, verification } = backup.manifest;
+  const isOther =
+    state === 'damaged' && origin.kind === 'adopted' && isOtherFileCode(verification?.code);
+  return isOther
+    ? { ...STATES.damaged, title: 'Not a backup', cell: 'NOT A BACKUP' }
+    : STATES[state];
+}
+
 /** Returns the label, else the origin, else the time, because scheduled backups differ only in their time. */
 export function backupDisplayName(
   { label, origin, file, created }: Manifest,
@@ -67,7 +79,7 @@ export function backupSheet(
   context: BackupContext = {},
 ): Sheet & { verdict: Notice & { icon: string } } {
   const { verification, incomplete, readLive, notes = [], counts = {} } = backup.manifest;
-  const { tone, icon, title } = STATES[backupState(backup)];
+  const { tone, icon, title } = stateTexts(backup);
   const text = applicableEntries([
     verification?.message,
     incomplete && missingObjectsText(incomplete),
@@ -103,7 +115,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     adopted: 'import of a file',
   };
   const successText = verification?.of === 'stored' ? 'checksum ok (contents not read)' : 'ok';
-  const result = verification?.result === 'damaged' ? 'DAMAGED' : successText;
+  const result = verification?.result === 'damaged' ? stateTexts(backup).cell : successText;
   return [
     ['ID', manifest.id, { as: 'code' }],
     ['Cluster', manifest.cluster],
@@ -154,12 +166,12 @@ function storageSection({ manifest }: BackupFile, { backupFolder }: BackupContex
 /** Builds the sheet of a file that was just read. Its contents take precedence over its manifest. */
 export function fileSheet(file: InspectedFile, context: BackupContext = {}): Sheet {
   const { sheet, backup, verification, error } = file;
-  const versionText = `by version ${verification.by}`;
+  const versionText = `by version ${verification?.by ?? ''}`;
   const facts: Fact[] = [
     ...factsWithValues(sheet.facts),
     ['Size', file.size, { as: 'bytes' }],
     encryptionFact(file.encryption, file.exposes),
-    ['Verified', !error && verification.at, { as: 'time', detail: versionText }],
+    ['Verified', !error && verification?.at, { as: 'time', detail: versionText }],
     ['File', file.path, { as: 'code' }],
   ];
   const names = new Set(facts.map(([name]) => name));
@@ -188,7 +200,7 @@ export function backupsTable(
     const state = backupState(backup);
     const verified = applicableEntries([
       state === 'incomplete' && !manifest.verification && STATES.unverified.cell,
-      STATES[state].cell,
+      stateTexts(backup).cell,
       policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
     ]);
     const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');

@@ -1,4 +1,5 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
+import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { BackupFile, HostedBackup, Verification } from '../core/model';
@@ -108,10 +109,13 @@ export function verificationSheet(
   { result, of, message, code }: Verification,
 ): Sheet & { verdict: Notice } {
   const badge = of === 'stored' ? 'OK (checksum only)' : 'OK';
+  const [badBadge, badTitle] = isOtherFileCode(code)
+    ? ['NOT A BACKUP', `${name}:`]
+    : ['DAMAGED', `${name} is damaged:`];
   const verdict: Notice =
     result === 'ok'
       ? { tone: 'good', badge, title: `${name} is intact` }
-      : { tone: 'bad', badge: 'DAMAGED', title: `${name} is damaged:`, text: message, code };
+      : { tone: 'bad', badge: badBadge, title: badTitle, text: message, code };
   return { title: name, verdict };
 }
 

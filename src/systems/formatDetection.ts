@@ -1,4 +1,6 @@
 import { openWalker } from '../core/contents/checkedWalk';
+import { hasCode, rewordError, toErrorInfo } from '../core/errors';
+import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import type {
   FileKind,
   ObjectWalker,
@@ -11,6 +13,7 @@ import {
   detectFileKind,
   DETECT_HEAD_BYTES,
   formatById,
+  otherFileError,
   recognizingFormatId,
   detectFormatId,
 } from './formats';
@@ -38,6 +41,8 @@ class DetectingReader<Reader extends SnapshotChecker | ObjectWalker> {
   private headBytes = 0;
   /** The reader of the detected format, once enough bytes have arrived. */
   chosen: Reader | undefined;
+  /** The first bytes, once the reader is chosen. */
+  protected start: Buffer = Buffer.alloc(0);
   private isDestroyed = false;
 
   /** @param format the assumed one, until another is detected */
@@ -68,6 +73,7 @@ class DetectingReader<Reader extends SnapshotChecker | ObjectWalker> {
 
   protected async choose(): Promise<Reader> {
     const head = Buffer.concat(this.head);
+    this.start = Buffer.from(head.subarray(0, DETECT_HEAD_BYTES));
     const known = this.formatOf(head);
     if (known !== undefined) this.format = await formatById(known);
     const reader = (this.chosen = this.open(this.format));
@@ -79,8 +85,31 @@ class DetectingReader<Reader extends SnapshotChecker | ObjectWalker> {
 }
 
 class DetectingChecker extends DetectingReader<SnapshotChecker> implements SnapshotChecker {
+  /** The file name, if it is known. */
+  protected name = '';
+
+  override push(chunk: Uint8Array): Promise<void> {
+    return super.push(chunk).catch((error: unknown) => this.rethrow(error));
+  }
+
   async finish(): Promise<SnapshotReport> {
-    return (this.chosen ?? (await this.choose())).finish();
+    try {
+      return await (this.chosen ?? (await this.choose())).finish();
+    } catch (error) {
+      return this.rethrow(error);
+    }
+  }
+
+  /** A checker takes whatever it can't read for damage. If the file is something else, this says what it is. */
+  private rethrow(error: unknown): never {
+    const other = hasCode(error, /^snapshot\./) ? otherFileError(this.start, this.name) : undefined;
+    if (other === undefined) throw error;
+    if (!isOtherFileCode(toErrorInfo(error).code)) throw other;
+    // The checker keeps its code, and knows more about a gzip file: that it is a snapshot that was compressed again.
+    const { message, next } = other;
+    throw detectFileKind(this.start).id === 'gzip'
+      ? error
+      : rewordError(error, () => ({ message, next }));
   }
 
   partial(): SnapshotReport | Promise<SnapshotReport> {
@@ -109,14 +138,15 @@ export class FileKindChecker extends DetectingChecker {
   /** @param name the file name */
   constructor(
     assumed: SnapshotFormat,
-    private readonly name: string,
+    name: string,
     open: (format: SnapshotFormat, kind: FileKind) => SnapshotChecker,
   ) {
     super(assumed, (format) => open(format, this.kind));
+    this.name = name;
   }
 
   protected override formatOf(head: Buffer): string | undefined {
-    const start = head.subarray(0, DETECT_HEAD_BYTES);
+    const { start } = this;
     this.kind = detectFileKind(start, this.name);
     if (GENERIC_KINDS.includes(this.kind.id)) return undefined;
     return super.formatOf(head) ?? recognizingFormatId(start, this.name);

@@ -1,6 +1,10 @@
+import { isUtf8 } from 'node:buffer';
+import { basename } from 'node:path';
+import type { ClusterBackupError } from '../core/errors';
 import type { FileKind, FormatInfo, Packing, SnapshotFormat } from '../core/ports';
 import { open } from '../backupFolder/fs/retryingFs';
 import { systems } from './registry';
+import { identifyOtherProduct, otherProductError } from './shared/otherProducts';
 import { snapshotErrors } from './shared/snapshotErrors';
 import { isTar } from './shared/tar/tarHeaders';
 
@@ -35,12 +39,36 @@ export const DETECT_HEAD_BYTES = 64 * 1024;
 export function detectFileKind(head: Uint8Array, name = ''): FileKind {
   const bytes = Buffer.from(head.buffer, head.byteOffset, head.byteLength);
   if (isOpenPgp(bytes)) return { id: 'openpgp', title: 'OpenPGP message' };
-  const kind = identifyFormat(bytes, name.toLowerCase())?.kind;
-  if (kind !== undefined) return kind;
+  const lowerName = name.toLowerCase();
+  const kind = identifyFormat(bytes, lowerName)?.kind ?? identifyOtherProduct(bytes, lowerName);
+  if (kind !== undefined) return { id: kind.id, title: kind.title };
   const packing = packingOf(bytes);
   if (packing === 'gzip') return { id: 'gzip', title: 'gzip file' };
   if (packing === 'tar') return { id: 'tar', title: 'tar archive' };
   return { id: 'unknown', title: 'file of an unknown kind' };
+}
+
+/**
+ * Returns the error that says what a file is, if its first bytes show that it is no backup, and no damaged one either.
+ * The parameters are those of `detectFileKind`.
+ */
+export function otherFileError(head: Buffer, name = ''): ClusterBackupError | undefined {
+  const lowerName = name.toLowerCase();
+  if (identifyFormat(head, lowerName) !== undefined) return undefined;
+  const product = identifyOtherProduct(head, lowerName);
+  if (product !== undefined) return otherProductError(product);
+  if (formats.some((format) => format.mayBeDamaged?.(head))) return undefined;
+  const next = 'Use the program that wrote it. If it should be a backup, get the original file.';
+  return otherProductError({ title: genericTitle(head), next });
+}
+
+function genericTitle(head: Buffer): string {
+  if (isOpenPgp(head)) return 'second OpenPGP message inside the first';
+  if (head.toString('latin1', 0, 4) === 'PK\x03\x04') return 'zip archive';
+  // The last character may be cut.
+  const isText =
+    !head.includes(0) && isUtf8(head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1));
+  return isText && head.some((byte) => byte < 0x80) ? 'text file' : detectFileKind(head).title;
 }
 
 function identifyFormat(
@@ -56,11 +84,21 @@ function identifyFormat(
 
 /** Detects the kind of a file on disk. Rejects with the error of the file system. */
 export async function detectFile(path: string): Promise<FileKind> {
+  return detectFileKind(await readHead(path), basename(path));
+}
+
+/** As `otherFileError`, for a file on disk. An encrypted file may be a backup. */
+export async function detectOtherFile(path: string): Promise<ClusterBackupError | undefined> {
+  const head = await readHead(path);
+  return isOpenPgp(head) ? undefined : otherFileError(head, basename(path));
+}
+
+async function readHead(path: string): Promise<Buffer> {
   const file = await open(path);
   try {
     const head = Buffer.alloc(DETECT_HEAD_BYTES);
     const { bytesRead } = await file.read(head, 0, head.length, 0);
-    return detectFileKind(head.subarray(0, bytesRead), path.split(/[/\\]/).at(-1));
+    return head.subarray(0, bytesRead);
   } finally {
     await file.close();
   }

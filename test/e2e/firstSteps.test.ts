@@ -112,7 +112,7 @@ describe('A new user with a Consul cluster', function () {
     assert.ok(!(await workbench.hasRow(VIEW, time)));
   });
 
-  it('drags a file onto the cluster to import it into the backup folder', async () => {
+  it('drags a file onto the cluster to import it, and is told that it is no backup', async () => {
     const name = 'from a friend.snap';
     await writeFile(join(workbench.workspace, name), 'a file of somebody');
     await workbench.openFile(name);
@@ -125,7 +125,7 @@ describe('A new user with a Consul cluster', function () {
     });
     await tab.dragTo(await workbench.row(VIEW, /^prod/));
     await workbench.pick('Import into Backup Folder');
-    await workbench.notification('in the backup folder of prod');
+    await workbench.notification('it is a text file');
     await workbench.hideNotifications();
   });
 

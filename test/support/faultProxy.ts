@@ -5,7 +5,7 @@ import type { AddressInfo } from 'node:net';
 /** A fault to inject. `after` counts bytes of the response body. */
 export type Fault =
   /** Sends this response without contacting the server. */
-  | { kind: 'answer'; status: number; body?: string; headers?: Record<string, string> }
+  | { kind: 'answer'; status: number; body?: string | Buffer; headers?: Record<string, string> }
   /** Breaks the connection in the middle of the answer. */
   | { kind: 'cut'; after: number }
   /** Ends the response early, as if it were complete. */

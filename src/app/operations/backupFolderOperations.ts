@@ -6,7 +6,7 @@ import type { StoredSource } from '../../core/operations/storedSource';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import { clusterOfFolder } from '../../core/util/paths';
 import type { RunContext } from '../../core/ports';
-import { formatOfFile } from '../../systems/formats';
+import { detectOtherFile, formatOfFile } from '../../systems/formats';
 import { systemById } from '../../systems/registry';
 import { backupFolderError, backupFolderErrors } from '../../backupFolder/errors';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
@@ -19,8 +19,9 @@ import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import type { Runtime, ActivityParams } from './runtime';
 import { isBackupWithGenericEnding, backupFolderOptions } from '../backupFolderOptions';
-import { throwIfCancelled } from '../../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
+import { isUnsupportedFileCode } from '../../core/operations/verify/otherFiles';
 import { verifyErrors } from '../../core/operations/verify/verifySource';
 
 type BackupFolderParams = ActivityParams & { backupFolder: string };
@@ -55,19 +56,33 @@ export function createBackupFolderOperations({ record }: Runtime) {
         const hasKnownEnding = formatOfFile(unmanaged.path) !== undefined;
         if (!hasKnownEnding && !(await isBackupWithGenericEnding(unmanaged.path, definition)))
           continue;
+        const skip = (error: unknown) => {
+          const { code, message } = toErrorInfo(error);
+          if (!isUnsupportedFileCode(code)) throw error;
+          context.log.warn(
+            `${unmanaged.path} was not imported. ${message} To stop this warning, move the file out of the backup folder.`,
+          );
+        };
+        // Such a file stays in the folder, and must not be read and logged as an activity each time.
+        const other = unmanaged.previous ? undefined : await detectOtherFile(unmanaged.path);
+        if (other !== undefined) {
+          skip(other);
+          continue;
+        }
         const source = await openFileSource(unmanaged.path);
         const importOptions = {
           ...(await importOptionsOf(source, owner)),
           previous: unmanaged.previous,
         };
-        const { manifest } = await record(
+        const imported = await record(
           { kind: 'adopt', cluster: owner.name, subject: source.name },
           context,
           (c) => importFile(source, unmanaged.path, backupFolder, importOptions, c),
           (backup) => backup.manifest.id,
-        );
+        ).catch(skip);
         // A file that was only touched keeps its ID, and is not reported as imported.
-        if (manifest.id !== unmanaged.previous?.id) adopted.push(unmanaged.path);
+        if (imported && imported.manifest.id !== unmanaged.previous?.id)
+          adopted.push(unmanaged.path);
       }
       return { adopted, removed };
     },
@@ -75,7 +90,7 @@ export function createBackupFolderOperations({ record }: Runtime) {
     /**
      * Copies a file into the backup folder and reads it. It becomes a backup of the cluster, even if it is damaged.
      *
-     * @throws `vault.exists`, `vault.locked`
+     * @throws `vault.exists`, `vault.locked`, and `snapshot.*` if it is no backup
      */
     async importFile(
       params: BackupFolderParams & { cluster: OwningCluster; path: string },

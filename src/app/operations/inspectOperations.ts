@@ -2,6 +2,8 @@ import { basename } from 'node:path';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { defined } from '../../core/util/defined';
 import { coreErrors, isClusterBackupError, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import { isOtherFileCode, isUnsupportedFileCode } from '../../core/operations/verify/otherFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import {
   assertMatchesManifest,
@@ -11,6 +13,7 @@ import {
 import type {
   DecryptionSecrets,
   Description,
+  FileKind,
   InspectedFile,
   KeysQuery,
   ReadBackup,
@@ -96,13 +99,34 @@ async function inspect(
   const report = await checker.partial();
   const now = context.clock.now();
   const read = { ...options, kind, report, manifest: backup?.manifest, error, now };
-  const description = format.describe?.(checker, read) ?? describeCounts(format, read);
+  const description =
+    error !== undefined && isUnsupportedFileCode(error.code)
+      ? describeUnsupported(kind, error)
+      : (format.describe?.(checker, read) ?? describeCounts(format, read));
   description.notRestorable ??= error && 'Only an intact backup can be restored.';
   // The size of standard input is known only now.
   const { size } = stored;
   const common = { product: kind, encryption, storedBytes: size, verification, report };
   const document = forPage ? {} : { ...common, ...description.document };
   return { ...description, ...result, path, size, backup, document };
+}
+
+/** Says what a file is that no format here can read. That is no damage. */
+function describeUnsupported(
+  kind: FileKind,
+  { code, message: text, next }: ErrorInfo,
+): Description {
+  const title = isOtherFileCode(code) ? 'Not a supported backup' : 'Made by a newer version';
+  return {
+    sheet: {
+      title: kind.title.replace(/^./, (first) => first.toUpperCase()),
+      verdict: { tone: 'warning', title, text, next, code },
+    },
+    browsable: false,
+    notRestorable: text,
+    exposes: 'what is not encrypted in it.',
+    vendor: {},
+  };
 }
 
 function describeCounts(format: SnapshotFormat, { report, error }: ReadBackup): Description {

@@ -17,6 +17,8 @@ export interface StoredSource {
   inFolder?: BackupFile | undefined;
   /** The manifest next to a file that is named by its path, e.g. a copy in a folder. */
   manifest?: Manifest | undefined;
+  /** The same, if it states another size: the file was overwritten or damaged. */
+  outdatedManifest?: Manifest | undefined;
   /** The address of the location, if a copy is read. */
   copy?: string;
   open(): Promise<Readable>;

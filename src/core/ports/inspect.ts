@@ -55,7 +55,8 @@ export interface InspectedFile extends Description {
   size: number;
   backup?: BackupFile | undefined;
   encryption: Manifest['encryption'];
-  verification: Verification;
+  /** Absent for a file that is no backup, or has a newer format. */
+  verification?: Verification | undefined;
   error?: ErrorInfo | undefined;
 }
 

@@ -26,12 +26,13 @@ export interface FormatInfo {
   /** The view types of the editors for such files (`customEditors` in package.json). The first opens backups. */
   editors?: readonly string[];
   /**
-   * Recognizes such a file by its first bytes. It also recognizes files of related products, which the reader refuses
-   * by name.
+   * Recognizes such a file by its first bytes.
    *
    * @param name in lower case; used only if the bytes are ambiguous
    */
   identify(head: Buffer, name: string): FileKind | undefined;
+  /** Whether bytes that `identify` does not recognize may be such a file, cut off or changed near its start. */
+  mayBeDamaged?(head: Buffer): boolean;
   load(): Promise<SnapshotFormat>;
 }
 

@@ -1,3 +1,4 @@
+import * as z from 'zod';
 import { errorTable } from '../../core/errors';
 
 const DAMAGED_ADVICE =
@@ -58,7 +59,7 @@ export const snapshotErrors = errorTable('snapshot', {
     category: 'refused',
     next: 'Use the original file from the cluster: the cluster refuses files with extra data.',
   },
-  /** It is a Vault, OpenBao or Nomad snapshot. */
+  /** The file is not a backup of a supported cluster type, e.g. a Vault or Nomad snapshot. The message says what it is. */
   otherProduct: {
     category: 'refused',
     next: 'Use the tool of the product that wrote it.',
@@ -113,7 +114,7 @@ export const snapshotErrors = errorTable('snapshot', {
     category: 'refused',
     next: 'Do not rely on it. Make a new export, or use an older one that passes verification.',
   },
-  /** The manifest names a format that this version does not know. */
+  /** The backup has a format, or a version of a format, that this version does not know. That is no damage. */
   unknownFormat: {
     category: 'usage',
     next: 'Use a newer version of Cluster Backup for this backup.',
@@ -124,3 +125,19 @@ export const snapshotErrors = errorTable('snapshot', {
     next: 'Choose a folder in raft/snapshots that contains meta.json and state.bin.',
   },
 });
+
+/**
+ * Refuses a file in one of our own formats if a newer version of Cluster Backup wrote it.
+ *
+ * @param document the JSON that states `format` and `version`
+ * @throws `snapshot.unknownFormat`
+ */
+export function assertKnownVersion(document: unknown, format: string, newest: number): void {
+  const stated = z
+    .object({ format: z.literal(format), version: z.int().gt(newest) })
+    .safeParse(document);
+  if (!stated.success) return;
+  throw snapshotErrors.unknownFormat({
+    message: `The backup has version ${stated.data.version} of its format. This version of Cluster Backup reads up to version ${newest}.`,
+  });
+}

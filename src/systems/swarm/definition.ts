@@ -28,6 +28,10 @@ const swarmFiles: FormatInfo = {
       /^\s*\{\s*"format":\s*"cluster-backup\/swarm"/.test(head.toString('utf8', 512, 1024));
     return isOurs ? { id: 'swarm', title: 'Swarm backup' } : undefined;
   },
+  mayBeDamaged: (head) =>
+    /cluster-backup\/swarm|^manifest\.json\0([^]{0,1024}$|[^]*"definitions")/.test(
+      head.toString('latin1', 0, 8192),
+    ),
   load: async () => (await import('./archive/snapshotFormat')).swarmFormat,
 };
 

@@ -131,7 +131,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const { verification } = (await verifyFile(this.services, this.file, this.decryption)) ?? {};
     const { state } = this.#page;
     if (verification === undefined || state.kind !== 'shown') return;
-    if (verification.code !== state.shown.verification.code) await this.read();
+    if (verification.code !== state.shown.verification?.code) await this.read();
     else this.#update({ state: { ...state, shown: { ...state.shown, verification } } });
   }
 

@@ -4,6 +4,9 @@ import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
+import { gunzipSync } from 'node:zlib';
+import { extract } from 'tar-stream';
 import { z } from 'zod';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -14,6 +17,9 @@ import { startSwarm } from '../../programs/docker/swarm';
 import { temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
 import { waitFor } from '../../programs/wait';
+import { startFaultProxy } from '../../support/faultProxy';
+import { snapOf } from '../../support/snapshots/archives';
+import { encode } from '../../support/snapshots/msgpack';
 import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 
@@ -24,6 +30,18 @@ const shown = z.object({
     }),
   }),
 });
+
+/** Puts a field at the start of a snapshot's header, as a newer Consul might. Consul skips fields that it does not know. */
+async function withNewHeader(snapshot: Buffer): Promise<Buffer> {
+  const tar = extract();
+  tar.end(gunzipSync(snapshot));
+  const members: Buffer[] = [];
+  for await (const entry of tar) members.push(await buffer(entry));
+  const [meta, state] = members;
+  assert.ok(meta && state);
+  const newer = Buffer.concat([Buffer.of(0x82), encode('Epoch'), encode(1), state.subarray(1)]);
+  return snapOf(newer, { ...(JSON.parse(meta.toString()) as object), Size: newer.length });
+}
 
 describe('A rehearsed restore of Consul', function () {
   this.timeout(300_000);
@@ -77,6 +95,31 @@ describe('A rehearsed restore of Consul', function () {
     const { drill } = shown.parse(await at.json(['show', id])).backup.manifest;
     assert.equal(drill.result, 'ok');
     assert.ok(drill.seconds > 0);
+  });
+
+  it('succeeds for a snapshot that only Consul understands, which is also kept and restored', async () => {
+    const at = new CliWorkspace(join(folder.path, 'newer'), env);
+    const proxy = await startFaultProxy(consul.address);
+    try {
+      const body = await withNewHeader((await consul.request('GET', '/v1/snapshot')).body);
+      const when = (method: string, path: string) =>
+        method === 'GET' && path.startsWith('/v1/snapshot');
+      proxy.inject({ kind: 'answer', status: 200, body }, { when, times: 1 });
+      await at.configure({ prod: { system: 'consul', address: proxy.address } });
+      const { id } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest;
+      const expectRun = async (args: string[], exit: number, text: RegExp) => {
+        const { code, out, err } = await at.run(args);
+        assert.equal(code, exit, err);
+        assert.match(out + err, text);
+      };
+      await expectRun(['rehearse', id], 0, /^OK .* restored in [^]*not compared/);
+      await expectRun(['diff', id], 3, /contents\.notUnderstood/);
+      await consul.request('DELETE', '/v1/kv/app/7');
+      await expectRun(['restore', id, '--to', 'prod', '--yes'], 0, /not compared/);
+      assert.equal((await consul.request('GET', '/v1/kv/app/7?raw')).body.toString(), '7');
+    } finally {
+      await proxy.close();
+    }
   });
 
   it('fails for a damaged backup, and records that in its manifest', async () => {

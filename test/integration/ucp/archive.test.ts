@@ -280,8 +280,8 @@ describe('UCP and MKE backup files', function () {
       const cases: [string, string[], number, string, RegExp][] = [
         ['cut short', ['./cut.tar'], 3, 'snapshot.truncated', /Incomplete\n +What can still/],
         ['unsound', ['./few.tar'], 3, 'snapshot.ucpUnsound', /Fails[^]*not usable/],
-        ['another tar', ['./not.ucp.tar'], 3, 'snapshot.notUcp', /Not a backup of UCP/],
-        ['no tar', ['./text.ucp.tar'], 3, 'snapshot.notUcp', /Not a backup of UCP/],
+        ['another tar', ['./not.ucp.tar'], 3, 'snapshot.notUcp', /Not a supported backup/],
+        ['no tar', ['./text.ucp.tar'], 3, 'snapshot.notUcp', /Not a supported backup/],
         ['keys', ['./plain.tar', '--kvdetails'], 2, 'cli.usage', /^$/],
         [
           'a wrong passphrase',

@@ -30,7 +30,13 @@ describe('the files of an encrypted backup', () => {
     };
     const stored = { name: 'a.gpg', size: statedSize ?? encrypted.length, open };
     const source = { kind: 'file', path: 'a.gpg' } as const;
-    const read = createPlainBytesReader(stored, source, { passphrase }, createTempFile, coreContext());
+    const read = createPlainBytesReader(
+      stored,
+      source,
+      { passphrase },
+      createTempFile,
+      coreContext(),
+    );
     for (const from of [250_000, 0, 120_000, 299_000]) {
       const into = Buffer.alloc(1000);
       await read([{ from, into }]);
@@ -48,6 +54,10 @@ describe('the files of an encrypted backup', () => {
   });
 
   it('are not copied if the backup is known to be too large', async () => {
-    assert.deepEqual(await readWithLimit(Infinity, 33 * 2 ** 30), { reads: 4, copies: 0, closed: 0 });
+    assert.deepEqual(await readWithLimit(Infinity, 33 * 2 ** 30), {
+      reads: 4,
+      copies: 0,
+      closed: 0,
+    });
   });
 });

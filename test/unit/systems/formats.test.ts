@@ -32,7 +32,7 @@ describe('the detection of file formats', () => {
     assert.equal(idOf(await snapOf(vault)), 'vault');
     const sealed = { name: 'SHA256SUMS.sealed', content: Buffer.from('x') };
     assert.equal(idOf(gzipSync(await tarOf([...membersOf(Buffer.from('?')), sealed]))), 'vault');
-    assert.equal(idOf(await snapOf(Buffer.from('something else'))), 'raft');
+    assert.equal(idOf(await snapOf(Buffer.from('a new header'))), 'consul');
     assert.equal(detectFileKind(await snapOf(nomad)).title, 'Nomad snapshot');
   });
 

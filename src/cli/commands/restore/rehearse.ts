@@ -54,7 +54,8 @@ export function rehearseCommand(program: Command, withCli: WithCli): void {
       if (result === 'ok') {
         const objects = Object.entries(restored).map(([kind, count]) => `${kind} ${count}`);
         const objectsText = objects.length === 0 ? '' : `: ${objects.join(', ')}`;
-        cli.out.text(`OK  ${source.name}: restored and compared in ${seconds} s${objectsText}.\n`);
+        const done = objects.length === 0 ? 'restored' : 'restored and compared';
+        cli.out.text(`OK  ${source.name}: ${done} in ${seconds} s${objectsText}.\n`);
         if (message !== '') cli.out.alert(message);
         return;
       }

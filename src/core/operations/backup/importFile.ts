@@ -22,6 +22,8 @@ export interface ImportOptions {
  *
  * An overwritten file becomes a new backup, with a note about the previous one. If it turns out to be unchanged, or
  * only damaged, it remains the same backup.
+ *
+ * @throws if the file is no backup, or has a newer format; see `isUnsupportedFileCode`
  */
 export async function importFile(
   source: StoredSource,

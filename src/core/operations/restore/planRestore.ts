@@ -24,6 +24,7 @@ import type { ClusterDependencies } from '../clusterDependencies';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
+import { isOtherFileCode } from '../verify/otherFiles';
 import { isDamageCode, verifySource } from '../verify/verifySource';
 import { isUnwritable } from '../optionalWrite';
 
@@ -219,8 +220,7 @@ async function readSource(
   const fingerprint = planFingerprint(verified.storedSha256, content, deps);
   if (verified.error === undefined) return { content, fingerprint };
   const { code, message, next } = verified.error;
-  // The detail says whether the file is truncated, of another type, or corrupt.
-  const title = 'The backup is damaged';
+  const title = isOtherFileCode(code) ? 'The file is not a backup' : 'The backup is damaged';
   return {
     content,
     fingerprint,

@@ -31,11 +31,16 @@ interface VerifyDependencies {
   decryption: DecryptionSecrets;
 }
 
-const MISSING_SECRET_CODES = ['core.needsPassphrase', 'core.needsKey', 'openpgp.wrongPassphrase'];
+const CANNOT_OPEN_CODES = [
+  'core.needsPassphrase',
+  'core.needsKey',
+  'openpgp.wrongPassphrase',
+  'snapshot.unknownFormat',
+];
 
-/** Whether the backup just can't be decrypted here. Its stored bytes can still be verified. */
-function isMissingSecret(error: unknown): boolean {
-  return isClusterBackupError(error) && MISSING_SECRET_CODES.includes(error.code);
+/** Whether the backup just can't be decrypted here, or has a newer format. Its stored bytes can still be verified. */
+function cannotBeOpened(error: unknown): boolean {
+  return isClusterBackupError(error) && CANNOT_OPEN_CODES.includes(error.code);
 }
 
 /** Verifies a backup in a backup folder, and saves the result in its manifest if possible. */
@@ -98,7 +103,7 @@ export async function verifyUnattended(
     if (result.notKept !== undefined) throw fromErrorInfo(result.error ?? result.notKept);
     return result;
   } catch (error) {
-    if (!isMissingSecret(error)) throw error;
+    if (!cannotBeOpened(error)) throw error;
     context.log.info(
       `${toErrorInfo(error).message} Only the checksum of the stored file is verified.`,
     );

@@ -20,6 +20,7 @@ import type {
 import { defined } from '../../util/defined';
 import { VERSION } from '../../version';
 import { openPlain } from '../storedSource';
+import { isOtherFileCode, isUnsupportedFileCode } from './otherFiles';
 import type { PlainSource, StoredSource } from '../storedSource';
 
 /** A file in the backup folder has changed since it was written. */
@@ -50,8 +51,8 @@ export interface VerifyResult {
 }
 
 /**
- * Reads a stored snapshot to its end: verifies checksums, decodes every record and counts them. Damage is returned as a
- * result. It throws only if it can't read the snapshot (cancelled, no passphrase, unreadable disk).
+ * Reads a stored snapshot to its end: verifies checksums, and counts its records. Damage is returned as a result. It
+ * throws only if it can't read the snapshot (cancelled, no passphrase, unreadable disk, not a backup, a newer format).
  */
 export async function verifySource(
   source: StoredSource,
@@ -60,7 +61,7 @@ export async function verifySource(
 ): Promise<VerifyResult> {
   const plain = await openPlainOrDamaged(source, deps, context, 'Verifying');
   const checker = deps.format.checker();
-  let damage: unknown;
+  let damage: ErrorInfo | undefined;
   let report: SnapshotReport;
   try {
     try {
@@ -72,8 +73,8 @@ export async function verifySource(
       assertMatchesManifest(source, plain.storedSha256(), plain.storedBytes());
     } catch (error) {
       throwIfCancelled(context.signal);
-      if (!isDamage(error)) throw error;
-      damage = error;
+      damage = await damageBehind(error, source, context);
+      if (damage === undefined) throw error;
       report = await checker.partial();
     }
   } finally {
@@ -91,13 +92,38 @@ export async function verifySource(
     const gap = defined({ notUnderstood: report.notUnderstood });
     return { ...base, verification: { at, by: VERSION, result: 'ok', ...gap } };
   }
-  const error = toErrorInfo(damage);
-  await source.onDamage?.(error);
+  await source.onDamage?.(damage);
   return {
     ...base,
-    error,
-    verification: { at, by: VERSION, result: 'damaged', code: error.code, message: error.message },
+    error: damage,
+    verification: {
+      at,
+      by: VERSION,
+      result: 'damaged',
+      code: damage.code,
+      message: damage.message,
+    },
   };
+}
+
+/**
+ * Returns what to record for a reader's error, or undefined if the error is no damage. A file that looks like another
+ * product's, or like a newer format, is damaged only if it differs from its manifest.
+ */
+export async function damageBehind(
+  error: unknown,
+  source: StoredSource,
+  context: RunContext,
+): Promise<ErrorInfo | undefined> {
+  if (!isDamage(error)) return undefined;
+  const info = toErrorInfo(error);
+  if (!isUnsupportedFileCode(info.code)) return info;
+  const manifest = source.backup?.manifest ?? source.manifest ?? source.outdatedManifest;
+  if (manifest === undefined) return undefined;
+  const backup = { manifest, path: source.name, state: 'present' } as const;
+  const changed = await findStoredDamage({ ...source, backup }, 'Verifying the checksum', context);
+  // An import that turns out to be no backup is recorded too, so that it does not count as one.
+  return changed ?? (isOtherFileCode(info.code) ? info : undefined);
 }
 
 /**

@@ -1,6 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import { toErrorInfo } from '../../../core/errors';
 import { truncatedListText } from '../../../text/figures';
+import { RAFT_PRODUCTS, otherProductError } from '../../shared/otherProducts';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry, TarEntryType } from '../../shared/tar/tarHeaders';
 import type { TarListener } from '../../shared/tar/tarReader';
@@ -191,11 +192,7 @@ function quotedName(name: string): string {
 }
 
 function assertSafeMember({ path: name, type, sparse }: TarEntry): void {
-  if (name === 'SHA256SUMS.sealed') {
-    throw snapshotErrors.otherProduct({
-      message: 'This is a Vault or OpenBao snapshot: its checksums are sealed.',
-    });
-  }
+  if (name === 'SHA256SUMS.sealed') throw otherProductError(RAFT_PRODUCTS.vault);
   const shown = quotedName(name);
   if (/^([/\\]|[A-Za-z]:)|(^|[/\\])\.\.([/\\]|$)/.test(name)) {
     throw snapshotErrors.unsafeMember({

@@ -1,4 +1,5 @@
 import { createGunzip } from 'node:zlib';
+import { resemblesGzip } from '../../shared/raft/product';
 import { snapshotErrors } from '../../shared/snapshotErrors';
 
 /** Large enough to keep zlib busy while the other thread hashes, encrypts and walks the previous output. */
@@ -21,6 +22,7 @@ const GZIP_MAGIC = [0x1f, 0x8b] as const;
 export class Gunzip {
   private readonly zlib = createGunzip({ chunkSize: OUTPUT_BYTES });
   private receivedBytes = 0;
+  private readonly firstBytes: number[] = [];
   private consumed = 0;
   private consumedAtOutput = 0;
   private hasOutput = false;
@@ -59,6 +61,7 @@ export class Gunzip {
     if (this.error) throw this.error;
     if (chunk.length === 0) return;
     if (this.ended) throw this.fail(trailingDataError());
+    this.firstBytes.push(...chunk.subarray(0, 3 - this.firstBytes.length));
     // Zlib loses the output of the call that finds damage, so the first slices are small.
     for (let at = 0; at < chunk.length;) {
       const sliceBytes = Math.max(
@@ -149,7 +152,7 @@ export class Gunzip {
     const isHeader = /^(incorrect header check|unknown)/.test(cause.message);
     if (isHeader && this.hasOutput) return trailingDataError();
     if (this.probing) return this.truncatedError(cause);
-    if (isHeader) {
+    if (isHeader && !resemblesGzip(Uint8Array.from(this.firstBytes))) {
       return snapshotErrors.notGzip({
         message: 'This is not a gzip file, so it is not a snapshot.',
         cause,

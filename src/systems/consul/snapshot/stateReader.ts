@@ -1,10 +1,8 @@
 import { hasCode, toErrorInfo } from '../../../core/errors';
-import { snapshotErrors } from '../../shared/snapshotErrors';
-import { STATE_HEAD_BYTES, detectStateProduct } from './format';
+import { RAFT_PRODUCTS, otherProductError } from '../../shared/otherProducts';
+import { STATE_HEAD_BYTES, detectStateProduct } from '../../shared/raft/product';
 import type { RecordSink } from './recordTypes';
 import { RecordWalker } from './recordWalker';
-
-const PRODUCTS = { nomad: 'a Nomad', vault: 'a Vault or OpenBao' } as const;
 
 /**
  * Reads the records of a streamed state.bin, up to the first one that it does not understand. Only a checksum can tell
@@ -59,10 +57,7 @@ export class StateReader {
       return;
     }
     this.notUnderstood = 'state.bin does not begin with a known header.';
-    if (product === 'unknown') return;
-    this.otherProduct = snapshotErrors.otherProduct({
-      message: `This is ${PRODUCTS[product]} snapshot; its records are not Consul's.`,
-    });
+    if (product !== 'unknown') this.otherProduct = otherProductError(RAFT_PRODUCTS[product]);
   }
 
   private walk(step: () => void): void {

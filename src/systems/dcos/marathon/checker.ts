@@ -2,8 +2,8 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { detectFileKind } from '../../formats';
-import { snapshotErrors } from '../../shared/snapshotErrors';
-import { MARATHON_KINDS, marathonExportSchema } from './layout';
+import { assertKnownVersion, snapshotErrors } from '../../shared/snapshotErrors';
+import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION, marathonExportSchema } from './layout';
 import type { MarathonExport } from './layout';
 import { isTooDeep, walkTree, MAX_DEPTH, groupsChecksum, canonicalJson } from './tree';
 
@@ -84,6 +84,7 @@ function verifyExport(bytes: Buffer): MarathonExport {
     });
   }
   const value = parseExportJson(bytes);
+  assertKnownVersion(value, MARATHON_FORMAT, MARATHON_VERSION);
   if (isTooDeep(value)) throw badExportError(`it is nested deeper than ${MAX_DEPTH} levels`);
   const parsed = marathonExportSchema.safeParse(value);
   if (!parsed.success) {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { snapshotErrors } from '../../shared/snapshotErrors';
+import { assertKnownVersion, snapshotErrors } from '../../shared/snapshotErrors';
 import {
   countMismatchError,
   missingMemberError,
@@ -120,6 +120,8 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   } catch (cause) {
     throw snapshotErrors.badManifest({ message: 'manifest.json is not valid JSON.', cause });
   }
+  const { format, version } = swarmManifestSchema.shape;
+  assertKnownVersion(value, format.value, version.value);
   const parsed = swarmManifestSchema.safeParse(value);
   if (!parsed.success) {
     const where = parsed.error.issues[0]?.path.join('.') ?? '';

@@ -53,10 +53,7 @@ function productTitleOf({ manifest }: ReadBackup): string | undefined {
 function buildUcpSheet(found: UcpFindings, unreadable: readonly string[], read: ReadBackup): Sheet {
   const { volumes, certificates, rule } = found;
   const { manifest, error, now } = read;
-  const isOther = error?.code === 'snapshot.notUcp';
-  const title = isOther
-    ? 'Opened as a backup of UCP or MKE'
-    : `Backup of ${productTitleOf(read) ?? 'UCP or MKE'}`;
+  const title = `Backup of ${productTitleOf(read) ?? 'UCP or MKE'}`;
   const expiring = (state: string) =>
     certificates.filter(({ notAfter }) => expiryState(notAfter, now) === state).length;
   return {
@@ -73,7 +70,7 @@ function buildUcpSheet(found: UcpFindings, unreadable: readonly string[], read: 
       figure(expiring('expired'), 'of them expired', 'of them expired'),
       figure(expiring('soon'), 'of them expires soon', 'of them expire soon'),
     ],
-    facts: isOther ? [] : factsOf(read),
+    facts: factsOf(read),
     tables: [
       volumes.length > 0 && ruleTable(rule, wasReadCompletely(error)),
       sizeTable('volume', ['Volume', 'Files'], volumes.map(volumeRow)),
@@ -112,14 +109,13 @@ function wasReadCompletely(error: ErrorInfo | undefined): boolean {
 }
 
 const ERROR_TITLES: Readonly<Record<string, string>> = {
-  'snapshot.notUcp': 'Not a backup of UCP or MKE',
   'snapshot.truncated': 'Incomplete',
   'snapshot.ucpUnsound': 'Complete, but not usable',
 };
 
 function verdictOf({ volumes, certificates, rule }: UcpFindings, error?: ErrorInfo): Notice {
   if (error !== undefined) {
-    const isCut = !wasReadCompletely(error) && error.code !== 'snapshot.notUcp';
+    const isCut = !wasReadCompletely(error);
     const completeCount = volumes.filter((volume) => volume.whole).length;
     const readable =
       volumes.length === 0

@@ -118,7 +118,7 @@ describe('The backup editor', () => {
   it('lists the contents of a backup, largest first, and finds objects', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     await document.read();
-    assert.equal(shown(document).verification.result, 'ok');
+    assert.equal(shown(document).verification?.result, 'ok');
     const { entries } = await document.loadRows(TOP);
     assert.deepEqual(
       entries.map(({ path, objectCount }) => [path, objectCount]),
@@ -139,7 +139,7 @@ describe('The backup editor', () => {
     const document = open(await file(bytes.subarray(0, bytes.length - 40)));
     await document.read();
     const { verification, error, sheet } = shown(document);
-    assert.equal(verification.result, 'damaged');
+    assert.equal(verification?.result, 'damaged');
     assert.ok(error !== undefined && !('detail' in error));
     assert.ok(
       applicableEntries(sheet.tables).some(({ rows }) => rows.length > 0),
@@ -207,12 +207,13 @@ describe('The backup editor', () => {
     const uri = await file(fixture(SNAPSHOT));
     const document = open(uri);
     await document.read();
-    const { at } = shown(document).verification;
+    const at = shown(document).verification?.at;
+    assert.ok(at !== undefined);
     const ui = scriptedUi({});
     services.ui = ui;
     await document.verify();
     assert.match(ui.told.join(), /is intact/);
-    assert.ok(shown(document).verification.at > at);
+    assert.ok((shown(document).verification?.at ?? '') > at);
     await writeFile(uri.fsPath, fixture(SNAPSHOT).subarray(0, 4000));
     await document.verify();
     assert.match(ui.told.at(-1) ?? '', /is damaged/);

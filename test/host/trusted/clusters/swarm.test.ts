@@ -265,7 +265,7 @@ describe('A swarm in the editor', function () {
     it('lists the contents, and the files of a volume page by page', async () => {
       const { state } = document.stateMessage;
       assert.ok(state.kind === 'shown', JSON.stringify(state));
-      assert.equal(state.shown.verification.result, 'ok');
+      assert.equal(state.shown.verification?.result, 'ok');
       const volume = 'volume/node1/shop_data/';
       const sort = { by: 'name', descending: false } as const;
       const top = await document.loadRows({ folder: volume, text: '', sort });

@@ -96,7 +96,7 @@ describe('The sheet of a backup', () => {
         ['b.snap', await tarWith([{ name: 'etc/hosts', content: 'x' }])],
       ] as const) {
         const opened = await open(name, bytes);
-        assert.deepEqual(verdict(opened), ['bad', 'Not recognised']);
+        assert.deepEqual(verdict(opened), ['warning', 'Not a supported backup']);
         assert.ok(!opened.browsable && opened.sheet.verdict.next !== undefined);
       }
     });
@@ -194,7 +194,7 @@ describe('The sheet of a backup', () => {
       assert.match(JSON.stringify(table(cut, 'conditions')), /not in the readable part/);
       const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
       const none = await open('x.tar', other, 'ucp');
-      assert.deepEqual(verdict(none), ['bad', 'Not a backup of UCP or MKE']);
+      assert.deepEqual(verdict(none), ['warning', 'Not a supported backup']);
     });
   });
 

@@ -138,7 +138,7 @@ describe('The checker of a Marathon export', () => {
 
   it('refuses an unexpected structure, and names the field', async () => {
     await refused(
-      changed((one) => (one['version'] = 2)),
+      changed((one) => (one['version'] = 0)),
       'badExport',
       /version/,
     );

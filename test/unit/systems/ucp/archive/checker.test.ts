@@ -380,6 +380,6 @@ describe('the format of a UCP or MKE backup', () => {
     }
     const other = await tarWith([{ name: 'etc/hosts', content: 'x' }]);
     await assert.rejects(formatOf(other, 'ucp', 512), { code: 'snapshot.notUcp' });
-    await assert.rejects(formatOf(other, 'consul', 512), { code: 'snapshot.unexpectedMember' });
+    await assert.rejects(formatOf(other, 'consul', 512), { code: 'snapshot.otherProduct' });
   });
 });
