@@ -52,6 +52,7 @@ export interface JudgedCluster {
   policy?: PolicyConfig | undefined;
 }
 
+/** The time that any backup may take before it is overdue. */
 const MIN_RUN_MS = 60_000;
 
 /** Returns a cluster's verdict: a pure function of its backups, its policy and the time. */
@@ -229,10 +230,12 @@ function ageReason(
     const text = `The age of backup ${backup.id} is not known${backup.undated ? '' : ', because its date is in the future'}.`;
     return { code: 'undated', label: 'age not known', text, next };
   }
-  // The next backup is listed only once it has finished, and a healthy one may take longer than the last.
-  const before = new Date(now.getTime() - Math.max(2 * (backup.took ?? 0), MIN_RUN_MS));
+  const before = new Date(now.getTime() - MIN_RUN_MS);
   const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], before);
   if (due?.missedSince === undefined) return undefined;
+  // The next backup is listed only once it has finished, and a healthy one may take longer than the last.
+  const mayBeRunning = now.getTime() < due.missedSince.getTime() + 2 * (backup.took ?? 0);
+  if (mayBeRunning && due.since <= due.missedSince) return undefined;
   return {
     code: 'overdue',
     label: 'backup overdue',

@@ -60,7 +60,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     id,
     created: Date.parse(takenAt ?? created),
     ...(takenAt === undefined && { undated: true }),
-    ...(took > 60_000 && { took }),
+    ...(origin.kind !== 'adopted' && took > 60_000 && { took }),
     scheduled: origin.kind === 'schedule',
     ...(origin.kind === 'safety' && { safety: true }),
     ...(isPartialScope(scope) && { part: true }),
