@@ -20,7 +20,7 @@ export function notSearchedText(part: NotSearched): string {
     case 'masked':
       return `masked secrets in ${counted(part.paths.length, 'object')}`;
     case 'noValue':
-      return `the values of ${counted(part.paths.length, 'secret')}, which not all backups contain`;
+      return `${counted(part.paths.length, 'secret value')} that not all backups contain`;
     case 'notImported':
       return `${counted(part.paths.length, 'file')} waiting for import`;
     case 'onlyCopies':
@@ -55,7 +55,7 @@ export function notComparedTexts({ notCompared, valuesNotCompared = 0 }: Compari
     notCompared > 0 &&
       `${counted(notCompared, 'object')} not compared: only one side contains them, and the other is a partial backup.`,
     valuesNotCompared > 0 &&
-      `The values of ${counted(valuesNotCompared, 'secret')} were not compared: only one side contains them.`,
+      `${counted(valuesNotCompared, 'secret value')} not compared: the other side was read without values.`,
   ]);
 }
 

@@ -13,6 +13,8 @@ export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
   format: string;
   identity: NonNullable<Manifest['snapshot']>;
+  /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
+  leftOut?: Pick<Manifest, 'scope' | 'incomplete'>;
   /** The servers of the cluster, if the snapshot names them. */
   servers?: { id: string; address: string; voter: boolean }[];
   /** Set if the snapshot consists of records. */

@@ -163,6 +163,9 @@ describe('Browsing a backup from the command line', function () {
     ]);
     const told = await at.run(['history', 'prod', 'kv/app/limits', '--patch']);
     assert.match(told.out, /^- {2}"burst": 50\n\+ {2}"burst": 60$/m);
+    const patch = await at.run(['diff', id, second, '--patch']);
+    assert.match(patch.out, /^~ kv\/app\/limits\n--- .*^- {2}"burst": 50\n\+ {2}"burst": 60$/ms);
+    assert.match((await at.run(['diff', second, '--patch'])).out, /^- kv\/app\/limits\n--- /m);
     const locked = await at.run(['history', 'prod', 'kv/app/limits'], { PASS: 'not this one' });
     assert.match(locked.err, /\[openpgp\.wrongPassphrase\]/);
     assert.notEqual(locked.code, 0);

@@ -16,6 +16,8 @@ export interface TestVolume {
 
 export interface TestArchive {
   definitions?: Omit<Definition, 'id'>[];
+  /** The values of secrets, by ID. */
+  secrets?: Record<string, string>;
   stacks?: Record<string, string>;
   volumes?: TestVolume[];
   raft?: Buffer;
@@ -51,6 +53,7 @@ export function manifestOf(archive: TestArchive): SwarmManifest {
     mode: 'live',
     parts: ['definitions', 'volumes'],
     definitions,
+    ...(archive.secrets && { secrets: Object.keys(archive.secrets) }),
     volumes: (archive.volumes ?? []).map(({ node, name }) => ({
       id: `volume/${node}/${name}`,
       node,
@@ -82,6 +85,9 @@ export async function writeArchive(
   if (archive.raft) contents.push({ folder: 'raft', tar: archive.raft });
   await writer.manifest(manifestOf(archive));
   for (const definition of archive.definitions ?? []) await writer.definition(definition);
+  for (const [id, value] of Object.entries(archive.secrets ?? {})) {
+    await writer.secret(id, Buffer.from(value));
+  }
   for (const [name, yaml] of Object.entries(archive.stacks ?? {})) await writer.stack(name, yaml);
   for (const { folder, tar } of contents) {
     const content = writer.content(folder);

@@ -73,9 +73,11 @@ export function diffCommand(program: Command, withCli: WithCli): void {
         ...(notCompared !== 0 && { notCompared }),
         ...defined({ valuesNotCompared }),
       });
-      for (const text of notComparedTexts(compared)) cli.out.warn(text);
+      const leftOut = notComparedTexts(compared);
+      for (const text of leftOut) cli.out.warn(text);
       if (differences.length === 0) {
-        cli.out.text(`${before.source.name} and ${after.name} have the same contents.\n`);
+        const result = leftOut.length === 0 ? 'the same contents' : 'no differences in the rest';
+        cli.out.text(`${before.source.name} and ${after.name} have ${result}.\n`);
         return;
       }
       await compared.print();

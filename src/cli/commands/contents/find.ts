@@ -67,6 +67,6 @@ export function findCommand(program: Command, withCli: WithCli): void {
 
 function secretsLeftText(count: number, areSecretsSearched: boolean): string {
   return areSecretsSearched
-    ? `Not searched: the values of ${counted(count, 'secret')}, which the backup does not contain.`
+    ? `Not searched: ${counted(count, 'secret value')} that the backup does not contain.`
     : `Not searched: masked secrets in ${counted(count, 'object')}. To search them, add --show-secrets.`;
 }

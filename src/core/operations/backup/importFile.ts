@@ -51,7 +51,7 @@ export async function importFile(
       result.error === undefined
         ? { sha256: result.storedSha256, bytes: result.storedBytes }
         : await hashFile(source, context);
-    const { identity, counts, format } = result.report;
+    const { identity, counts, format, leftOut } = result.report;
     if (previous !== undefined) {
       const isSame = stored.sha256 === previous.sha256.stored;
       if (isSame || result.error !== undefined) {
@@ -72,7 +72,7 @@ export async function importFile(
       bytes: stored.bytes,
       sha256: { stored: stored.sha256, content: stored.sha256 },
       encryption: { kind: 'none' as const },
-      ...(result.error === undefined && { snapshot: identity, counts }),
+      ...(result.error === undefined && { snapshot: identity, counts, ...leftOut }),
       verification: result.verification,
     };
     return await backupFolder.importFile(path, manifest, previous?.id);

@@ -59,6 +59,7 @@ export async function verifyBackup(
       ...(result.error === undefined && {
         snapshot: result.report.identity,
         counts: result.report.counts,
+        ...(manifest.origin.kind === 'adopted' && result.report.leftOut),
       }),
     }));
   } catch (error) {

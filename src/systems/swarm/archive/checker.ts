@@ -14,6 +14,7 @@ import {
   type SwarmManifest,
   type SwarmSummary,
 } from './layout';
+import { leftOutOf } from './leftOutOf';
 
 const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
@@ -100,6 +101,7 @@ class ReportFacts {
               time: new Date(manifest.created).toISOString(),
               size: bytesOf(contents),
             },
+      ...defined({ leftOut: manifest && leftOutOf(manifest, reader.summary) }),
       servers: this.servers,
       stats,
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),

@@ -7,6 +7,8 @@ import { createOperations } from '../../../../src/app/operations';
 import type { SearchedCluster } from '../../../../src/app/operations/searchOperations';
 import type { HistoryQuery } from '../../../../src/core/search/historySearch';
 import type { HistoryMatch, NotSearched } from '../../../../src/core/search/searchResults';
+import type { PolicyConfig } from '../../../../src/core/config/policy';
+import { notSearchedNames } from '../../../../src/sheets/search';
 import { createSwarmArchive } from '../../../../src/systems/swarm/archive/archiveWriter';
 import { dumpFolder, dumpId } from '../../../../src/systems/swarm/archive/layout';
 import { temporaryFolder } from '../../../programs/folders';
@@ -14,6 +16,7 @@ import { SeededRandom } from '../../../support/random/seededRandom';
 import { firstSeed } from '../../../support/seed';
 import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { CREATED, manifestOf, swarmArchive, tarWith } from '../../../support/snapshots/swarm';
+import type { TestArchive } from '../../../support/snapshots/swarm';
 import { ucpArchive } from '../../../support/snapshots/ucp';
 import { coreContext } from '../../core/mocks';
 
@@ -318,6 +321,93 @@ describe('Searching all backups', () => {
     const query = { text: 'BEGIN CERTIFICATE' };
     assert.deepEqual((await search(['swarm'], query)).lines, ['dump/db/all value 1-1 true']);
     assert.match((await search(['ucp'], query)).lines.join('\n'), /\.pem value 1-1 true/);
+  });
+
+  const writeSwarm = async (day: number, archive: TestArchive) =>
+    writeBackupOfDay([backupFolder, 'swarm'], day, {
+      format: 'swarm',
+      bytes: await swarmArchive(archive),
+    });
+
+  it('judges each path by the backups that cover it', async () => {
+    const service = (name: string) =>
+      ({ kind: 'service', name, value: { Spec: { Name: name } } }) as const;
+    const volumes = [{ node: 'n', name: 'v', tar: await tarWith([{ name: './needle' }]) }];
+    await writeSwarm(1, { definitions: [service('needle')], volumes });
+    await writeSwarm(2, { change: (manifest) => void (manifest.parts = ['definitions']) });
+    assert.deepEqual((await search(['swarm'])).lines, [
+      'service/needle path 1-1 false',
+      'volume/n/v/needle path 1-1 true',
+    ]);
+    const node = { kind: 'node', name: 'n', reason: 'notKept', message: '' } as const;
+    await writeSwarm(3, { change: ({ left }) => void left.push(node) });
+    assert.equal((await search(['swarm'])).lines[1], 'volume/n/v/needle path 1-1 true');
+    await writeSwarm(4, {});
+    assert.equal((await search(['swarm'])).lines[1], 'volume/n/v/needle path 1-1 false');
+  });
+
+  it('does not take a secret without its value for a changed one', async () => {
+    const definitions: TestArchive['definitions'] = [
+      { kind: 'secret', name: 'db', value: { Spec: { Name: 'db' } } },
+    ];
+    for (const day of [1, 2, 3, 4]) {
+      await writeSwarm(day, {
+        definitions,
+        ...(day % 2 === 1 && { secrets: { 'secret/db': 'needle' } }),
+      });
+    }
+    // The second search uses the saved index.
+    for (let round = 0; round < 2; round++) {
+      const { lines, notSearched } = await search(['swarm'], { secrets: true });
+      assert.deepEqual(lines, ['secret/db value 1-3 null']);
+      assert.deepEqual(notSearched, [{ at: 0, reason: 'noValue', paths: ['secret/db'] }]);
+    }
+  });
+
+  it('counts twins once, and sorts an import by its content, if that has a time', async () => {
+    const change = async ({ path }: { path: string }, members: object) => {
+      const file = `${path}.manifest.json`;
+      const manifest = JSON.parse(await fs.readFile(file, 'utf8')) as object;
+      // A file that is newer than its import counts as overwritten.
+      await fs.utimes(path, 1, 1);
+      await fs.writeFile(file, JSON.stringify({ ...manifest, ...members }));
+    };
+    const origin = { kind: 'adopted' };
+    const verification = { at: CREATED, by: '1', result: 'ok' };
+    const twin = await keysContent({ a: 'needle', b: '2' });
+    for (let count = 0; count < 2; count++) await writeBackupOfDay([backupFolder, 'prod'], 2, twin);
+    const snapshot = { time: '2026-03-01T12:00:00Z' };
+    await change(await writeKeys('prod', 8, { a: 'needle', b: 'needle' }), {
+      origin,
+      verification,
+      snapshot,
+    });
+    await change(await writeKeys('prod', 9, { b: 'a needle' }), {
+      origin,
+      verification,
+      snapshot: undefined,
+    });
+    const { lines, notSearched, opened } = await search(['prod']);
+    assert.equal(opened.length, 3);
+    assert.deepEqual(lines, ['kv/a value 1-2 true', 'kv/b value 9-9 1-1 false']);
+    assert.deepEqual(notSearched, []);
+  });
+
+  it('names copies without a file in the backup folder, and files that wait for import', async () => {
+    const to = join(folder.path, 'copies');
+    const copy = await writeBackupOfDay([to, 'prod'], 1, await keysContent({ old: 'needle' }));
+    await writeKeys('prod', 2, {});
+    const waiting = join(backupFolder, 'prod', 'cron.snap');
+    await fs.copyFile(copy.path, waiting);
+    const policy = { copies: [{ to }] } as PolicyConfig;
+    const { notSearched } = await search([{ cluster: 'prod', policy }]);
+    assert.deepEqual(
+      notSearched.map((part) => [part.reason, ...notSearchedNames(part)]),
+      [
+        ['notImported', waiting],
+        ['onlyCopies', copy.id],
+      ],
+    );
   });
 
   it('finds a password that JSON escapes', async () => {
