@@ -1,6 +1,7 @@
 import * as vscode from 'vscode';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { lostFilesOf } from '../../core/backups/lostBackups';
 import type { ClusterEntry } from '../store/clusterStore';
 import { timeText } from '../ui/text';
 import { counted, truncatedListText } from '../../text/figures';
@@ -88,23 +89,23 @@ export async function acknowledgeLoss(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const hasLoss = ({ vanished }: ClusterEntry) => vanished.length > 0;
+  const hasLoss = (one: ClusterEntry) => lostFilesOf(one).length > 0;
   const entry = await chooseCluster(services, argument, 'Select a cluster', hasLoss);
   if (entry === undefined) return;
-  const { vanished, config } = entry;
-  const { name, backupFolder } = config;
-  if (vanished.length === 0) {
+  const { name, backupFolder } = entry.config;
+  const lost = lostFilesOf(entry);
+  if (lost.length === 0) {
     void services.ui.info(`No backup of ${name} has vanished.`);
     return;
   }
-  const times = vanished.map(({ created }) => timeText(new Date(created).toISOString()));
+  const times = lost.map(({ created }) => timeText(new Date(created).toISOString()));
   const isConfirmed = await services.ui.confirm({
-    message: `Accept the loss of ${counted(vanished.length, 'backup')} of cluster "${name}"?`,
+    message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
     detail: `Vanished from ${backupFolder}: ${truncatedListText(times)}. If you can put the files back, select Cancel. Otherwise the loss is no longer reported. No backup file or copy is deleted.`,
     accept: 'Acknowledge',
   });
   if (!isConfirmed) return;
-  const ids = vanished.map(({ id }) => id);
+  const ids = lost.map(({ id }) => id);
   await services.store.refreshAfter(
     services.client.call('acknowledgeVanished', { backupFolder, cluster: name, ids }),
   );

@@ -22,7 +22,7 @@ export function clusterItem(
       locked: word === 'needs a secret',
       leaderless: word === 'no leader',
       unscheduled: state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
-      vanished: entry.vanished.length > 0,
+      vanished: state.lines.some(({ code }) => code === 'vanished' || code === 'missing'),
       recoverable: PALETTE_CAPABILITIES.recover(entry),
       retention: PALETTE_CAPABILITIES.retention(entry),
       prunes: PALETTE_CAPABILITIES.prune(entry),

@@ -80,7 +80,8 @@ export class ClusterTree extends Observable<Node | undefined> {
     if (node === undefined) return this.#roots();
     if (node.kind === 'cluster') {
       const { entry } = node;
-      return [...clusterProblemNodes(entry, this.policyStatus.of(entry)), ...this.#contents(entry)];
+      const problems = clusterProblemNodes(entry, this.policyStatus.of(entry), this.hosted.of(entry).error);
+      return [...problems, ...this.#contents(entry)];
     }
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }

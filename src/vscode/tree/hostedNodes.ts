@@ -46,7 +46,7 @@ export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetN
  * Whether the configuration or version simply has no such backups, which is not a failure. A refused login is a failure
  * that can be retried.
  */
-function isUnavailable({ category, code }: ErrorInfo): boolean {
+export function isUnavailable({ category, code }: ErrorInfo): boolean {
   const isLogin = /(denied|login|token|expired|refused|secretMissing)$/i.test(code);
   return category === 'usage' || (category === 'refused' && !isLogin);
 }

@@ -1,4 +1,6 @@
 import { basename } from 'node:path';
+import { isUnavailable } from './hostedNodes';
+import type { ErrorInfo } from '../../core/errors';
 import type { UnknownPart } from '../../core/backups/backupList';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
@@ -27,8 +29,12 @@ export function configProblemNodes({
   return [...rows, noteNode('configuration', 'info', 'Using the last valid configuration')];
 }
 
-/** Returns the warnings and errors that are shown above a cluster's objects and backups. */
-export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState): SheetNode[] {
+/**
+ * Returns the warnings and errors that are shown above a cluster's objects and backups.
+ *
+ * @param platformError why its backups on the platform can't be listed
+ */
+export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState, platformError?: ErrorInfo): SheetNode[] {
   const { health } = entry;
   const warning = (text: string) => noteNode(entry.key, 'warning', text);
   const isIdle = lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
@@ -36,6 +42,8 @@ export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState
   return applicableEntries([
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
+    // An unreachable cluster has its own row.
+    !error && entry.dependsOnPlatform && platformError && !isUnavailable(platformError) && unknownPartNode(entry, { what: 'platform', where: entry.config.name, error: platformError }),
     ...entry.unknown.map((part) => unknownPartNode(entry, part)),
     ...remedyNodes(entry, lines),
     ...clusterWarnings(entry).map(warning),
@@ -50,7 +58,7 @@ function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPar
     manifest: 'Manifest not readable',
     location: 'Copies not known',
     copy: 'Copy not readable',
-    platform: 'Platform not reachable',
+    platform: 'Backups not known',
   };
   return errorNode(entry, titles[what], error, `${entry.key}:${where}`);
 }

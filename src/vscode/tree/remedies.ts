@@ -25,7 +25,7 @@ export const REMEDIES: Readonly<Record<string, Remedy>> = {
   noBackup: BACK_UP,
   vanished: ACKNOWLEDGE,
   damaged: BACK_UP,
-  missing: BACK_UP,
+  missing: ACKNOWLEDGE,
   unverified: VERIFY,
   onlyCopy: BACK_UP,
   rehearsalFailed: BACK_UP,

@@ -450,11 +450,11 @@ describe('Clusters in the editor', function () {
     const folder = join(backupFolder(), 'prod');
     await copyFile(join(folder, manifest.file), join(folder, 'dropped.snap'));
     const dropped = () =>
-      services.store.entries[0]?.backups.find((b) => b.files[0].manifest.file === 'dropped.snap');
-    await until('the dropped file is adopted', () => dropped() !== undefined);
-    assert.equal(dropped()?.files[0].manifest.verification?.result, 'ok');
+      services.store.findBackup(manifest.id)?.backup.files.find((one) => one.manifest.file === 'dropped.snap');
+    await until('the dropped file has joined its backup', () => dropped() !== undefined);
+    assert.equal(dropped()?.manifest.verification?.result, 'ok');
     await rm(join(folder, 'dropped.snap'));
-    await until('its absence is seen', () => dropped()?.files[0].state === 'missing');
+    await until('its absence is seen', () => dropped()?.state === 'missing');
   });
 
   describe('whose backup folder responds slowly', () => {
