@@ -1,3 +1,4 @@
+import { withPauses } from '../contents/withPauses';
 import type { BackupFile, HostedBackup, Manifest } from '../model';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
@@ -77,12 +78,18 @@ export function filesInFolder({ files }: StoredBackup): BackupFile[] {
  * @returns newest first; those without a known time last
  */
 export function backupsOf(files: readonly BackupFile[]): StoredBackup[] {
-  const positions = new Map(files.map((file, at) => [file, at]));
-  const asGiven = (a: BackupFile, b: BackupFile) =>
-    (positions.get(a) ?? 0) - (positions.get(b) ?? 0);
-  return groupByState(files)
-    .map((group) => toBackup(group.sort((a, b) => readingOrder(a, b) || asGiven(a, b))))
-    .sort(newerFirst);
+  const states = new States();
+  for (const file of importsLast(files)) states.add(file);
+  return states.all().map(toBackup).sort(newerFirst);
+}
+
+/** Like `backupsOf`, but lets the event loop run, because an editor may list thousands of files. */
+export async function backupsWithPauses(files: readonly BackupFile[]): Promise<StoredBackup[]> {
+  const states = new States();
+  for await (const file of withPauses(importsLast(files), FILES_PER_TURN)) states.add(file);
+  const backups: StoredBackup[] = [];
+  for await (const state of withPauses(states.all(), FILES_PER_TURN)) backups.push(toBackup(state));
+  return backups.sort(newerFirst);
 }
 
 /** Returns a file as a backup of its own. */
@@ -97,23 +104,40 @@ export function newerFirst(a: PolicyBackup, b: PolicyBackup): number {
 
 type Files = StoredBackup['files'];
 
-function groupByState(files: readonly BackupFile[]): Files[] {
-  const groups = new Set<Files>();
-  const byKey = new Map<string, Files>();
-  const groupsOf = (keys: string[]) =>
-    keys.map((key) => byKey.get(key)).filter((one) => one !== undefined);
-  // Imported files come last, so that they join the backup that they were exported or renamed from.
-  for (const file of [...files.filter((one) => !isImported(one)), ...files.filter(isImported)]) {
-    const original = isImported(file) ? groupsOf(byteKeys(file.manifest)).slice(0, 1) : [];
-    const twins = new Set([...groupsOf(stateKeys(file)), ...original]);
-    for (const twin of twins) groups.delete(twin);
+const FILES_PER_TURN = 250;
+
+/** So that they join the backup that they were exported or renamed from. */
+function importsLast(files: readonly BackupFile[]): BackupFile[] {
+  return [...files.filter((one) => !isImported(one)), ...files.filter(isImported)];
+}
+
+/** Groups files by the state that they contain. */
+class States {
+  readonly #groups = new Set<Files>();
+  readonly #byKey = new Map<string, Files>();
+  readonly #positions = new Map<BackupFile, number>();
+
+  add(file: BackupFile): void {
+    this.#positions.set(file, this.#positions.size);
+    const original = isImported(file) ? this.#groupsOf(byteKeys(file.manifest)).slice(0, 1) : [];
+    const twins = new Set([...this.#groupsOf(stateKeys(file)), ...original]);
+    for (const twin of twins) this.#groups.delete(twin);
     const group: Files = [file, ...[...twins].flat()];
-    groups.add(group);
+    group.sort((a, b) => (this.#positions.get(a) ?? 0) - (this.#positions.get(b) ?? 0));
+    this.#groups.add(group);
     for (const one of group) {
-      for (const key of [...stateKeys(one), ...byteKeys(one.manifest)]) byKey.set(key, group);
+      for (const key of [...stateKeys(one), ...byteKeys(one.manifest)]) this.#byKey.set(key, group);
     }
   }
-  return [...groups];
+
+  /** The files of each state, in the order in which they were added. */
+  all(): Files[] {
+    return [...this.#groups];
+  }
+
+  #groupsOf(keys: string[]): Files[] {
+    return keys.map((key) => this.#byKey.get(key)).filter((one) => one !== undefined);
+  }
 }
 
 /** Files that share one of these keys contain the same state. */
@@ -144,7 +168,7 @@ function isImported({ manifest }: BackupFile): boolean {
 }
 
 function toBackup(files: Files): StoredBackup {
-  const [first] = files;
+  const [first] = files.sort(readingOrder);
   const isCopyOnly = first.location !== undefined;
   const own = files.filter(({ location }) => (location !== undefined) === isCopyOnly);
   const facts = own.map(toPolicyBackup);

@@ -4,10 +4,10 @@ import type { BackupFile, HostedListing } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
 import { isDatedBy } from '../retention/guards';
-import { asCopyAt, backupsOf, factsOfBackup, newerFirst } from './backup';
+import { asCopyAt, backupsWithPauses, factsOfBackup, newerFirst } from './backup';
 import type { Backup } from './backup';
 import { platformBackupsOf } from './platformBackups';
-import { hasAllData, newestRestorable } from './restorable';
+import { hasAllData, hasIntactFile, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
 
 /** All backups of one cluster, computed from what is stored. */
@@ -90,22 +90,22 @@ export async function listClusterBackups(
   const { error } = platform?.mainGroup ?? {};
   if (error !== undefined) unknown.push({ what: 'platform', where: cluster, error });
   addProblems('import', waiting);
-  const listWith = (copies: readonly BackupFile[]): BackupList => {
+  const listWith = async (copies: readonly BackupFile[]): Promise<BackupList> => {
     const vanishedIds = new Set(vanished.map(({ id }) => id));
-    const stored = backupsOf([...inFolder, ...copies]).map((backup): Backup => ({
-      ...backup,
-      ...(sources.hasExports === true && { isExport: true }),
-      ...(backup.copyOnly &&
-        backup.ids.some((id) => vanishedIds.has(id)) && { copyOnly: 'vanished' }),
-    }));
+    const stored = await backupsWithPauses([...inFolder, ...copies]);
+    for (const backup of stored) {
+      if (sources.hasExports === true) backup.isExport = true;
+      if (backup.copyOnly && backup.ids.some((id) => vanishedIds.has(id))) backup.copyOnly = 'vanished';
+    }
     const backups = [...stored, ...(platform ? platformBackupsOf(platform) : [])];
     return { backups: backups.sort(newerFirst), vanished, unknown };
   };
 
-  const withoutCopies = listWith([]);
+  const withoutCopies = await listWith([]);
   if (locations === 'never' || sources.locations.length === 0) return withoutCopies;
   const isNeeded = dependsOnCopies(withoutCopies, sources, clock.now());
   if (locations === 'ifNeeded' && !isNeeded) return withoutCopies;
+  const withDamagedCopy = inFolder.filter(({ manifest }) => manifest.copies?.some((one) => one.damaged));
   const copies = await Promise.all(
     sources.locations.map(async (location) => {
       const listed = await attempt(
@@ -114,10 +114,10 @@ export async function listClusterBackups(
         sources.listLocation(location, { inFolder, isNeeded }),
       );
       addProblems('copy', listed?.problems ?? []);
-      return (listed?.files ?? []).map((file) => asCopyAt(location, file, inFolder));
+      return (listed?.files ?? []).map((file) => asCopyAt(location, file, withDamagedCopy));
     }),
   );
-  return listWith(copies.flat());
+  return copies.some(({ length }) => length > 0) ? listWith(copies.flat()) : withoutCopies;
 }
 
 /** See `factsOfBackup`. */
@@ -160,6 +160,6 @@ export function dependsOnCopies(
   // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.
   const isFlawless = isDatedBy(newest, now.getTime()) && hasAllData(newest, requirement);
   if (list.vanished.some(({ created }) => !isFlawless || created >= newest.created)) return true;
-  const allCopied = list.backups.map((backup) => ({ ...backup, intactCopy: 'anywhere' }));
+  const allCopied = list.backups.map((backup) => hasIntactFile(backup) ? backup : { ...backup, intactCopy: 'anywhere' });
   return newestRestorable(allCopied, requirement, now)?.id !== newest.id;
 }

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { filesInFolder } from '../../../core/backups/backup';
+import { lostFilesOf } from '../../../core/backups/lostBackups';
 import { locationText } from '../../../core/copies/copyAddress';
 import { fromErrorInfo } from '../../../core/errors';
 import type { Table } from '../../../core/sheet';
@@ -53,15 +53,9 @@ export function acknowledgeCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Returns the vanished backups, and those of which only the manifest is left. */
 function lostBackupsOf({ backups, vanished }: ClusterBackups): LostBackup[] {
-  const withoutFile = backups.flatMap((backup) =>
-    filesInFolder(backup)
-      .filter(({ state }) => state === 'missing')
-      .map(({ manifest: { id } }) => ({ id, created: backup.created })),
-  );
   const byId = new Map(backups.flatMap((backup) => backup.ids.map((id) => [id, backup] as const)));
-  return [...vanished, ...withoutFile].map(({ id, created }) => {
+  return lostFilesOf({ backups, vanished }).map(({ id, created }) => {
     const backup = byId.get(id);
     return {
       id,

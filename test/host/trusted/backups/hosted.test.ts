@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
+import { backupOfFile } from '../../../../src/core/backups/backup';
 import type { Operations } from '../../../../src/app/operations';
 import { coreErrors } from '../../../../src/core/errors';
 import type { ContentsItem, HostedBackup } from '../../../../src/core/model';
@@ -201,7 +202,9 @@ describe('Backups on a platform, in the editor', function () {
   };
   const listed = async (name = 'shop') => {
     tree.getChildren(group(name));
-    await until('the list', () => services.hosted.of(entry(name)).backups !== undefined);
+    // The first call may join a request for the verdict, which began before the test chose the response.
+    await services.hosted.refresh(entry(name));
+    await services.hosted.refresh(entry(name));
     return tree.getChildren(group(name));
   };
   const item = (node: ClusterTreeNode | undefined) => {
@@ -277,8 +280,8 @@ describe('Backups on a platform, in the editor', function () {
         system: {},
         sha256: { stored: '0'.repeat(64) },
       };
-      const backup = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
-      const row = item({ kind: 'backup', entry: entry('masters'), backup: backup as never });
+      const file = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
+      const row = item({ kind: 'backup', entry: entry('masters'), backup: backupOfFile(file as never) });
       assert.equal(row.contextValue, 'backup+backupFolder+inside+present+removable');
       assert.match(row.accessibilityInformation?.label ?? '', /^Export weekly/);
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
@@ -584,7 +587,7 @@ describe('Backups on a platform, in the editor', function () {
       const { plans } = ran('remove')[0]?.params as { plans: RemovePlan[] };
       assert.deepEqual(
         plans.map((plan) => plan.backup),
-        [backup, newest],
+        [backup.files[0], newest],
       );
     });
   });
