@@ -95,7 +95,8 @@ export async function listClusterBackups(
     const stored = await backupsWithPauses([...inFolder, ...copies]);
     for (const backup of stored) {
       if (sources.hasExports === true) backup.isExport = true;
-      if (backup.copyOnly && backup.ids.some((id) => vanishedIds.has(id))) backup.copyOnly = 'vanished';
+      if (backup.copyOnly && backup.ids.some((id) => vanishedIds.has(id)))
+        backup.copyOnly = 'vanished';
     }
     const backups = [...stored, ...(platform ? platformBackupsOf(platform) : [])];
     return { backups: backups.sort(newerFirst), vanished, unknown };
@@ -105,7 +106,9 @@ export async function listClusterBackups(
   if (locations === 'never' || sources.locations.length === 0) return withoutCopies;
   const isNeeded = dependsOnCopies(withoutCopies, sources, clock.now());
   if (locations === 'ifNeeded' && !isNeeded) return withoutCopies;
-  const withDamagedCopy = inFolder.filter(({ manifest }) => manifest.copies?.some((one) => one.damaged));
+  const withDamagedCopy = inFolder.filter(({ manifest }) =>
+    manifest.copies?.some((one) => one.damaged),
+  );
   const copies = await Promise.all(
     sources.locations.map(async (location) => {
       const listed = await attempt(
@@ -160,6 +163,8 @@ export function dependsOnCopies(
   // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.
   const isFlawless = isDatedBy(newest, now.getTime()) && hasAllData(newest, requirement);
   if (list.vanished.some(({ created }) => !isFlawless || created >= newest.created)) return true;
-  const allCopied = list.backups.map((backup) => hasIntactFile(backup) ? backup : { ...backup, intactCopy: 'anywhere' });
+  const allCopied = list.backups.map((backup) =>
+    hasIntactFile(backup) ? backup : { ...backup, intactCopy: 'anywhere' },
+  );
   return newestRestorable(allCopied, requirement, now)?.id !== newest.id;
 }

@@ -80,7 +80,11 @@ export class ClusterTree extends Observable<Node | undefined> {
     if (node === undefined) return this.#roots();
     if (node.kind === 'cluster') {
       const { entry } = node;
-      const problems = clusterProblemNodes(entry, this.policyStatus.of(entry), this.hosted.of(entry).error);
+      const problems = clusterProblemNodes(
+        entry,
+        this.policyStatus.of(entry),
+        this.hosted.of(entry).error,
+      );
       return [...problems, ...this.#contents(entry)];
     }
     return node.kind !== 'backup' && node.children ? node.children() : [];

@@ -34,7 +34,11 @@ export function configProblemNodes({
  *
  * @param platformError why its backups on the platform can't be listed
  */
-export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState, platformError?: ErrorInfo): SheetNode[] {
+export function clusterProblemNodes(
+  entry: ClusterEntry,
+  { lines }: ClusterState,
+  platformError?: ErrorInfo,
+): SheetNode[] {
   const { health } = entry;
   const warning = (text: string) => noteNode(entry.key, 'warning', text);
   const isIdle = lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
@@ -43,7 +47,11 @@ export function clusterProblemNodes(entry: ClusterEntry, { lines }: ClusterState
     isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
     // An unreachable cluster has its own row.
-    !error && entry.dependsOnPlatform && platformError && !isUnavailable(platformError) && unknownPartNode(entry, { what: 'platform', where: entry.config.name, error: platformError }),
+    !error &&
+      entry.dependsOnPlatform &&
+      platformError &&
+      !isUnavailable(platformError) &&
+      unknownPartNode(entry, { what: 'platform', where: entry.config.name, error: platformError }),
     ...entry.unknown.map((part) => unknownPartNode(entry, part)),
     ...remedyNodes(entry, lines),
     ...clusterWarnings(entry).map(warning),

@@ -2,6 +2,8 @@ import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
+import { kv, stateBin } from '../snapshots/records';
+import { snapOf } from '../snapshots/archives';
 import type { Manifest } from '../../../src/core/model';
 import { IDENTITY_FILE } from '../../../src/backupFolder/names';
 
@@ -16,6 +18,12 @@ export interface SampleBackupOptions {
   incomplete?: string[];
 }
 
+/** Returns a small Consul snapshot, whole or cut off. The editor reads backups in the background, and records damage. */
+export async function sampleSnapshot(value: string, isIntact: boolean): Promise<Buffer> {
+  const bytes = await snapOf(stateBin([kv('made', value)]));
+  return isIntact ? bytes : bytes.subarray(0, -40);
+}
+
 /** Writes a sample backup into a cluster's subfolder of a backup folder. */
 export async function writeSampleBackup(
   backupFolder: string,
@@ -24,7 +32,7 @@ export async function writeSampleBackup(
 ): Promise<Manifest> {
   const folder = join(backupFolder, cluster);
   const id = ulid(created.getTime());
-  const bytes = Buffer.from(`a snapshot made at ${created.toISOString()}`);
+  const bytes = await sampleSnapshot(created.toISOString(), check === 'ok');
   const sum = createHash('sha256').update(bytes).digest('hex');
   const at = created.toISOString();
   const manifest: Manifest = {

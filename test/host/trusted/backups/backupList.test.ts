@@ -121,10 +121,12 @@ describe('The list of a cluster’s backups in the editor', () => {
 
   it('shows an import at the time of its state, or last and without an age', async () => {
     await write(5, 'own');
+    // An imported file that is newer than its manifest counts as overwritten.
+    const finished = new Date(Date.now() + HOUR).toISOString();
     const origin = { kind: 'adopted' } as const;
     const snapshot = { time: new Date(Date.now() - 9 * HOUR).toISOString() };
-    await writeManifest({ ...(await write(0, 'dated')), origin, snapshot });
-    await writeManifest({ ...(await write(1, 'sealed')), origin });
+    await writeManifest({ ...(await write(0, 'dated')), origin, finished, snapshot });
+    await writeManifest({ ...(await write(1, 'sealed')), origin, finished });
     await configure(services, { clusters: { prod } });
     assert.match(rows(), /^own \| .*\ndated \| 9 hours ago.*\nsealed \| age not known/m);
   });

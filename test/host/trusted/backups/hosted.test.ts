@@ -281,7 +281,11 @@ describe('Backups on a platform, in the editor', function () {
         sha256: { stored: '0'.repeat(64) },
       };
       const file = { manifest: { ...manifest, ...rest }, path: '/e.gz', state: 'present' };
-      const row = item({ kind: 'backup', entry: entry('masters'), backup: backupOfFile(file as never) });
+      const row = item({
+        kind: 'backup',
+        entry: entry('masters'),
+        backup: backupOfFile(file as never),
+      });
       assert.equal(row.contextValue, 'backup+backupFolder+inside+present+removable');
       assert.match(row.accessibilityInformation?.label ?? '', /^Export weekly/);
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);

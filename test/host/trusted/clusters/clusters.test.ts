@@ -450,7 +450,9 @@ describe('Clusters in the editor', function () {
     const folder = join(backupFolder(), 'prod');
     await copyFile(join(folder, manifest.file), join(folder, 'dropped.snap'));
     const dropped = () =>
-      services.store.findBackup(manifest.id)?.backup.files.find((one) => one.manifest.file === 'dropped.snap');
+      services.store
+        .findBackup(manifest.id)
+        ?.backup.files.find((one) => one.manifest.file === 'dropped.snap');
     await until('the dropped file has joined its backup', () => dropped() !== undefined);
     assert.equal(dropped()?.manifest.verification?.result, 'ok');
     await rm(join(folder, 'dropped.snap'));

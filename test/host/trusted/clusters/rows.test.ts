@@ -15,7 +15,7 @@ import {
   until,
   workspaceFolder,
 } from '../../../support/editor/hostServices';
-import { writeSampleBackup } from '../../../support/editor/folderBackups';
+import { sampleSnapshot, writeSampleBackup } from '../../../support/editor/folderBackups';
 
 const HOUR = 3_600_000;
 const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
@@ -93,7 +93,7 @@ describe('Rows of the Clusters view', () => {
     await configure(services, { clusters: { prod: nobody } });
     const drop = async (name: string) => {
       const uri = vscode.Uri.file(join(workspaceFolder(), name));
-      await writeFile(uri.fsPath, 'a file of somebody');
+      await writeFile(uri.fsPath, await sampleSnapshot('of somebody', false));
       const data = new vscode.DataTransfer();
       data.set('text/uri-list', new vscode.DataTransferItem(uri.toString()));
       const { token } = new vscode.CancellationTokenSource();

@@ -179,7 +179,7 @@ describe('Notifications in a window', () => {
     // What is left of a backup whose files were deleted.
     const ids = join(backupFolder(), KNOWN_IDS_FOLDER, name);
     await mkdir(ids, { recursive: true });
-    await writeFile(join(ids, ulid(Date.now() - HOUR)), '');
+    await writeFile(join(ids, `.${ulid(Date.now() - HOUR)}`), '');
     await configure(services, { clusters: { [name]: cluster } });
     await until('the loss is seen', () => codes().includes('vanished'));
     const dialogs = (services.ui = scriptedUi({ confirm: true }));
