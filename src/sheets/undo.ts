@@ -176,9 +176,10 @@ export function undoVerdict(plan: UndoPlan): Notice {
   }
   if (plan.possible) {
     const text = [undoEffectText(plan), ...rest].join(' ');
-    if (rest.length > 0) return { tone: 'warning', title: 'Ready to undo a part', text };
-    return count('warning') > 0
-      ? { tone: 'warning', title: `Possible, with ${counted(count('warning'), 'warning')}`, text }
+    const warnings = count('warning') > 0 ? `, with ${counted(count('warning'), 'warning')}` : '';
+    if (rest.length > 0) return { tone: 'warning', title: `Ready to undo a part${warnings}`, text };
+    return warnings
+      ? { tone: 'warning', title: `Possible${warnings}`, text }
       : { tone: 'good', title: 'Ready to undo', text };
   }
   if (rest.length > 0) return { tone: 'warning', title: 'Nothing to write', text: rest.join(' ') };

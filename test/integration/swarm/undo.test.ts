@@ -326,7 +326,12 @@ describe('Docker Swarm: undo', function () {
     const from = await backUp();
     await engine.docker('secret', 'rm', 'db');
     await createSecret('wrong');
-    const options = ['--name=shop', '--mount=type=volume,dst=/data', '--stop-grace-period=0s'];
+    const options = [
+      '--name=shop',
+      '-e=VALUE=1',
+      '--mount=type=volume,dst=/data',
+      '--stop-grace-period=0s',
+    ];
     await engine.docker(
       'service',
       'create',
@@ -339,7 +344,7 @@ describe('Docker Swarm: undo', function () {
     );
     await untilRunning(engine, 'shop', 1);
     const task = (await engine.docker('ps', '-qf', 'name=shop.')).trim();
-    await engine.docker('exec', task, 'sh', '-c', 'echo order-4711 > /data/orders');
+    await engine.docker('exec', task, 'sh', '-c', 'printf order-4711 > /data/orders');
 
     const { plan, results, change, dataBackup = '', revert } = await undo(from, 'now');
     await engine.docker('secret', 'rm', 'db');
@@ -347,8 +352,27 @@ describe('Docker Swarm: undo', function () {
     assert.match(change('secret/db')?.reason ?? '', /deleted and created again/);
     const warning = plan.items.find(({ code }) => code === 'swarm.unnamedDeleted');
     assert.match(warning?.detail ?? '', /shop at \/data/);
-    assert.match((await at.run(['find', dataBackup, 'order-4711'])).out, /\/orders/);
     assert.deepEqual(revert?.only, ['service/shop']);
+    const restored = await at.run(['restore', dataBackup, '--to', 'prod', '--yes']);
+    assert.equal(restored.code, 0, restored.out + restored.err);
+    await fileOfTask('shop', '/data/orders', 'order-4711');
+  });
+
+  it("writes a service despite a restore's blocker only if that is accepted", async () => {
+    const options = [
+      '--name=ssd',
+      '-e=VALUE=1',
+      '--replicas=0',
+      '--constraint=node.labels.disk==ssd',
+    ];
+    await engine.docker('service', 'create', '-d', '--no-resolve-image', ...options, 'shell:1');
+    const args = [await backUp(), 'now', '--only', 'service/ssd', '--no-safety-backup'];
+    await engine.docker('service', 'rm', 'ssd');
+    const blocked = await at.run(['undo', ...args, '--yes']);
+    assert.equal(blocked.code, 3);
+    assert.match(blocked.out, /--accept nodeLabelGone/);
+    const { results } = await undo(...args, '--accept', 'nodeLabelGone');
+    assert.deepEqual(results, { 'service/ssd': 'done' });
   });
 
   for (const seed of seedsOf(1)) {
