@@ -1,6 +1,6 @@
 import { listLocation } from '../listLocation';
 import { locationText } from '../../core/copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
 import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
@@ -8,7 +8,7 @@ import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { openCopyLocation, openFolderOrCopies } from '../openFolderOrCopies';
+import { openCopyLocation } from '../openFolderOrCopies';
 import type { Runtime, ActivityParams } from './runtime';
 import type { BackupFolderLocation } from './policyOperations';
 import { backupFolderOptions } from '../backupFolderOptions';
@@ -73,31 +73,6 @@ export function createCopyOperations({ record }: Runtime) {
         error: toErrorInfo(error),
       }));
       return { files: listed.files, problems };
-    },
-
-    /**
-     * Lists a cluster's backups at the first readable location, for when the backup folder is lost.
-     *
-     * @returns undefined if no location can be read; the reasons are logged
-     */
-    async firstCopies(
-      { cluster, locations }: { cluster: string; locations: readonly string[] },
-      { log, signal }: Pick<RunContext, 'log' | 'signal'>,
-    ) {
-      let empty;
-      for (const at of locations) {
-        try {
-          const found = { at, backups: await (await openFolderOrCopies(at, log)).list(cluster) };
-          if (found.backups.length > 0) return found;
-          empty ??= found;
-        } catch (error) {
-          throwIfCancelled(signal);
-          log.warn(
-            `Copies at ${locationText(at)} were not searched: ${toErrorInfo(error).message}`,
-          );
-        }
-      }
-      return empty;
     },
   };
 }

@@ -20,7 +20,7 @@ export interface ClusterBackups extends BackupList<StoredBackup> {
   cluster: ListedCluster;
 }
 
-/** Like `listBackupsOf`, without the platform. */
+/** Like `listBackupsOf`, for a command that needs files. */
 export async function listStoredBackups(
   cli: Cli,
   cluster: ListedCluster,

@@ -27,7 +27,7 @@ import { isHostedCommand } from '../options/atOption';
 import { parseAt } from '../options/listOptions';
 import { failureOf, listStoredBackups, locationsOf, unknownTexts } from './allBackups';
 import type { ClusterBackups } from './allBackups';
-import { listedBackup, warnIfOnlyCopy } from './folderBackups';
+import { listedBackup, warnIfOnlyCopies } from './folderBackups';
 import { resolveHostedCluster } from './hostedBackups';
 
 /** The commands that also take a backup on a platform. The others use the backup folder of such a cluster. */
@@ -101,7 +101,7 @@ export async function chooseBackup(
   if (!isStored(used)) cli.chosenBackups.set(used.id, { cluster, hosted: used.onPlatform });
   else if (stored !== undefined) {
     cli.chosenBackups.set(used.id, listedBackup(stored, used));
-    warnIfOnlyCopy(cli, listedBackup(stored, used));
+    warnIfOnlyCopies(cli, listedBackup(stored, used));
   }
   const iso = (value: number) => new Date(value).toISOString();
   return {

@@ -1,11 +1,8 @@
 import { existsSync } from 'node:fs';
 import type { ListedCluster } from '../../app/clusterBackups';
-import type { BackupList, LocationsToList } from '../../core/backups/backupList';
+import type { BackupList, BackupSources, LocationsToList } from '../../core/backups/backupList';
 import { hasCode, toErrorInfo } from '../../core/errors';
-import { isHostedMode } from '../../core/policy/hostedPolicy';
 import type { Cli } from '../cli';
-import { requireCluster } from '../configuration';
-import { listPlatformInTime } from './hostedBackups';
 
 export interface ListOptions {
   locations: LocationsToList;
@@ -13,10 +10,8 @@ export interface ListOptions {
   isPatient?: boolean;
   /** Changes nothing in the backup folder. */
   skipImport?: boolean;
-  /** Includes the platform, if the cluster's backups are made there. It never prompts for a secret. */
-  platform?: boolean;
-  /** How long the platform may take. */
-  platformTimeoutMs?: number;
+  /** Without it, backups on the platform are left out. */
+  listPlatform?: BackupSources['listPlatform'];
 }
 
 /**
@@ -28,20 +23,9 @@ export interface ListOptions {
 export async function listBackupsOf(
   cli: Cli,
   cluster: ListedCluster,
-  { locations, isPatient = false, skipImport, platform, platformTimeoutMs }: ListOptions,
+  { locations, isPatient = false, skipImport, listPlatform }: ListOptions,
 ): Promise<BackupList> {
-  const { name, system, policy } = cluster;
   if (!skipImport) await importWaitingFiles(cli, cluster.backupFolder);
-  const definition = (await cli.services.systems()).find(({ id }) => id === system);
-  const listPlatform =
-    platform && definition !== undefined && isHostedMode({ definition }, policy?.mode)
-      ? async () =>
-          listPlatformInTime(
-            cli,
-            requireCluster(await cli.configuration(), name),
-            platformTimeoutMs,
-          )
-      : undefined;
   const { backupsOfCluster } = await import('../../app/clusterBackups');
   return backupsOfCluster(cluster, locations, cli.context, {
     backupFolder: await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log),
@@ -50,7 +34,7 @@ export async function listBackupsOf(
       const { unreachable } = memoryOf(cli);
       if (unreachable.has(at)) throw unreachable.get(at);
       const { listLocation } = await import('../../app/listLocation');
-      const request = { cluster: name, inFolder, isNeeded: isNeeded || isPatient };
+      const request = { cluster: cluster.name, inFolder, isNeeded: isNeeded || isPatient };
       return listLocation(at, request, cli.context.signal).catch((error: unknown) => {
         if (hasCode(error, 'copies.unreachable')) unreachable.set(at, error);
         throw error;

@@ -6,6 +6,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { fromErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Cli } from '../cli';
+import { listBackupsOf } from './clusterBackups';
 import { listPlatformInTime } from './hostedBackups';
 
 /** A cluster's verdict, and the backups that it was computed from. */
@@ -32,16 +33,16 @@ export async function judgeCluster(
   cluster: ClusterConfig,
   { locations = 'ifNeeded', platformTimeoutMs, platformError }: VerdictOptions = {},
 ): Promise<JudgedBackups> {
-  const { services, context } = cli;
-  const { backupsOfCluster } = await import('../../app/clusterBackups');
+  const { services } = cli;
   const { dependsOnPlatform, judgedCluster } = await import('../../app/verdictSources');
   const definition = (await services.systems()).find(({ id }) => id === cluster.system);
   const listPlatform = () =>
     platformError === undefined
       ? listPlatformInTime(cli, cluster, platformTimeoutMs)
       : Promise.reject(fromErrorInfo(platformError));
-  const list = await backupsOfCluster(cluster, locations, context, {
-    backupFolder: await services.openFolderOrCopies(cluster.backupFolder, context.log),
+  const list = await listBackupsOf(cli, cluster, {
+    locations,
+    skipImport: true,
     listPlatform: dependsOnPlatform(cluster, definition) ? listPlatform : undefined,
   });
   return { list, verdict: verdictOf(list, judgedCluster(cluster), services.clock.now()) };

@@ -103,7 +103,7 @@ export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBacku
   // An unreadable backup folder may contain this backup, or another one with the same prefix.
   if (failure !== undefined && !isCertain) throw fromErrorInfo(failure);
   if (found !== undefined) {
-    warnIfOnlyCopy(cli, found);
+    warnIfOnlyCopies(cli, found);
     return found;
   }
   const unknown = lists.flatMap((list) => list.unknown);
@@ -113,15 +113,10 @@ export async function tryFindBackup(cli: Cli, text: string): Promise<ListedBacku
   return undefined;
 }
 
-/** Says that a copy is used, if the backup has no file in the backup folder. */
-export function warnIfOnlyCopy(cli: Cli, { stored, list, backupFolder }: ListedBackup): void {
-  if (stored.copyOnly === undefined) return;
+/** Says that the copies are used, if the backup folder has no backup of the cluster. */
+export function warnIfOnlyCopies(cli: Cli, { list, backupFolder }: ListedBackup): void {
   if (list.backups.every(({ copyOnly }) => copyOnly))
     cli.out.warn(usingCopiesText(list, [backupFolder]));
-  else
-    cli.out.note(
-      `The backup folder does not contain this backup. Using its copy at ${locationText(backupFolder)}.`,
-    );
 }
 
 /** Lists the copies of clusters that have another name in this configuration, as on a new machine. */

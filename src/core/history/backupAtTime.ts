@@ -51,8 +51,9 @@ export interface BackupAtTime<B extends Backup = Backup> {
 /** Returns why a backup can't show what is wanted, or undefined if it can. */
 export function skipReasonOf(backup: Backup, wanted: Wanted): SkipReason | undefined {
   if (!isStored(backup)) {
-    if (backup.failed) return 'failed';
-    if (!['ready', 'restoring'].includes(backup.onPlatform.state)) return 'unavailable';
+    const { state } = backup.onPlatform;
+    if (state === 'failed') return 'failed';
+    if (state !== 'ready' && state !== 'restoring') return 'unavailable';
     return backup.undated ? 'undated' : undefined;
   }
   if (!backup.files.some(isUsableFile)) return backup.missing ? 'missing' : 'damaged';

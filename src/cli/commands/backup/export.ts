@@ -68,7 +68,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       await (
         await cli.operations()
       ).exportBackup(
-        { ...backupSource(found).ref, backupFolder: found.backupFolder, id, to },
+        { backupFolder: found.backupFolder, id, ...backupSource(found).ref, to },
         cli.context,
       );
       cli.out.document({ backup: backupDocument(found), exported: to });

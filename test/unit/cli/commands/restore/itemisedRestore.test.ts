@@ -98,7 +98,7 @@ describe('a restore of selected objects on the command line', () => {
     } as const;
     const items = [{ ...line, afterwards: { action: 'Load Dump…', only } }];
     const { out } = await run([...to, '--yes'], world({}, itemised({ items })));
-    const command = `  Load Dump: cluster-backup restore ${ID} --to prod --only dump/web_db/dump\n`;
+    const command = `  Load dump: cluster-backup restore ${ID} --to prod --only dump/web_db/dump\n`;
     assert.ok(out.includes(`WARNING: Load the dump afterwards [x.dump]\n${command}`), out);
     assert.ok(out.includes(`\nLoad the dump afterwards\n${command}`), out);
   });
