@@ -164,8 +164,11 @@ describe('Browsing a backup from the command line', function () {
     const told = await at.run(['history', 'prod', 'kv/app/limits', '--patch']);
     assert.match(told.out, /^- {2}"burst": 50\n\+ {2}"burst": 60$/m);
     const patch = await at.run(['diff', id, second, '--patch']);
-    assert.match(patch.out, /^~ kv\/app\/limits\n--- .*^- {2}"burst": 50\n\+ {2}"burst": 60$/ms);
-    assert.match((await at.run(['diff', second, '--patch'])).out, /^- kv\/app\/limits\n--- /m);
+    assert.match(patch.out, /^~ kv\/app\/limits\n.*^- {2}"burst": 50\n\+ {2}"burst": 60$/ms);
+    assert.match(
+      (await at.run(['diff', second, '--patch'])).out,
+      /^- kv\/app\/limits\n.*^- {2}"burst": 60$/ms,
+    );
     const locked = await at.run(['history', 'prod', 'kv/app/limits'], { PASS: 'not this one' });
     assert.match(locked.err, /\[openpgp\.wrongPassphrase\]/);
     assert.notEqual(locked.code, 0);
@@ -183,7 +186,11 @@ describe('Browsing a backup from the command line', function () {
     const { code, out, err } = await running.result;
     assert.deepEqual(
       { code, out, err },
-      { code: 0, out: '', err: 'No matches in standard input.\n' },
+      {
+        code: 0,
+        out: '',
+        err: 'No matches in standard input.\nNot searched: masked secrets in 2 objects. To search them, add --show-secrets.\n',
+      },
     );
     const closed = at.start(['ls', '-'], { stdio: ['pipe', 'pipe', 'pipe'] });
     assert.ok(closed.child.stdin);
