@@ -54,6 +54,7 @@ export function newBackupSheet(
         tone: 'warning',
         title: `The backup of "${cluster}" is ${problem}`,
       })),
+      notUnderstoodNotice(manifest.verification?.notUnderstood),
       ...notes.map(note),
     ],
   };

@@ -106,16 +106,16 @@ describe('A rehearsed restore of Consul', function () {
         method === 'GET' && path.startsWith('/v1/snapshot');
       proxy.inject({ kind: 'answer', status: 200, body }, { when, times: 1 });
       await at.configure({ prod: { system: 'consul', address: proxy.address } });
-      const { id } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest;
       const expectRun = async (args: string[], exit: number, text: RegExp) => {
         const { code, out, err } = await at.run(args);
         assert.equal(code, exit, err);
         assert.match(out + err, text);
       };
-      await expectRun(['rehearse', id], 0, /^OK .* restored in [^]*not compared/);
-      await expectRun(['diff', id], 3, /contents\.notUnderstood/);
+      await expectRun(['create', 'prod'], 0, /can't show or compare its objects/);
+      await expectRun(['rehearse', 'prod'], 0, /^OK .* restored in [^]*not compared/);
+      await expectRun(['diff', 'prod'], 3, /contents\.notUnderstood/);
       await consul.request('DELETE', '/v1/kv/app/7');
-      await expectRun(['restore', id, '--to', 'prod', '--yes'], 0, /not compared/);
+      await expectRun(['restore', 'prod', '--to', 'prod', '--yes'], 0, /not compared/);
       assert.equal((await consul.request('GET', '/v1/kv/app/7?raw')).body.toString(), '7');
     } finally {
       await proxy.close();

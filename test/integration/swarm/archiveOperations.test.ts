@@ -114,7 +114,7 @@ describe('swarm backups in the operations', function () {
     );
     await operations.contentsClose({ session }, context);
     const nothing = await open(Buffer.from('nothing of ours'.repeat(100)));
-    assert.equal(nothing.error?.code, 'snapshot.badTar');
+    assert.equal(nothing.error?.code, 'snapshot.otherProduct');
     assert.equal(nothing.manifest, undefined);
   });
 

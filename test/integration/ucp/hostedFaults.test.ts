@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../src/app/operations';
 import type { HostedBackup } from '../../../src/core/model';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { waitFor } from '../../programs/wait';
@@ -9,6 +10,7 @@ import { startUcpApi } from '../../mocks/ucp/apiServer';
 import type { UcpApiServer } from '../../mocks/ucp/apiServer';
 import { context, expectError } from '../swarm/support/adapterFixture';
 import { HostedFixture } from './hostedFixture';
+import { startProxy } from '../../support/httpProxy';
 import { expectHosted } from '../../support/expectResult';
 
 const BACKUPS = /\/api\/ucp\/backups$/;
@@ -52,6 +54,20 @@ describe('UCP: the backup client for the HTTP API', function () {
     waitFor(what, () => Promise.resolve(isSo() || undefined), { timeoutMs: 60_000, everyMs: 20 });
   const list = async (of?: ResolvedCluster): Promise<HostedBackup[]> =>
     (await site.operations.listHosted({ cluster: of ?? (await cluster()) }, context())).backups;
+
+  it('uses the proxy of the environment, and names it if it refuses', async () => {
+    const proxy = await startProxy();
+    try {
+      proxy.refusal = 403;
+      const folders = { activities: join(site.folder, 'log'), state: join(site.folder, 'state') };
+      const operations = createOperations({ ...folders, by: 'a test', env: { HTTPS_PROXY: proxy.host } });
+      const behind = await cluster({ apiAddress: server.address.replace('127.0.0.1', 'ucp.test') });
+      await assert.rejects(operations.listHosted({ cluster: behind }, context()), /proxy/);
+      assert.match(proxy.requests.join('\n'), /^CONNECT ucp\.test:\d+$/m);
+    } finally {
+      await proxy.close();
+    }
+  });
 
   it('makes a backup, follows it until it finishes, and lists it without token or password', async () => {
     const made = await create(undefined, undefined, 'nightly');

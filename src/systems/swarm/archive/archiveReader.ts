@@ -3,7 +3,7 @@ import { snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
 import { assertContentMatches, ContentVerifier, type ChecksumMode } from './contentVerifier';
-import { HeadReader, type OnDefinition } from './headReader';
+import { assertNotNewer, HeadReader, type OnDefinition } from './headReader';
 import {
   contentFolders,
   HOLE,
@@ -108,6 +108,7 @@ export class ArchiveReader {
     this.isHole =
       found?.kind === 'piece' && entry.size === HOLE.length && entry.stored === HOLE_MAP.length;
     const member = this.isHole || entry.size === entry.stored ? found : undefined;
+    if (member === undefined) assertNotNewer(this.manifest);
     if (member === undefined || this.isDone) throw forbiddenMemberError(entry);
     this.name = entry.path;
     this.member = member;

@@ -1,4 +1,6 @@
 import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { VERSION } from '../../../core/version';
 import { assertKnownVersion, snapshotErrors } from '../../shared/snapshotErrors';
 import {
   countMismatchError,
@@ -113,6 +115,19 @@ export class HeadReader {
   }
 }
 
+/**
+ * Call this at something unknown in an archive. A newer version may have added it without raising the format's version.
+ *
+ * @throws `snapshot.unknownFormat` if the manifest says that a newer version wrote the archive
+ */
+export function assertNotNewer(manifest: unknown): void {
+  const by = z.object({ by: z.string().regex(/^\d+\.\d+\.\d+[\w.+-]{0,40}$/) }).safeParse(manifest).data?.by;
+  if (by === undefined || by.localeCompare(VERSION, 'en', { numeric: true }) <= 0) return;
+  throw snapshotErrors.unknownFormat({
+    message: `Cluster Backup ${by} made this backup. It has parts that version ${VERSION} does not know.`,
+  });
+}
+
 function parseManifest(bytes: Buffer): SwarmManifest {
   let value: unknown;
   try {
@@ -124,6 +139,7 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   assertKnownVersion(value, format.value, version.value);
   const parsed = swarmManifestSchema.safeParse(value);
   if (!parsed.success) {
+    assertNotNewer(value);
     const where = parsed.error.issues[0]?.path.join('.') ?? '';
     throw snapshotErrors.badManifest({
       message: `manifest.json is not that of a swarm backup${where === '' ? '' : `: "${where}" is wrong`}.`,

@@ -15,7 +15,7 @@ import { snapOf } from '../../../support/snapshots/archives';
 import { fixture } from '../../../support/snapshots/fixtures';
 import { encode } from '../../../support/snapshots/msgpack';
 import { kv, stateBin } from '../../../support/snapshots/records';
-import { CREATED, tarWith } from '../../../support/snapshots/swarm';
+import { CREATED, manifestOf, tarWith } from '../../../support/snapshots/swarm';
 import { coreContext } from '../../core/mocks';
 import { encryptBytes, encryptWithOpenpgpJs, passphrase } from '../../openpgp/fixtures';
 
@@ -168,6 +168,15 @@ describe('a file that no format can read', () => {
     });
     const { sheet } = await operations.inspect(fileOf(path), coreContext());
     assert.equal(sheet.verdict?.title, 'Made by a newer version');
+  });
+
+  it('asks for a newer version if one has added a part to a swarm backup', async () => {
+    for (const [by, code] of [['99.0.0', 'snapshot.unknownFormat'], ['0.0.9', 'snapshot.unexpectedMember']]) {
+      const content = JSON.stringify({ ...manifestOf({}), by });
+      const members = [{ name: 'manifest.json', content }, { name: 'plugins/a.json', content: '{}' }];
+      const path = await write('a.swarm.tar', await tarWith(members));
+      assert.equal((await operations.inspect(fileOf(path), coreContext())).error?.code, code);
+    }
   });
 
   it('is intact again after verify, if an earlier version took a new record for damage', async () => {
