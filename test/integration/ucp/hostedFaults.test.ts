@@ -59,8 +59,7 @@ describe('UCP: the backup client for the HTTP API', function () {
     const proxy = await startProxy();
     try {
       proxy.refusal = 403;
-      const folders = { activities: join(site.folder, 'log'), state: join(site.folder, 'state') };
-      const operations = createOperations({ ...folders, by: 'a test', env: { HTTPS_PROXY: proxy.host } });
+      const operations = createOperations({ ...site.options, env: { HTTPS_PROXY: proxy.host } });
       const behind = await cluster({ apiAddress: server.address.replace('127.0.0.1', 'ucp.test') });
       await assert.rejects(operations.listHosted({ cluster: behind }, context()), /proxy/);
       assert.match(proxy.requests.join('\n'), /^CONNECT ucp\.test:\d+$/m);

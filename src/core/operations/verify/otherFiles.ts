@@ -1,5 +1,5 @@
-/** The errors of a checker that say that a file is something else than a backup. */
-const OTHER_FILE_CODES = /^snapshot\.(otherProduct|notGzip|notUcp|notMarathon)$/;
+/** The errors of a checker that say that a file is not a backup. A format names its own `not…`, like `notGzip`. */
+const OTHER_FILE_CODES = /^snapshot\.(otherProduct|not[A-Z]\w*)$/;
 
 /** Whether this error code means that a file is not a backup at all. Such a file is never called damaged. */
 export function isOtherFileCode(code: string | undefined): boolean {

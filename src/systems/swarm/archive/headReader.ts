@@ -121,7 +121,8 @@ export class HeadReader {
  * @throws `snapshot.unknownFormat` if the manifest says that a newer version wrote the archive
  */
 export function assertNotNewer(manifest: unknown): void {
-  const by = z.object({ by: z.string().regex(/^\d+\.\d+\.\d+[\w.+-]{0,40}$/) }).safeParse(manifest).data?.by;
+  const by = z.object({ by: z.string().regex(/^\d+\.\d+\.\d+[\w.+-]{0,40}$/) }).safeParse(manifest)
+    .data?.by;
   if (by === undefined || by.localeCompare(VERSION, 'en', { numeric: true }) <= 0) return;
   throw snapshotErrors.unknownFormat({
     message: `Cluster Backup ${by} made this backup. It has parts that version ${VERSION} does not know.`,

@@ -171,9 +171,15 @@ describe('a file that no format can read', () => {
   });
 
   it('asks for a newer version if one has added a part to a swarm backup', async () => {
-    for (const [by, code] of [['99.0.0', 'snapshot.unknownFormat'], ['0.0.9', 'snapshot.unexpectedMember']]) {
+    for (const [by, code] of [
+      ['99.0.0', 'snapshot.unknownFormat'],
+      ['0.0.9', 'snapshot.unexpectedMember'],
+    ]) {
       const content = JSON.stringify({ ...manifestOf({}), by });
-      const members = [{ name: 'manifest.json', content }, { name: 'plugins/a.json', content: '{}' }];
+      const members = [
+        { name: 'manifest.json', content },
+        { name: 'plugins/a.json', content: '{}' },
+      ];
       const path = await write('a.swarm.tar', await tarWith(members));
       assert.equal((await operations.inspect(fileOf(path), coreContext())).error?.code, code);
     }
