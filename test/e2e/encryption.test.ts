@@ -145,7 +145,10 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await mkdir(own, { recursive: true });
     await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
     await page.goto(`${server.origin}/?ew=true`);
-    await page.locator('.statusbar').getByText(/prod: /).waitFor();
+    await page
+      .locator('.statusbar')
+      .getByText(/prod: /)
+      .waitFor();
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
     await workbench.pick('prod');
     const reloaded = page.waitForEvent('load');

@@ -1,4 +1,3 @@
-import { withPauses } from '../contents/withPauses';
 import type { BackupFile, HostedBackup, Manifest } from '../model';
 import { toPolicyBackup } from '../policy/policyBackup';
 import type { PolicyBackup } from '../policy/policyBackup';
@@ -83,15 +82,6 @@ export function backupsOf(files: readonly BackupFile[]): StoredBackup[] {
   return states.all().map(toBackup).sort(newerFirst);
 }
 
-/** Like `backupsOf`, but lets the event loop run, because an editor may list thousands of files. */
-export async function backupsWithPauses(files: readonly BackupFile[]): Promise<StoredBackup[]> {
-  const states = new States();
-  for await (const file of withPauses(importsLast(files), FILES_PER_TURN)) states.add(file);
-  const backups: StoredBackup[] = [];
-  for await (const state of withPauses(states.all(), FILES_PER_TURN)) backups.push(toBackup(state));
-  return backups.sort(newerFirst);
-}
-
 /** Returns a file as a backup of its own. */
 export function backupOfFile(file: BackupFile): StoredBackup {
   return toBackup([file]);
@@ -104,15 +94,13 @@ export function newerFirst(a: PolicyBackup, b: PolicyBackup): number {
 
 type Files = StoredBackup['files'];
 
-const FILES_PER_TURN = 250;
-
 /** So that they join the backup that they were exported or renamed from. */
-function importsLast(files: readonly BackupFile[]): BackupFile[] {
+export function importsLast(files: readonly BackupFile[]): BackupFile[] {
   return [...files.filter((one) => !isImported(one)), ...files.filter(isImported)];
 }
 
 /** Groups files by the state that they contain. */
-class States {
+export class States {
   readonly #groups = new Set<Files>();
   readonly #byKey = new Map<string, Files>();
   readonly #positions = new Map<BackupFile, number>();
@@ -167,7 +155,8 @@ function isImported({ manifest }: BackupFile): boolean {
   return manifest.origin.kind === 'adopted';
 }
 
-function toBackup(files: Files): StoredBackup {
+/** Returns the backup that is stored in the files of one state. */
+export function toBackup(files: Files): StoredBackup {
   const [first] = files.sort(readingOrder);
   const isCopyOnly = first.location !== undefined;
   const own = files.filter(({ location }) => (location !== undefined) === isCopyOnly);
