@@ -13,7 +13,7 @@ import { otherSwarmNotices, restorePlanNotices } from '../restore/plan/notices';
 import { findImages, safetyBackupScope } from '../restore/plan/planChanges';
 import { backupNodeNames, emptyPlanning } from '../restore/plan/planner';
 import { readTarget } from '../restore/target';
-import type { FutureService, UndoSteps } from './decideUndo';
+import type { FutureService, UndoSteps } from './undoSteps';
 import { stateOf } from './swarmState';
 
 /** The lines of a restore that mean something else in an undo. `false`: it is about something that an undo leaves alone. */

@@ -11,7 +11,7 @@ import type { Definition } from '../archive/layout';
 import { isStaleVersion, objectVersion } from '../restore/apply/applyObjects';
 import { NO_IDS } from '../restore/plan/decideSwarm';
 import { newConfigText } from './decideUndo';
-import type { ChangedConfig, FutureService, NewConfig, UndoSteps } from './decideUndo';
+import type { ChangedConfig, FutureService, NewConfig, UndoSteps } from './undoSteps';
 import { portsInTheWay, whenPortsAreFree, withoutPorts } from './ports';
 import { createConfig, deleteObject, replaceConfig } from './replaceConfig';
 import { comparableText, configPath, idOf, pathOf, withSpec, type SwarmState } from './swarmState';

@@ -8,7 +8,7 @@ import { textAt } from '../archive/jsonValues';
 import type { Definition } from '../archive/layout';
 import { serviceOptions } from '../restore/plan/expectedState';
 import { isUnnamedVolume } from '../unnamedVolumes';
-import { decideUndo, type UndoSteps } from './decideUndo';
+import { decideUndo } from './decideUndo';
 import { reachManager, SPARE_LABEL } from './replaceConfig';
 import { deletedDataScope, readPlanInput, restoreLines } from './restoreChecks';
 import {
@@ -22,6 +22,7 @@ import {
 } from './swarmState';
 import type { SwarmState } from './swarmState';
 import { UndoRun } from './undoRun';
+import type { UndoSteps } from './undoSteps';
 
 /** Undoes changes of a swarm's services and configs. */
 export function createUndoer(connections: ClusterEngines): Undoer {
