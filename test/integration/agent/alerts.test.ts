@@ -81,7 +81,7 @@ describe('The alert rules for Prometheus', function () {
   it('are accepted by promtool', async () => {
     const script = '"$1" check rules rules.yml 2>&1';
     const said = await run('sh', ['-c', script, 'sh', promtool], { cwd: folder.path });
-    assert.match(said, /SUCCESS: 8 rules found/);
+    assert.match(said, /SUCCESS: 9 rules found/);
   });
 
   it('raise no alert while all is well', async () => {

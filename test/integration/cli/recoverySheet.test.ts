@@ -75,7 +75,11 @@ describe('The recovery sheet', function () {
       cluster: Pick<BareMachine, 'programs' | 'ports' | 'mounts'>,
     ) => {
       const steps = stepsOf(sheet);
-      const sources = steps.filter(({ title }) => title.includes(' from `'));
+      // The sheet puts the backup folder last if only copies of the newest backup are intact.
+      const isCopy = ({ title }: Step) => Number(!title.includes(at.backupFolder));
+      const sources = steps
+        .filter(({ title }) => title.includes(' from `'))
+        .sort((a, b) => isCopy(a) - isCopy(b));
       assert.equal(sources.length, 4, sheet);
       const others = sources.filter((_, index) => SOURCES[index] !== source);
       const { ports = [], mounts, env = {} } = access[source];
@@ -156,7 +160,11 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       const damaged = await create();
       await writeFile(damaged.path, (await readFile(damaged.path)).reverse());
       assert.notEqual((await at.run(['verify', damaged.manifest.id])).code, 0);
-      const used = await follow((await at.run(['sheet'])).out, 'backupFolder', cluster);
+      const { out: later } = await at.run(['sheet']);
+      assert.ok(later.includes(`At risk, but restorable from backup ${damaged.manifest.id}`), later);
+      const copy = await follow(later, 'folder', cluster);
+      assert.ok(copy.out.includes(`Using ${basename(damaged.path)}`), copy.out);
+      const used = await follow(later, 'backupFolder', cluster);
       assert.ok(used.out.includes(`Using ${basename(path)}`), used.out);
 
       await at.configure({ prod: { system: 'consul', address: consul.address, encryption } });
