@@ -11,7 +11,7 @@ import { policyKey } from '../../core/policy/effectivePolicy';
 import { planPolicy } from '../../core/policy/policyPlan';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { commands, settings } from '../../ids';
-import { fileSettingsOf } from '../../sheets/policy';
+import { fileSettingsOf } from '../../sheets/policy/policy';
 import { counted } from '../../text/figures';
 import { changeConfigText, readConfigText } from '../configText';
 import { definitionUri } from '../editors/definitionUris';

@@ -161,7 +161,10 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       await writeFile(damaged.path, (await readFile(damaged.path)).reverse());
       assert.notEqual((await at.run(['verify', damaged.manifest.id])).code, 0);
       const { out: later } = await at.run(['sheet']);
-      assert.ok(later.includes(`At risk, but restorable from backup ${damaged.manifest.id}`), later);
+      assert.ok(
+        later.includes(`At risk, but restorable from backup ${damaged.manifest.id}`),
+        later,
+      );
       const copy = await follow(later, 'folder', cluster);
       assert.ok(copy.out.includes(`Using ${basename(damaged.path)}`), copy.out);
       const used = await follow(later, 'backupFolder', cluster);

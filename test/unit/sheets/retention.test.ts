@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { forecastBackups } from '../../../src/core/retention/forecast';
 import type { RetentionPolicy } from '../../../src/core/retention/settings';
-import { policyFormSheet } from '../../../src/sheets/policy';
+import { policyFormSheet } from '../../../src/sheets/policy/policy';
 import {
   backupsOnDateTable,
   retentionPolicyText,

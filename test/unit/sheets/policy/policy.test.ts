@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { policyFormSheet } from '../../../src/sheets/policy';
-import { forecastPolicy, prunedTable } from '../../../src/sheets/policyForecast';
+import { policyFormSheet } from '../../../../src/sheets/policy/policy';
+import { forecastPolicy, prunedTable } from '../../../../src/sheets/policy/policyForecast';
 import {
   PRESETS,
   validateDraft,
@@ -8,10 +8,10 @@ import {
   isUnchanged,
   valueSourceText,
   withPreset,
-} from '../../../src/webview/policy/draft';
-import type { PolicyDraft, PolicySubject } from '../../../src/webview/policy/draft';
-import { spansFor } from '../../../src/webview/policy/timeline';
-import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
+} from '../../../../src/webview/policy/draft';
+import type { PolicyDraft, PolicySubject } from '../../../../src/webview/policy/draft';
+import { spansFor } from '../../../../src/webview/policy/timeline';
+import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../../support/pages/samplePolicy';
 
 const shown = shownPolicy();
 const { own, inherited } = shown;

@@ -1,11 +1,11 @@
-import type { FileSetting, ShownPolicy } from '../app/messages/policyMessages';
-import type { ClusterConfig } from '../core/config/parse';
-import type { Hook } from '../core/config/policy';
-import type { WrittenPolicy } from '../core/config/editPolicy';
-import { errorNotice } from '../core/sheet';
-import type { Notice, Sheet, Table } from '../core/sheet';
-import { pageText } from '../text/escape';
-import { counted } from '../text/figures';
+import type { FileSetting, ShownPolicy } from '../../app/messages/policyMessages';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { Hook } from '../../core/config/policy';
+import type { WrittenPolicy } from '../../core/config/editPolicy';
+import { errorNotice } from '../../core/sheet';
+import type { Notice, Sheet, Table } from '../../core/sheet';
+import { pageText } from '../../text/escape';
+import { counted } from '../../text/figures';
 
 /** Builds everything around the form fields of a cluster's policy or a platform's retention. */
 export function policyFormSheet(shown: ShownPolicy): Sheet {

@@ -1,15 +1,18 @@
-import type { ShownPolicy } from '../app/messages/policyMessages';
-import type { EditedPolicy } from '../core/config/editPolicy';
-import { locationText } from '../core/copies/copyAddress';
-import { forecastCopies } from '../core/policy/copyForecast';
-import { prunableNow } from '../core/policy/effectivePolicy';
-import { forecastBackupFolder, storageDuringPeriod } from '../core/retention/forecastBackupFolder';
-import { backupDueOf } from '../core/schedule/backupDue';
-import { applicableEntries } from '../core/sheet';
-import type { Cell, Fact, Section, Table } from '../core/sheet';
-import { pageText } from '../text/escape';
-import { ageText, bytesText, copiesText, counted, countText } from '../text/figures';
-import { capitalized, dateTimeText, textColumns } from './retention';
+import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { EditedPolicy } from '../../core/config/editPolicy';
+import { locationText } from '../../core/copies/copyAddress';
+import { forecastCopies } from '../../core/policy/copyForecast';
+import { prunableNow } from '../../core/policy/effectivePolicy';
+import {
+  forecastBackupFolder,
+  storageDuringPeriod,
+} from '../../core/retention/forecastBackupFolder';
+import { backupDueOf } from '../../core/schedule/backupDue';
+import { applicableEntries } from '../../core/sheet';
+import type { Cell, Fact, Section, Table } from '../../core/sheet';
+import { pageText } from '../../text/escape';
+import { ageText, bytesText, copiesText, counted, countText } from '../../text/figures';
+import { capitalized, dateTimeText, textColumns } from '../retention';
 
 export type PolicyForecast = ReturnType<typeof forecastPolicy>;
 
