@@ -64,7 +64,7 @@ export class KeyValueDigests {
         yield chunk;
       }
       await attempt(() => reader.finish());
-      this.isComplete = readable && reader.notUnderstood === undefined;
+      this.isComplete = reader.notUnderstood === undefined && readable;
     } finally {
       reader.destroy();
     }
