@@ -5,7 +5,7 @@ import { untilCancelled } from '../core/util/untilCancelled';
 import { configurationFile, loadConfiguration } from './configuration';
 import type { Configuration } from './configuration';
 import { EXIT } from './cliErrors';
-import type { ListedBackup } from './lookup/folderBackups';
+import type { ListedBackup } from './lookup/lookupTypes';
 import { Output } from './terminal/output';
 import type { Services } from './services';
 import type { Terminal } from './terminal/terminal';

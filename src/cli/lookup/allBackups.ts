@@ -1,7 +1,6 @@
 import type { ListedCluster } from '../../app/clusterBackups';
 import { mapLimited } from '../../backupFolder/fs/files';
 import { isStored } from '../../core/backups/backup';
-import type { StoredBackup } from '../../core/backups/backup';
 import type { BackupList, UnknownPart } from '../../core/backups/backupList';
 import { locationText } from '../../core/copies/copyAddress';
 import { unlessCancelled } from '../../core/errors';
@@ -11,14 +10,9 @@ import type { Cli } from '../cli';
 import { configuredBackupFolders } from '../configuration';
 import { listBackupsOf } from './clusterBackups';
 import type { ListOptions } from './clusterBackups';
+import type { ClusterBackups } from './lookupTypes';
 
 const PARALLEL_CLUSTERS = 8;
-
-/** A cluster's backups in its backup folder and at its locations. */
-export interface ClusterBackups extends BackupList<StoredBackup> {
-  /** A cluster that is no longer configured has no `system` and no `policy`. */
-  cluster: ListedCluster;
-}
 
 /** Like `listBackupsOf`, for a command that needs files. */
 export async function listStoredBackups(

@@ -26,7 +26,7 @@ import { requireCluster } from '../configuration';
 import { isHostedCommand } from '../options/atOption';
 import { parseAt } from '../options/listOptions';
 import { failureOf, listStoredBackups, locationsOf, unknownTexts } from './allBackups';
-import type { ClusterBackups } from './allBackups';
+import type { ClusterBackups } from './lookupTypes';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
 import { resolveHostedCluster } from './hostedBackups';
 

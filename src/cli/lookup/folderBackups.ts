@@ -19,22 +19,9 @@ import {
   usingCopiesText,
   withCopies,
 } from './allBackups';
-import type { ClusterBackups } from './allBackups';
+import type { ClusterBackups, FoundBackup, ListedBackup } from './lookupTypes';
 import { findHostedBackup, hostedHint } from './hostedBackups';
 import type { FoundHosted } from './hostedBackups';
-
-/** A stored file, and where it is. */
-export interface FoundBackup {
-  /** An absolute folder, or the address of a location. */
-  backupFolder: string;
-  backup: BackupFile;
-}
-
-/** A backup with all its files. `backup` is the file that was named, or else its first. */
-export interface ListedBackup extends FoundBackup {
-  stored: StoredBackup;
-  list: ClusterBackups;
-}
 
 /** The minimum length of a partial ID. */
 const MIN_PARTIAL_ID_LENGTH = 6;

@@ -3,7 +3,7 @@ import { decideRetention } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import type { PolicyFacts } from '../../sheets/backup';
 import type { Cli } from '../cli';
-import type { ClusterBackups } from './allBackups';
+import type { ClusterBackups } from './lookupTypes';
 
 /**
  * Returns the policy's decisions about the backups in backup folders, by ID. Skips clusters without a policy, and those

@@ -14,7 +14,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
 import { listBackupFolders, locationsOf } from './allBackups';
 import { listedBackup, selectBackup, tryFindBackup } from './folderBackups';
-import type { FoundBackup, ListedBackup } from './folderBackups';
+import type { FoundBackup, ListedBackup } from './lookupTypes';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { configuredBackupFolders } from '../configuration';

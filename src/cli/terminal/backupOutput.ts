@@ -7,7 +7,7 @@ import type { BackupFolderProblem } from '../../core/ports';
 import type { PolicyFacts } from '../../sheets/backup';
 import { newBackupSheet } from '../../sheets/result';
 import { warningsOf } from '../../sheets/row';
-import type { FoundBackup, ListedBackup } from '../lookup/folderBackups';
+import type { FoundBackup, ListedBackup } from '../lookup/lookupTypes';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 

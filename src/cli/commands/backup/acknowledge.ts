@@ -8,7 +8,7 @@ import { utcTimeText } from '../../../text/terminal';
 import type { WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
 import { folderErrorOf, listStoredBackups, unknownTexts } from '../../lookup/allBackups';
-import type { ClusterBackups } from '../../lookup/allBackups';
+import type { ClusterBackups } from '../../lookup/lookupTypes';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 
 /** A backup whose file is gone, in the `--json` output. Fields may be added, never changed. */

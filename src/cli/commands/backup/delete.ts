@@ -8,7 +8,7 @@ import {
 } from '../../../core/operations/prune/deleteBackup';
 import type { Notice } from '../../../core/sheet';
 import { findAnyBackup, onlyCopyError } from '../../lookup/folderBackups';
-import type { ListedBackup } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { Cli, WithCli } from '../../cli';
 import { hostedRefOf } from '../../lookup/hostedBackups';

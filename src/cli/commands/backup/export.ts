@@ -9,7 +9,7 @@ import type { StoredSource } from '../../../core/operations/storedSource';
 import { assertMatchesManifest } from '../../../core/operations/verify/verifySource';
 import { backupFolderError } from '../../../backupFolder/errors';
 import { findBackup } from '../../lookup/folderBackups';
-import type { FoundBackup } from '../../lookup/folderBackups';
+import type { FoundBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../terminal/backupOutput';
 import { counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';

@@ -16,9 +16,8 @@ import {
   usingCopiesText,
   withCopies,
 } from '../../lookup/allBackups';
-import type { ClusterBackups } from '../../lookup/allBackups';
 import { listedBackups } from '../../lookup/folderBackups';
-import type { ListedBackup } from '../../lookup/folderBackups';
+import type { ClusterBackups, ListedBackup } from '../../lookup/lookupTypes';
 import { listAllHostedBackups } from '../../lookup/hostedBackups';
 import type { HostedList } from '../../lookup/hostedBackups';
 import { loadPolicyFacts } from '../../lookup/policyFacts';

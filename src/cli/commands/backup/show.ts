@@ -3,7 +3,7 @@ import { filesInFolder } from '../../../core/backups/backup';
 import type { Fact } from '../../../core/sheet';
 import { backupSheet } from '../../../sheets/backup';
 import { findAnyBackup } from '../../lookup/folderBackups';
-import type { ListedBackup } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../terminal/backupOutput';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
 import type { WithCli } from '../../cli';

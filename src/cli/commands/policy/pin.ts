@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { changeFiles, findBackup } from '../../lookup/folderBackups';
-import type { ListedBackup } from '../../lookup/folderBackups';
+import type { ListedBackup } from '../../lookup/lookupTypes';
 import { backupDocument } from '../../terminal/backupOutput';
 import type { BackupDocument } from '../../terminal/backupOutput';
 import type { WithCli } from '../../cli';
