@@ -46,6 +46,17 @@ export async function listLocation(
   };
 }
 
+/** @throws `copies.unreachable` after seconds, while other requests to a silent location take minutes to fail */
+export async function assertLocationResponds(
+  address: string,
+  cluster: string,
+  signal: AbortSignal,
+): Promise<void> {
+  await withImpatientStore(address, NEEDED_TIMEOUT_SECONDS, signal, (store, stop) =>
+    store.list(cluster, stop),
+  );
+}
+
 /** The copy of an intact file in the backup folder changes no answer, so its manifest is not downloaded. */
 function knownManifests(address: string, inFolder: readonly BackupFile[]) {
   const byName = new Map<string, Manifest>();

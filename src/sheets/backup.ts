@@ -239,7 +239,7 @@ function encryptionFact(
   { kind, keyIds = [] }: Manifest['encryption'],
   exposes = 'the secrets in it.',
 ): Fact {
-  const risk = `Anyone who can read this file can read ${exposes}`;
+  const risk = `anyone who can read this file can read ${exposes}`;
   if (kind === 'none') return ['Encryption', 'Not encrypted', { detail: risk }];
   const keys = keyIds.length === 0 ? 'OpenPGP keys' : counted(keyIds.length, 'OpenPGP key');
   const secret = kind === 'passphrase' ? 'a passphrase (OpenPGP)' : keys;

@@ -18,7 +18,7 @@ import { systemById } from '../../systems/registry';
 import { backupFolderOptions } from '../backupFolderOptions';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { loadEncryptor } from '../createClusterDependencies';
-import { listLocation } from '../listLocation';
+import { assertLocationResponds } from '../listLocation';
 import { openCopyLocation } from '../openFolderOrCopies';
 import { assertNotBackupFolder } from './copyOperations';
 
@@ -71,8 +71,7 @@ async function dependenciesOf(
     endingOf: ({ system }) => `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`,
     open: async (to) => {
       assertNotBackupFolder(to, folder);
-      // This gives up after seconds, while other requests may take minutes to fail.
-      await listLocation(to, { cluster, inFolder: [], isNeeded: true }, signal);
+      await assertLocationResponds(to, cluster, signal);
       return withCopyTimeouts(await openCopyLocation(to), locationText(to));
     },
     list: (store, { to: address, folders }, c) =>

@@ -40,7 +40,7 @@ export interface Description {
   browsable: boolean;
   /** Why no cluster can be restored from it. Default: only if it is damaged. */
   notRestorable?: string | undefined;
-  /** Ends the sentence "Anyone who can read this file can read …". */
+  /** Ends the sentence "anyone who can read this file can read …". */
   exposes?: string;
   /** Added to the JSON of `inspect`. Members may be added, never changed. */
   document?: object;
