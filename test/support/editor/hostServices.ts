@@ -34,6 +34,7 @@ export async function configure(services: Services, config: unknown): Promise<vo
  * the same path. The order matters: a listing that is still running would remember the backup folder again.
  */
 export async function unconfigure(services: Services): Promise<void> {
+  await services.store.refreshCopies();
   await rm(join(workspaceFolder(), 'cluster-backup.jsonc'), { force: true });
   await services.store.reload();
   await services.changes.cancelExcept([]);
