@@ -1,3 +1,4 @@
+import { takenAtOf } from '../core/policy/policyBackup';
 import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import type { StoredBackup } from '../core/backups/backup';
@@ -105,6 +106,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const { time = utcTimeText, policy = {}, changes } = context;
   const { manifest } = backup;
   const { origin, verification, snapshot = {} } = manifest;
+  const takenAt = takenAtOf(manifest);
   const state = backupState(backup);
   const unverifiedText =
     (state === 'unverified' || state === 'stored') && STATES[state].title.toLowerCase();
@@ -130,7 +132,13 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     policy.keep
       ? ['Kept', policy.why]
       : ['To be deleted', policy.why, { row: 'will be deleted at the next prune' }],
-    ['Created', manifest.created, { as: 'time', row: true }],
+    takenAt === undefined
+      ? [
+          'Created',
+          'not known',
+          { detail: `imported ${time(manifest.created)}`, row: 'age not known' },
+        ]
+      : ['Created', takenAt, { as: 'time', row: true }],
     changes && ['Since previous backup', changesText(changes), { row: changeSigns(changes) }],
     ['Size', manifest.bytes, { as: 'bytes', row: true }],
     ['Raft index', snapshot.index, { row: contentsSummaryText(snapshot.index, {}) }],
