@@ -142,7 +142,10 @@ down  consul  No backup           vault.ioFailed         -        -             
 slow  consul  No backup           cli.noAnswer           -        -              -                                 0
 `,
     );
-    assert.match(err, /up: Not verified\.\ndown: Gone\. .*\nslow: Cluster "slow" /);
+    assert.match(
+      err,
+      /up: Not verified\.\ndown: Not restorable\. .*create down"\.\ndown: Gone\. .*\nslow: Not restorable\. .*\nslow: Cluster "slow" /,
+    );
   });
 
   it('changes and removes a label', async () => {
