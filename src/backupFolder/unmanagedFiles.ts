@@ -105,13 +105,15 @@ async function findUnmanagedInFolder(
   const folder = cluster === undefined ? root : join(root, cluster);
   const entries = await readFolder(folder);
   const names = new Set(entries.map((entry) => entry.name));
-  const candidates = entries.filter(
-    ({ name }) =>
-      isPlainName(name) &&
-      endings.some((ending) => (ending === '' ? !name.includes('.') : name.endsWith(ending))) &&
-      !(names.has(name + MANIFEST_SUFFIX) && (cluster === undefined || isGeneratedName(name))) &&
-      !names.has(name + DELETING_SUFFIX),
-  );
+  const candidates = entries
+    .filter((entry) => entry.isFile())
+    .filter(
+      ({ name }) =>
+        isPlainName(name) &&
+        endings.some((ending) => (ending === '' ? !name.includes('.') : name.endsWith(ending))) &&
+        !(names.has(name + MANIFEST_SUFFIX) && (cluster === undefined || isGeneratedName(name))) &&
+        !names.has(name + DELETING_SUFFIX),
+    );
   if (candidates.length === 0) return [];
   const since = cluster === undefined ? undefined : await lockedSince(folder, staleMs);
   const unmanaged: Candidate[] = [];
