@@ -12,6 +12,7 @@ import { defined } from '../../core/util/defined';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
 import type { PolicyLocation } from '../operations/policyOperations';
+import { backupSourceOf } from '../clusterEntry';
 import { resolveCluster } from '../config/resolvedCluster';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import { schedulesExports, verdictSourcesOf } from '../verdictSources';
@@ -188,7 +189,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     async rehearse(cluster, id, signal, reportProgress) {
       const config = configOf(cluster);
       listings.assertResponsive(config.backupFolder);
-      const source = { kind: 'backup', backupFolder: config.backupFolder, id } as const;
+      const source = backupSourceOf({ config }, id);
       const decryption = await decryptionOf(config);
       const found = await operations.rehearse(
         { source, decryption, cluster: config, scheduled: true },

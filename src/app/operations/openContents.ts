@@ -54,6 +54,7 @@ export function openBackupContents(
 ) {
   return withTempFiles(folders, (openTempFile) =>
     readSource(source, context, async (stored) => {
+      files?.restart?.();
       const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
       const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
       const { error } = await readToEnd(stored, decryption, reader, context);

@@ -9,7 +9,7 @@ import type { SourceRef } from '../createClusterDependencies';
 import { verifyAndIndex } from '../index/verifyAndIndex';
 import { findBackupFiles } from '../reading/backupFiles';
 import type { BackupFiles, BackupSource } from '../reading/backupFiles';
-import { recordCopyResult } from '../reading/copyFile';
+import { recordCopyResult, recordInSourceFolder } from '../reading/copyResults';
 import { otherFileText, readFiles, readSource } from '../reading/readSource';
 import type { ActivityParams, Runtime } from './runtime';
 
@@ -47,13 +47,15 @@ export function createVerifyOperation({ record, threaded }: Runtime) {
     async function verifyInFolder({ onDamage: _, ...stored }: BackupSource) {
       const { backup, name: subject } = stored;
       const deps = { ...(await depsFor(stored)), backupFolder };
-      return record(
+      const result = await record(
         { kind: 'verify', id: activityId, cluster: backup.manifest.cluster, subject },
         context,
         (c) => verifyAndIndex(backup, deps, c.log, (indexing) => verifyBackup(stored, indexing, c)),
         () => backup.manifest.id,
         ({ error }) => error,
       );
+      await recordInSourceFolder(backup, result.verification, context);
+      return result;
     }
 
     if (named?.backup.state !== 'present') return readFiles(files, context, verifyOther);

@@ -1,17 +1,19 @@
+import type { Readable } from 'node:stream';
+import { readCopyContents } from '../../backupFolder/copies/timeouts';
 import { asCopyAt, backupsOf, idsOf, isUsableFile } from '../../core/backups/backup';
-import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddress';
+import { isRemote, joinAddress, locationText, nameInAddress } from '../../core/copies/copyAddress';
 import { copyName } from '../../core/copies/copyNames';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
-import { recordDamage, verificationOfDamage } from '../../core/operations/verify/recordDamage';
+import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import { folderSource } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import type { BackupRef } from '../createClusterDependencies';
 import { listLocation } from '../listLocation';
-import { openFolderOrCopies } from '../openFolderOrCopies';
-import { openCopy, recordCopyResult } from './copyFile';
+import { openCopyLocation, openFolderOrCopies } from '../openFolderOrCopies';
+import { recordCopyResult, recordLocalDamage } from './copyResults';
 
 export type ReadingContext = Pick<RunContext, 'signal' | 'clock' | 'log'>;
 
@@ -59,12 +61,12 @@ export async function findBackupFiles(
   function sourceOf(file: BackupFile): BackupSource {
     const { location, manifest } = file;
     if (location === undefined) {
-      const onDamage = (damage: ErrorInfo) => recordDamage(backupFolder, file, damage, context);
+      const onDamage = (damage: ErrorInfo) =>
+        recordLocalDamage(backupFolder, file, damage, context);
       return { ...folderSource(backupFolder, file), inFolder: file, onDamage };
     }
     const inFolder = known.filter((one) => one.location === undefined);
     const recordedIn = inFolder.find((one) => one.manifest.id === manifest.id) ?? inFolder[0];
-    const copy = { ...file, location };
     const source = {
       name: manifest.file,
       size: manifest.bytes,
@@ -72,7 +74,7 @@ export async function findBackupFiles(
       backup: { ...file, manifest: { ...manifest, cluster: cluster ?? manifest.cluster } },
       copy: location,
       inFolder: recordedIn,
-      open: () => openCopy(copy),
+      open: () => openCopy(location, file),
     };
     const onDamage = (damage: ErrorInfo) =>
       recordCopyResult(
@@ -164,5 +166,17 @@ async function listCopiesAt(
     const { message, code } = toErrorInfo(error);
     log.warn(`The copies at ${locationText(location)} can't be used: ${message} [${code}]`);
     return [];
+  }
+}
+
+/** Opens the bytes of a listed copy. The connection is closed with the stream. */
+async function openCopy(location: string, { path, manifest }: BackupFile): Promise<Readable> {
+  const store = await openCopyLocation(location);
+  try {
+    const file = { name: nameInAddress(location, path), bytes: manifest.bytes };
+    return (await readCopyContents(store, file, path)).once('close', () => store.close());
+  } catch (error) {
+    store.close();
+    throw error;
   }
 }

@@ -5,13 +5,13 @@ import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, hasCode, rewordError, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
-import { recordDamage } from '../../core/operations/verify/recordDamage';
 import { backupFolderOptions } from '../backupFolderOptions';
 import { openFileSource } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
 import { STDIN } from '../stdinSource';
 import { findBackupFiles } from './backupFiles';
 import type { BackupFiles, BackupSource, ReadingContext } from './backupFiles';
+import { recordLocalDamage } from './copyResults';
 
 export interface ReadOptions {
   /** Whether the reader has printed or sent something, so that it can't start again. */
@@ -56,7 +56,7 @@ export async function readFiles<T>(
   const { named } = files;
   const knownProblem = named
     ? `${named.name} is missing or damaged in the backup folder.`
-    : 'The backup is not in the backup folder.';
+    : 'The backup was not found in the backup folder.';
   for await (const stored of files.usable()) {
     const { path } = stored.backup;
     if (last !== undefined && hasOutput()) return withRetryAdvice(last, stored);
@@ -127,8 +127,10 @@ export function otherFileText({ copy, name }: StoredSource): string {
 
 function withRetryAdvice<T>({ outcome, problem = '' }: Attempt<T>, next: StoredSource): Promise<T> {
   return outcome.catch((error: unknown) => {
+    const advice = `If you run this again, the backup is read from ${otherFileText(next)}.`;
+    // The next step of a restore's error may name the safety backup, so it is kept.
     throw rewordError(error, (info) => ({
-      next: `${info.code.startsWith('verify.') ? '' : `${problem} ${info.next} `}If you run this again, the backup is read from ${otherFileText(next)}.`,
+      next: hasCode(error, /^verify\./) ? advice : `${problem} ${info.next} ${advice}`,
     }));
   });
 }
@@ -144,7 +146,12 @@ async function openPath(path: string, context: ReadingContext): Promise<StoredSo
     const backupFolder = openBackupFolder(backupFolderOptions(root, context.log));
     // Any other folder is left as it is.
     if ((await backupFolder.id?.().catch(() => undefined)) === undefined) return;
-    await recordDamage(backupFolder, { manifest, path, state: 'present' }, damage, context);
+    await recordLocalDamage(
+      backupFolder,
+      { manifest, path: resolve(path), state: 'present' },
+      damage,
+      context,
+    );
   };
   return { ...stored, onDamage };
 }

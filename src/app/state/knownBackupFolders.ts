@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
@@ -21,13 +21,8 @@ export function openKnownBackupFolders(state: string): KnownBackupFolders {
     return join(state, 'vaults', `${name}.json`);
   };
   const ids = async (folder: string): Promise<string[]> => {
-    try {
-      const known = schema.parse(JSON.parse(await readSmallText(fileOf(folder))));
-      return known.folder === folder ? known.vaults : [];
-    } catch {
-      // The file is missing or invalid.
-      return [];
-    }
+    const known = await readRecord(fileOf(folder));
+    return known?.folder === folder ? known.vaults : [];
   };
   return {
     ids,
@@ -45,4 +40,24 @@ export function openKnownBackupFolders(state: string): KnownBackupFolders {
       }
     },
   };
+}
+
+/** Returns the folders in which this user has had the backup folder with this ID. */
+export async function foldersWithId(state: string, id: string): Promise<string[]> {
+  const records = join(state, 'vaults');
+  const folders: string[] = [];
+  for (const name of await readdir(records).catch(() => [])) {
+    const known = await readRecord(join(records, name));
+    if (known?.vaults.includes(id) === true) folders.push(known.folder);
+  }
+  return folders;
+}
+
+/** Returns undefined if the file is missing or invalid. */
+async function readRecord(path: string): Promise<z.infer<typeof schema> | undefined> {
+  try {
+    return schema.parse(JSON.parse(await readSmallText(path)));
+  } catch {
+    return undefined;
+  }
 }

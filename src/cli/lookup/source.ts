@@ -2,7 +2,7 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, relative } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { SourceRef } from '../../app/createClusterDependencies';
+import type { BackupRef, SourceRef } from '../../app/createClusterDependencies';
 import { readKeyFile } from '../../app/config/resolvedCluster';
 import { STDIN } from '../../app/stdinSource';
 import { configErrors } from '../../core/config/configErrors';
@@ -205,7 +205,9 @@ function fileSource(name: string, path: string): ResolvedSource {
   return { ref: { kind: 'file', path }, name, path };
 }
 
-export function backupSource(found: FoundBackup | ListedBackup): ResolvedSource {
+export function backupSource(
+  found: FoundBackup | ListedBackup,
+): ResolvedSource & { ref: BackupRef } {
   const { backup, backupFolder } = found;
   const cluster = 'list' in found ? found.list.cluster : undefined;
   const locations = cluster === undefined ? [] : locationsOf(cluster);

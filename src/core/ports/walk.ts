@@ -25,6 +25,8 @@ export interface FileVisitor {
   fileBytes(bytes: Buffer, at: number | undefined): void;
   /** Ends the current file. */
   file(file: WalkedFile): void;
+  /** Forgets all files so far, because the backup is read from its start. */
+  restart?(): void;
 }
 
 /** An object with its value. */

@@ -113,6 +113,11 @@ export class StreamedFilesSearch implements FileVisitor {
     else this.outcomes.set(file.path, outcome);
   }
 
+  restart(): void {
+    this.current = undefined;
+    this.outcomes.clear();
+  }
+
   outcomeOf(path: string): SearchOutcome {
     return this.outcomes.get(path) ?? 'noMatch';
   }

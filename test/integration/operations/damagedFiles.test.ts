@@ -187,6 +187,14 @@ describe('A backup with a damaged file', function () {
     assert.deepEqual(await results(), ['damaged', 'ok', 'ok']);
   });
 
+  it('has a copy that was opened by its path marked in both manifests', async () => {
+    const path = copyAt(locations[0]);
+    await flipBit(path);
+    await operations.verify({ source: { kind: 'file', path }, decryption }, context);
+    assert.deepEqual(await results(), ['ok', 'damaged', 'ok']);
+    assert.equal((await manifestOf(backup.path)).copies?.[0]?.damaged?.id, source.id);
+  });
+
   it('is marked when the text of a definition is read', async () => {
     const bytes = await swarmArchive(await smallCluster());
     const { id, path } = await writeBackupOfDay([place.backupFolder, 'shop'], 1, {

@@ -51,7 +51,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
         await exportToStdout(cli, found);
         return;
       }
-      const { id, file } = found.backup.manifest;
+      const { file } = found.backup.manifest;
       const path = absolutePath(cli.terminal, target);
       const to = isExistingFolder(path) ? join(path, file) : path;
       // "missing/" means a folder, and must not become a file of that name.
@@ -65,12 +65,7 @@ export function exportCommand(program: Command, withCli: WithCli): void {
       if (existsSync(to)) {
         throw cliErrors.fileExists({ message: `${to} already exists.` });
       }
-      await (
-        await cli.operations()
-      ).exportBackup(
-        { backupFolder: found.backupFolder, id, ...backupSource(found).ref, to },
-        cli.context,
-      );
+      await (await cli.operations()).exportBackup({ ...backupSource(found).ref, to }, cli.context);
       cli.out.document({ backup: backupDocument(found), exported: to });
       cli.out.text(`${to}\n`);
     }),
