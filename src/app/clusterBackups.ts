@@ -1,4 +1,5 @@
 import { openBackupFolder } from '../backupFolder/backupFolder';
+import { locationsOf } from '../core/copies/copyAddress';
 import { listClusterBackups } from '../core/backups/backupList';
 import type { BackupList, BackupSources, LocationsToList } from '../core/backups/backupList';
 import type { ClusterConfig } from '../core/config/parse';
@@ -25,7 +26,7 @@ export function backupsOfCluster(
     policy,
     backupFolder: openBackupFolder(backupFolderOptions(backupFolder, context.log)),
     hasExports: systemById(system)?.capabilities.exports !== undefined,
-    locations: policy?.copies?.map(({ to }) => to) ?? [],
+    locations: locationsOf({ policy }),
     async listLocation(at, request) {
       // Most listings need no location, and its code takes long to load.
       const { listLocation } = await import('./listLocation');

@@ -1,4 +1,5 @@
 import type { JudgedCluster } from '../core/backups/verdict';
+import { locationsOf } from '../core/copies/copyAddress';
 import type { StoredBackup } from '../core/backups/backup';
 import type { BackupList } from '../core/backups/backupList';
 import type { BackupRef } from './createClusterDependencies';
@@ -74,7 +75,7 @@ export function createClusterEntry(
 /** Returns a reference to a backup of a cluster, wherever its files are. */
 export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: string): BackupRef {
   const { backupFolder } = config;
-  const locations = config.policy?.copies?.map(({ to }) => to) ?? [];
+  const locations = locationsOf(config);
   return { kind: 'backup', backupFolder, id, cluster: config.name, locations };
 }
 

@@ -11,7 +11,7 @@ import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { isUsable } from '../../core/retention/guards';
 import { counted } from '../../text/figures';
 import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
+import type { BackupRef, SourceRef } from '../createClusterDependencies';
 import { openFolderOrCopies } from '../openFolderOrCopies';
 import { readSource } from '../reading/readSource';
 import { readToEnd } from '../readToEnd';
@@ -23,7 +23,17 @@ export interface IndexLocation {
   backupFolder: string;
   /** The name of the cluster's subfolder of the backup folder. */
   cluster: string;
+  /** As in `BackupRef`. */
+  locations?: readonly string[];
   decryption: DecryptionSecrets;
+}
+
+/** Returns a reference to a backup of the index's cluster. */
+export function backupRefIn(
+  { backupFolder, cluster, locations = [] }: Omit<IndexLocation, 'decryption'>,
+  id: string,
+): BackupRef {
+  return { kind: 'backup', backupFolder, id, cluster, locations };
 }
 
 /** A backup that could not be read, and why. */
@@ -87,7 +97,7 @@ export class ClusterIndex {
         if (!isOne) context.progress({ phase: `Reading ${file}`, done, total: missing.length });
         const reading = isOne ? context : { ...context, progress: () => undefined };
         try {
-          const source = { kind: 'backup', backupFolder: location.backupFolder, id } as const;
+          const source = backupRefIn(location, id);
           await this.add(backup, await readListing(source, location.decryption, reading));
         } catch (error) {
           throwIfCancelled(context.signal);

@@ -13,7 +13,7 @@ import type { ResolvedCluster } from '../config/resolvedCluster';
 import { withClusterDependencies } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
 import { findBackupFiles } from '../reading/backupFiles';
-import { openClusterIndex, readListing } from '../index/clusterIndex';
+import { backupRefIn, openClusterIndex, readListing } from '../index/clusterIndex';
 import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
@@ -80,7 +80,7 @@ export function createIndexOperations({ options }: Runtime) {
 
   /** Adds the content of each version. A backup that can't be read now is added to `unread`. */
   async function readContents(
-    { backupFolder, decryption, path }: IndexLocation & { path: string },
+    { decryption, path, ...location }: IndexLocation & { path: string },
     versions: readonly ObjectVersion[],
     unread: UnreadBackup[],
     context: RunContext,
@@ -91,7 +91,7 @@ export function createIndexOperations({ options }: Runtime) {
       const { id } = version;
       context.progress({ phase: 'Reading the versions', done, total: shown.length });
       try {
-        const source = { kind: 'backup', backupFolder, id } as const;
+        const source = backupRefIn(location, id);
         const { contents, close } = await openBackupContents(source, decryption, options, quiet);
         try {
           const object = contents.find(path);

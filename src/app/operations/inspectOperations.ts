@@ -1,13 +1,13 @@
 import { basename } from 'node:path';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { defined } from '../../core/util/defined';
-import { coreErrors, isClusterBackupError, toErrorInfo } from '../../core/errors';
+import { coreErrors, isClusterBackupError } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { isOtherFileCode, isUnsupportedFileCode } from '../../core/operations/verify/otherFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import {
   assertMatchesManifest,
-  isDamageCode,
+  damageBehind,
   openPlainOrDamaged,
 } from '../../core/operations/verify/verifySource';
 import type {
@@ -172,8 +172,8 @@ async function backupText(
       isReadToEnd = true;
     }
   } catch (error) {
-    if (isClusterBackupError(error) && isDamageCode(error.code))
-      await stored.onDamage?.(toErrorInfo(error));
+    const damage = await damageBehind(error, stored, context);
+    if (damage !== undefined) await stored.onDamage?.(damage);
     // The texts before the damage are still shown.
     if (!isClusterBackupError(error) || textsSoFar() === undefined) throw error;
   } finally {

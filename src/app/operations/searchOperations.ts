@@ -1,4 +1,5 @@
 import { covers } from '../../core/backups/covers';
+import { locationsOf } from '../../core/copies/copyAddress';
 import type { PolicyConfig } from '../../core/config/policy';
 import { HistorySearch } from '../../core/search/historySearch';
 import type { HistoryQuery, SearchableBackups } from '../../core/search/historySearch';
@@ -12,7 +13,7 @@ import { defined } from '../../core/util/defined';
 import { isHostedByDefault } from '../../core/policy/hostedPolicy';
 import { systemById } from '../../systems/registry';
 import { backupsOfCluster } from '../clusterBackups';
-import { openClusterIndex, readListing } from '../index/clusterIndex';
+import { backupRefIn, openClusterIndex, readListing } from '../index/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
 
@@ -54,10 +55,11 @@ export function createSearchOperations({ options }: Runtime) {
   }
 
   async function openBackups(
-    { backupFolder, cluster, system, decryption }: SearchedCluster,
+    { backupFolder, cluster, system, policy, decryption }: SearchedCluster,
     context: RunContext,
   ) {
-    const index = await openClusterIndex({ backupFolder, cluster, decryption }, context);
+    const location = { backupFolder, cluster, locations: locationsOf({ policy }), decryption };
+    const index = await openClusterIndex(location, context);
     let readCount = 0;
     const start = (id: string) => {
       const phase = `Searching ${cluster}, backup ${++readCount} of up to ${index.backups.length}`;
@@ -66,7 +68,7 @@ export function createSearchOperations({ options }: Runtime) {
         ...context,
         progress: (update) => context.progress({ ...update, phase }),
       };
-      return { ref: { kind: 'backup', backupFolder, id } as const, reading };
+      return { ref: backupRefIn(location, id), reading };
     };
     const addToIndex = async (id: string, read: Contents | Listing) => {
       const backup = index.find(id);

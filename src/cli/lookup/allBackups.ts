@@ -2,7 +2,7 @@ import type { ListedCluster } from '../../app/clusterBackups';
 import { mapLimited } from '../../backupFolder/fs/files';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList, UnknownPart } from '../../core/backups/backupList';
-import { locationText } from '../../core/copies/copyAddress';
+import { locationText, locationsOf } from '../../core/copies/copyAddress';
 import { unlessCancelled } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { clusterOfFolder } from '../../core/util/paths';
@@ -62,10 +62,6 @@ export function withCopies(
       ? list
       : listStoredBackups(cli, list.cluster, { locations: 'always', isPatient }),
   );
-}
-
-export function locationsOf({ policy }: ListedCluster): string[] {
-  return policy?.copies?.map(({ to }) => to) ?? [];
 }
 
 /** Returns why a cluster's folder can't be read, if it can't. */

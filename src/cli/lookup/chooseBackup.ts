@@ -1,3 +1,4 @@
+import { locationsOf } from '../../core/copies/copyAddress';
 import type { Command } from 'commander';
 import { judgedCluster } from '../../app/verdictSources';
 import { isStored, newerFirst } from '../../core/backups/backup';
@@ -25,7 +26,7 @@ import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { isHostedCommand } from '../options/atOption';
 import { parseAt } from '../options/listOptions';
-import { failureOf, listStoredBackups, locationsOf, unknownTexts } from './allBackups';
+import { failureOf, listStoredBackups, unknownTexts } from './allBackups';
 import type { ClusterBackups } from './lookupTypes';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
 import { resolveHostedCluster } from './hostedBackups';

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 import { backupsOf, filesInFolder } from '../../core/backups/backup';
 import type { StoredBackup } from '../../core/backups/backup';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
+import { isRemote, locationText, locationsOf } from '../../core/copies/copyAddress';
 import { coreErrors, fromErrorInfo, unlessCancelled } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
 import { samePath } from '../../core/util/paths';
@@ -14,7 +14,6 @@ import {
   failureOf,
   folderErrorOf,
   listBackupFolders,
-  locationsOf,
   unknownTexts,
   usingCopiesText,
   withCopies,

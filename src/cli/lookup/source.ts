@@ -6,13 +6,18 @@ import type { BackupRef, SourceRef } from '../../app/createClusterDependencies';
 import { readKeyFile } from '../../app/config/resolvedCluster';
 import { STDIN } from '../../app/stdinSource';
 import { configErrors } from '../../core/config/configErrors';
-import { isRemote, parseCopyAddress, splitAddress } from '../../core/copies/copyAddress';
+import {
+  isRemote,
+  parseCopyAddress,
+  splitAddress,
+  locationsOf,
+} from '../../core/copies/copyAddress';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, hasCode, rewordError } from '../../core/errors';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { DecryptionSecrets } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
-import { listBackupFolders, locationsOf } from './allBackups';
+import { listBackupFolders } from './allBackups';
 import { listedBackup, selectBackup, tryFindBackup } from './folderBackups';
 import type { FoundBackup, ListedBackup } from './lookupTypes';
 import type { Cli } from '../cli';

@@ -24,6 +24,15 @@ export const S3_OPTIONS = {
 
 export type S3Option = keyof typeof S3_OPTIONS;
 
+/** Returns the addresses of a cluster's configured locations. */
+export function locationsOf({
+  policy,
+}: {
+  policy?: { copies?: readonly { to: string }[] | undefined } | undefined;
+}): string[] {
+  return policy?.copies?.map(({ to }) => to) ?? [];
+}
+
 /** Whether a text names a remote location, and not a local file or folder. */
 export function isRemote(text: string): boolean {
   return /^(s3:\/\/|rclone:)/i.test(text);

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
+import { locationsOf } from '../../core/copies/copyAddress';
 import { defined } from '../../core/util/defined';
 import type { SourceRef } from '../../app/createClusterDependencies';
 import { changeTexts, textOf } from '../../core/contents/changeTexts';
@@ -339,7 +340,14 @@ async function showHistory(
   const { versions, unread } = await withReadProgress(path, (options) =>
     client.call(
       'contentsHistory',
-      { backupFolder, cluster, path, texts: true, decryption },
+      {
+        backupFolder,
+        cluster,
+        locations: locationsOf(entry.config),
+        path,
+        texts: true,
+        decryption,
+      },
       options,
     ),
   );

@@ -1,4 +1,5 @@
 import type { ClusterEntry } from '../../app/clusterEntry';
+import { locationsOf } from '../../core/copies/copyAddress';
 import type { OperationsClient } from '../../app/workers/operationsClient';
 import type { BackupSources } from '../../core/backups/backupList';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
@@ -76,8 +77,4 @@ export class LocationListings {
     this.#listings.set(key, listing);
     return listing;
   }
-}
-
-function locationsOf({ policy }: Cluster): string[] {
-  return policy?.copies?.map(({ to }) => to) ?? [];
 }

@@ -197,13 +197,17 @@ describe('A backup with a damaged file', function () {
 
   it('is marked when the text of a definition is read', async () => {
     const bytes = await swarmArchive(await smallCluster());
-    const { id, path } = await writeBackupOfDay([place.backupFolder, 'shop'], 1, {
+    const backupFolder = join(place.folder, 'swarms');
+    const { id, path } = await writeBackupOfDay([backupFolder, 'shop'], 1, {
       format: 'swarm',
       bytes,
     });
     await flipBit(path, 512);
-    const ref = { kind: 'backup', backupFolder: place.backupFolder, id } as const;
-    await assert.rejects(operations.backupText({ source: ref, decryption, as: 'json' }, context));
+    const ref = { kind: 'backup', backupFolder, id } as const;
+    await expectError(
+      operations.backupText({ source: ref, decryption, as: 'json' }, context),
+      'snapshot.badManifest',
+    );
     assert.equal(await resultOf(path), 'damaged');
   });
 

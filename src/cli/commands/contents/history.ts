@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 import { isStored } from '../../../core/backups/backup';
+import { locationsOf } from '../../../core/copies/copyAddress';
 import { versionBefore } from '../../../core/contents/history';
 import type { ObjectVersion } from '../../../core/contents/history';
 import { hasCode } from '../../../core/errors';
@@ -51,7 +52,14 @@ export function historyCommand(program: Command, withCli: WithCli): void {
       };
       const { versions, unread } = await operations
         .contentsHistory(
-          { backupFolder, cluster, path, texts: withPatches, decryption },
+          {
+            backupFolder,
+            cluster,
+            locations: locationsOf({ policy }),
+            path,
+            texts: withPatches,
+            decryption,
+          },
           cli.context,
         )
         .catch(async (error: unknown) => {

@@ -96,7 +96,7 @@ describe('Copies on the command line', function () {
 
     const first = `its copy at ${locationText(places[0] ?? '')}`;
     for (const [harm, code, text] of [
-      [() => truncate(file, 100), 1, `${first} is intact`],
+      [() => truncate(file, 100), 3, `${first} is intact`],
       [() => rm(file), 0, `Using ${first}`],
     ] as const) {
       await harm();
