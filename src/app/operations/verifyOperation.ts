@@ -60,7 +60,8 @@ export function createVerifyOperation({ record, threaded }: Runtime) {
 
     if (named?.backup.state !== 'present') return readFiles(files, context, verifyOther);
     const result = await (named.copy === undefined ? verifyInFolder(named) : verifyOther(named));
-    if (result.error === undefined) return result;
+    // The address of a copy does not lead to the backup's other files.
+    if (result.error === undefined || named.copy !== undefined) return result;
     const intact = await findIntactFile(files, verifyOther, context);
     const next =
       intact === undefined
