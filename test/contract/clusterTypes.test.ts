@@ -35,7 +35,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'cli/commands/contents/contents.ts': ['consul'],
   'cli/commands/contents/inspect.ts': ['consul'],
   'cli/options/restoreChoices.ts': ['stack'],
-  // The title of the manifest's `index` and `term`, which any type that uses Raft can set.
+  // The manifest's `index` and `term`, which any type that uses Raft can set.
+  'core/operations/undo/order.ts': ['raft'],
   'sheets/backup.ts': ['raft'],
   // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
   'core/ports/inspect.ts': ['compose'],
