@@ -312,7 +312,12 @@ describe('The command line against a real Consul', function () {
     // The file can be named before it was ever listed.
     const { backup } = outputSchemas.show.parse(await at.json(['show', 'from-elsewhere.snap']));
     assert.equal(backup.manifest.origin.kind, 'adopted');
-    assert.equal(outputSchemas.list.parse(await at.json(['list', 'prod'])).backups.length, 2);
+    // It has the same state, so it is a second file of that backup.
+    const { backups } = outputSchemas.list.parse(await at.json(['list', 'prod']));
+    assert.deepEqual(
+      backups.map(({ files }) => files.map((file) => file.path)),
+      [[path, dropped]],
+    );
   });
 
   it('says what is wrong with a token without showing it', async () => {
