@@ -66,13 +66,15 @@ describe('The command line against a real Consul', function () {
       assert.equal(code, 0, err);
       return err.match(/LISTED/g)?.length ?? 0;
     };
-    assert.equal(await listings(1, 'create', 'prod'), 1);
-    assert.equal(await listings(1, 'list', 'prod'), 1);
+    // Only the first backup also looks for those of an earlier version, to record their IDs.
+    assert.equal(await listings(1, 'create', 'prod'), 2);
+    assert.equal(await listings(2, 'create', 'prod'), 1);
+    assert.equal(await listings(2, 'list', 'prod'), 1);
     const copies = ['./copies'];
     await at.configure({
       prod: { system: 'consul', address: consul.address, token: { env: 'TOKEN' }, copies },
     });
-    assert.equal(await listings(2, 'create', 'prod'), 2);
+    assert.equal(await listings(3, 'create', 'prod'), 2);
   });
 
   it('backs up, lists, shows, labels, exports and deletes, and writes the activity log', async () => {
