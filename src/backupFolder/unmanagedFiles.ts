@@ -27,6 +27,7 @@ import { makeClusterFolder } from './writer';
 
 export interface UnmanagedFile {
   path: string;
+  bytes: number;
   cluster: string | undefined;
   /** The file's manifest from before it was overwritten. */
   previous?: Manifest;
@@ -130,7 +131,7 @@ async function findUnmanagedInFolder(
       !isSettled(stat, settleMs, since) ||
       (names.has(entry.name + UPDATING_SUFFIX) &&
         (await ownerFileState(path + UPDATING_SUFFIX)) === 'alive');
-    unmanaged.push({ path, cluster, isChanging, ...defined({ previous }) });
+    unmanaged.push({ path, bytes: stat.size, cluster, isChanging, ...defined({ previous }) });
   }
   return unmanaged;
 }

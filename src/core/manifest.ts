@@ -34,7 +34,7 @@ export const manifestSchema = z.object({
   version: z.literal(1),
   /** ULID. */
   id: backupId,
-  /** The IDs of the files that this one replaced when the backup was re-encrypted. */
+  /** The IDs of the files that this one replaced when the backup was re-encrypted or renamed. */
   previousIds: z.array(backupId).optional(),
   cluster: z.string(),
   system: z.object({ kind: z.string(), version: z.string().optional() }),

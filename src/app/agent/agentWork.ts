@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { systemById } from '../../systems/registry';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentWork } from '../../core/agent/ports';
+import type { BackupList } from '../../core/backups/backupList';
+import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { SecretLookup } from '../../core/config/secrets';
@@ -57,6 +59,11 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
   const { configuration, operations, lookup, clock, log, listings = new ListingGuard() } = options;
   /** The keys of clusters that have had backups in their backup folder. */
   const clustersWithBackups = new Set<string>();
+  /** By the cluster's key: why its files were not imported at the last listing. */
+  const waitingFiles = new Map<string, string>();
+  let imports = Promise.resolve();
+  /** Aborted when the agent stops. */
+  let stopSignal = new AbortController().signal;
   const recordRunnerIfDue = options.runner && createRunnerRecorder(options.runner, clock);
   const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
     signal,
@@ -124,6 +131,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       );
       if (cluster.unread || list.unknown.some(({ what }) => what === 'backupFolder')) return list;
       recordRunnerIfDue?.(config);
+      importWaitingFiles(cluster, list);
       if (!isHosted(config) && list.backups.length > 0) clustersWithBackups.add(cluster.key);
       return list;
     },
@@ -202,9 +210,23 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     },
 
     async cleanUp(signal) {
-      await Promise.all([cleanUpBackupFolders(signal), resumeAll(signal)]);
+      stopSignal = signal;
+      const cleaning = cleanUpBackupFolders(signal);
+      imports = cleaning.catch(() => undefined);
+      await Promise.all([cleaning, resumeAll(signal)]);
     },
   };
+
+  /** Imports in the background, for the next listing. Files that can't be imported are tried once. */
+  function importWaitingFiles({ key }: AgentCluster, { unknown }: BackupList<PolicyBackup>): void {
+    const waiting = unknown
+      .flatMap(({ what, error }) => (what === 'import' ? error.message : []))
+      .join();
+    const isNew = waiting !== '' && waiting !== waitingFiles.get(key);
+    waitingFiles.set(key, waiting);
+    if (isNew)
+      imports = imports.then(() => cleanUpBackupFolders(stopSignal)).catch(() => undefined);
+  }
 
   async function cleanUpBackupFolders(signal: AbortSignal): Promise<void> {
     for (const [backupFolder, clusters] of configuration.backupFolders()) {

@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { createHash } from 'node:crypto';
 import { importFile } from '../../core/operations/backup/importFile';
 import type { ImportOptions } from '../../core/operations/backup/importFile';
+import { filesToImport } from '../../core/operations/backup/renamedFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import { clusterOfFolder } from '../../core/util/paths';
@@ -44,7 +45,7 @@ export function createBackupFolderOperations({ record }: Runtime) {
       const backupFolder = openBackupFolder(backupFolderOptions(folder, context.log));
       const removed = await backupFolder.cleanUp();
       const adopted: string[] = [];
-      for (const unmanaged of await backupFolder.findUnmanagedFiles()) {
+      for (const unmanaged of await filesToImport(backupFolder, context)) {
         const only = clusters.length === 1 ? clusters[0] : undefined;
         // A file that belongs to no known cluster is left alone.
         const owner =
@@ -73,6 +74,7 @@ export function createBackupFolderOperations({ record }: Runtime) {
         const importOptions = {
           ...(await importOptionsOf(source, owner)),
           previous: unmanaged.previous,
+          wasRenamed: unmanaged.wasRenamed,
         };
         const imported = await record(
           { kind: 'adopt', cluster: owner.name, subject: source.name },

@@ -24,7 +24,7 @@ interface VerdictOptions {
 }
 
 /**
- * Lists a cluster's backups and judges them. It changes nothing, and never prompts for a secret.
+ * Lists a cluster's backups and judges them. It imports the files that wait for that, and never prompts for a secret.
  *
  * @throws `core.cancelled`
  */
@@ -40,10 +40,12 @@ export async function judgeCluster(
     platformError === undefined
       ? listPlatformInTime(cli, cluster, platformTimeoutMs)
       : Promise.reject(fromErrorInfo(platformError));
-  const list = await listBackupsOf(cli, cluster, {
+  const options = {
     locations,
-    skipImport: true,
     listPlatform: dependsOnPlatform(cluster, definition) ? listPlatform : undefined,
-  });
+  };
+  let list = await listBackupsOf(cli, cluster, { ...options, skipImport: true });
+  if (list.unknown.some(({ what }) => what === 'import'))
+    list = await listBackupsOf(cli, cluster, options);
   return { list, verdict: verdictOf(list, judgedCluster(cluster), services.clock.now()) };
 }

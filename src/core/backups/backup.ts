@@ -146,8 +146,8 @@ function byteKeys({ sha256 }: Manifest): string[] {
   return sha256.content === undefined ? [sha256.stored] : [sha256.stored, sha256.content];
 }
 
-/** Returns a file's ID, and the IDs that it had before it was re-encrypted. */
-export function idsOf({ manifest }: BackupFile): string[] {
+/** Returns a file's ID, and the IDs that it had before it was re-encrypted or renamed. */
+export function idsOf({ manifest }: Pick<BackupFile, 'manifest'>): string[] {
   return [manifest.id, ...(manifest.previousIds ?? [])];
 }
 

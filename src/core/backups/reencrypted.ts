@@ -12,6 +12,7 @@ export function isVerifiedFile(file: BackupFile): boolean {
  * no previous ID, but they never made an unencrypted file from an encrypted one.
  */
 export function isReencryptionOf(file: BackupFile, old: BackupFile): boolean {
+  if (file.manifest.sha256.stored === old.manifest.sha256.stored) return false;
   if (file.manifest.previousIds?.includes(old.manifest.id) === true) return true;
   return old.manifest.encryption.kind === 'none' && mayBeReencryptionOf(file, old);
 }

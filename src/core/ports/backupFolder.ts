@@ -126,7 +126,7 @@ export interface BackupFolder {
    * previous manifest. The caller imports them.
    */
   findUnmanagedFiles(): Promise<
-    { path: string; cluster: string | undefined; previous?: Manifest }[]
+    { path: string; bytes: number; cluster: string | undefined; previous?: Manifest }[]
   >;
   /**
    * Returns the files that may be backups of a cluster, but are not imported yet, and why. A backup that is being made

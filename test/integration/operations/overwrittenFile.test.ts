@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { copyFile, cp, truncate, utimes } from 'node:fs/promises';
+import { copyFile, cp, rename, truncate, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createOperations } from '../../../src/app/operations';
@@ -51,6 +51,35 @@ describe('A snapshot in the backup folder that another program overwrites each n
       { backupFolder: place.backupFolder, clusters: [{ name: 'prod', system: 'consul' }] },
       context,
     );
+
+  it('stays the same backup, with its pin and label, if the files are rotated', async () => {
+    const backupFolder = openBackupFolder(backupFolderOptions(place.backupFolder, silentLog));
+    const before = await dropped();
+    await backupFolder.update(before.id, (manifest) => ({ ...manifest, pin: true, label: 'good' }));
+    const count = (await listed()).length;
+    const older = join(place.backupFolder, 'prod/older.snap');
+    await rename(latest, older);
+    await rename(other, latest);
+    await delay(SETTLE_MS);
+    assert.deepEqual((await tidy()).adopted, []);
+    const files = await listed();
+    assert.deepEqual(
+      [files.length, files.every(({ state }) => state === 'present')],
+      [count, true],
+    );
+    const { pin, label, previousIds, created } =
+      files.find(({ path }) => path === older)?.manifest ?? {};
+    assert.deepEqual(
+      [pin, label, previousIds, created],
+      [true, 'good', [before.id], before.created],
+    );
+    const nightly = await dropped();
+    assert.deepEqual(
+      [nightly.label, nightly.origin.kind, nightly.notes],
+      ['nightly', 'manual', undefined],
+    );
+    assert.deepEqual(await backupFolder.vanished('prod', files), []);
+  });
 
   it('becomes a new backup, with a note about the backup it replaced', async () => {
     const before = await dropped();

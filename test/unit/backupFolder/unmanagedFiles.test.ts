@@ -28,9 +28,9 @@ describe('the import of files that were copied into a backup folder', () => {
       a.path < b.path ? -1 : 1,
     );
     assert.deepEqual(found, [
-      { path: join(folder, 'prod', 'a.snap'), cluster: 'prod' },
-      { path: join(folder, 'prod', 'b.snap.gpg'), cluster: 'prod' },
-      { path: join(folder, 'root.snap'), cluster: undefined },
+      { path: join(folder, 'prod', 'a.snap'), bytes: content.length, cluster: 'prod' },
+      { path: join(folder, 'prod', 'b.snap.gpg'), bytes: content.length, cluster: 'prod' },
+      { path: join(folder, 'root.snap'), bytes: content.length, cluster: undefined },
     ]);
   });
 

@@ -14,6 +14,8 @@ export interface ImportOptions {
   cluster: string;
   /** The file's manifest from before it was overwritten. */
   previous?: Manifest | undefined;
+  /** The previous contents still exist under another name. */
+  wasRenamed?: boolean;
 }
 
 /**
@@ -42,7 +44,7 @@ export async function importFile(
     format: options.format.id,
     origin: { kind: 'adopted' as const },
     finished: now.toISOString(),
-    ...(previous !== undefined && { notes: [overwrittenNote(previous)] }),
+    ...(previous !== undefined && !options.wasRenamed && { notes: [overwrittenNote(previous)] }),
   };
   try {
     const result = await verifySource(source, { ...options, decryption: {} }, context);
@@ -54,7 +56,7 @@ export async function importFile(
     const { identity, counts, format, leftOut } = result.report;
     if (previous !== undefined) {
       const isSame = stored.sha256 === previous.sha256.stored;
-      if (isSame || result.error !== undefined) {
+      if (isSame || (result.error !== undefined && !options.wasRenamed)) {
         return await backupFolder.update(previous.id, (manifest) => ({
           ...manifest,
           finished: base.finished,

@@ -1,6 +1,6 @@
 import { fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
-import type { BackupFile, Verification } from '../../model';
+import type { BackupFile, Manifest, Verification } from '../../model';
 import type {
   DecryptionSecrets,
   Encryptor,
@@ -10,6 +10,7 @@ import type {
 } from '../../ports';
 import { VERSION } from '../../version';
 import { importFile } from '../backup/importFile';
+import { filesToImport } from '../backup/renamedFiles';
 import type { StoredSource } from '../storedSource';
 import { isUnwritable } from '../optionalWrite';
 import type { VerifyResult } from './verifySource';
@@ -78,13 +79,23 @@ async function reimportIfOverwritten(
 ): Promise<BackupSource> {
   const { manifest, path } = source.backup;
   if (manifest.origin.kind !== 'adopted') return source;
-  const unmanaged = (await backupFolder.findUnmanagedFiles()).find(
-    ({ previous }) => previous?.id === manifest.id,
-  );
-  if (unmanaged === undefined) return source;
+  const isOverwritten = ({ previous }: { previous?: Manifest }) => previous?.id === manifest.id;
+  if (!(await backupFolder.findUnmanagedFiles()).some(isOverwritten)) return source;
+  const unmanaged = (await filesToImport(backupFolder, context)).find(isOverwritten);
+  if (unmanaged === undefined) {
+    // The file is another backup's, which was renamed.
+    const backup = (await backupFolder.list(manifest.cluster)).find((one) => one.path === path);
+    return backup ? { ...source, size: backup.manifest.bytes, backup } : source;
+  }
   const { backup: _, ...file } = source;
   const { cluster, system } = manifest;
-  const importOptions = { ...deps, cluster, system: system.kind, previous: manifest };
+  const importOptions = {
+    ...deps,
+    cluster,
+    system: system.kind,
+    previous: manifest,
+    wasRenamed: unmanaged.wasRenamed,
+  };
   const backup = await importFile(file, path, backupFolder, importOptions, context);
   return { ...source, size: backup.manifest.bytes, backup };
 }
