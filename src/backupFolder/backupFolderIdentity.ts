@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { encodeTime, ulid } from 'ulid';
 import * as z from 'zod';
+import { defined } from '../core/util/defined';
 import { FileLimitError, readSmallText, withFileTimeout } from './fs/smallFile';
 import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
 import { FOLDER_MODE, renameSynced, writeNewFile } from './fs/files';
@@ -36,6 +37,8 @@ export class BackupFolderIdentity {
   constructor(
     private readonly root: string,
     private readonly known: KnownBackupFolders | undefined,
+    /** Replaces the usual advice for a folder that is not mounted. */
+    private readonly next?: string,
   ) {}
 
   /**
@@ -58,6 +61,7 @@ export class BackupFolderIdentity {
     const state = id === undefined ? 'missing' : 'a different backup folder than before';
     throw backupFolderErrors.notMounted({
       message: `The backup folder ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
+      ...defined({ next: this.next }),
     });
   }
 

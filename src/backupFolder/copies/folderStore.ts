@@ -8,7 +8,7 @@ import { STALE_MS } from '../locks/heartbeat';
 import { lockCluster } from '../locks/clusterLock';
 import { BackupFolderIdentity } from '../backupFolderIdentity';
 import type { KnownBackupFolders } from '../backupFolderIdentity';
-import { PARTIAL_SUFFIX, TEMP_SUFFIX } from '../names';
+import { IDENTITY_FILE, PARTIAL_SUFFIX, TEMP_SUFFIX } from '../names';
 import { open, rename, rm } from '../fs/retryingFs';
 import { newOwner } from '../locks/processOwner';
 import { cleanUpBackupFolder } from '../crashCleanup';
@@ -21,7 +21,11 @@ const CHUNK_BYTES = 1 << 18;
 /** Stores copies in a local folder or a mounted share. It has the layout of a backup folder, and can be used as one. */
 export function openFolderStore(folder: string, known?: KnownBackupFolders): CopyStore {
   const root = resolve(folder);
-  const identity = new BackupFolderIdentity(root, known);
+  const identity = new BackupFolderIdentity(
+    root,
+    known,
+    `Mount it and try again. To start anew in this location instead, create ${join(root, IDENTITY_FILE)} as an empty file.`,
+  );
   const pathOf = (name: string): string => {
     const path = resolve(root, name);
     if (path.startsWith(root + sep)) return path;

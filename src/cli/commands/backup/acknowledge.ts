@@ -31,7 +31,7 @@ export function acknowledgeCommand(program: Command, withCli: WithCli): void {
       withCli<{ yes?: boolean }>(async (cli, [name = ''], { yes }) => {
         const { out } = cli;
         const config = requireCluster(await cli.configuration(), name);
-        const list = await listStoredBackups(cli, config, { locations: 'ifNeeded' });
+        const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
         const failure = folderErrorOf(list);
         if (failure !== undefined) throw fromErrorInfo(failure);
         for (const text of unknownTexts(list.unknown)) out.warn(text);

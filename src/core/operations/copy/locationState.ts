@@ -15,6 +15,8 @@ export interface LocatedBackup {
   copies: StoredCopy[];
   /** A copy of a file of the backup folder that may or may not be intact. */
   unreadable: UnreadableCopy | undefined;
+  /** It has vanished from the backup folder, and nobody has acknowledged that. */
+  hasVanished: boolean;
 }
 
 export interface LocationState {
@@ -45,11 +47,13 @@ export async function readLocation(
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
   const copyOf = new Map([...own].map((copy) => [copy.backup, copy]));
+  const vanished = new Set((await backupFolder.vanished(cluster, inFolder)).map(({ id }) => id));
   const backups = backupsOf([...inFolder, ...copyOf.keys()]).map((backup) => ({
     backup,
     source: latestFile(filesInFolder(backup).filter(isUsableFile)),
     copies: backup.files.flatMap((file) => copyOf.get(file) ?? []),
     unreadable: backup.ids.map((id) => unreadableById.get(id)).find(Boolean),
+    hasVanished: backup.ids.some((id) => vanished.has(id)),
   }));
   const foreign = listed.filter((one) => !own.has(one) && one.name.startsWith(`${cluster}/`));
   return { backups, foreign, unreadable, allUnreadable: listing.unreadable };

@@ -4,6 +4,7 @@ import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { RunContext } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import { isIntactCopy, isManifestOnly, isRefusal, removeCopy } from './copyFiles';
+import { updatePins } from './copyPins';
 import { forgetCopy, recordCopy } from './copyRecords';
 import { copyAndReport } from './copySource';
 import type { CopyReport, OpenLocation } from './copyTypes';
@@ -24,6 +25,7 @@ export async function updateLocation(
   const inFolder = backups.filter(({ source }) => source !== undefined);
   const keptOf = (candidates: LocatedBackup[]) => keptBy(policy, candidates, context.clock.now());
   try {
+    await updatePins(location, backups, context);
     const wanted = keptOf(backups.filter((one) => one.source !== undefined || hasIntactCopy(one)));
     for (const one of inFolder) {
       if (mayHaveIntactCopy(one)) continue;
@@ -38,7 +40,7 @@ export async function updateLocation(
       if (!report.copied.some((id) => one.backup.ids.includes(id)))
         await recordReadability(location, one, context);
     }
-    const expired = backups.filter((one) => !kept.has(one) && isDeletable(one));
+    const expired = backups.filter((one) => !kept.has(one) && !one.hasVanished && isDeletable(one));
     await removeExpired(location, expired.reverse(), report, context);
     const staying = inFolder.filter((one) => kept.has(one)).flatMap(({ copies }) => copies);
     await moveRenamed(location, staying, allUnreadable, context);
