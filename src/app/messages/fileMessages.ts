@@ -20,6 +20,8 @@ export interface FilePage {
   state: FileState;
   /** What happened to the file since it was read. */
   file: 'same' | 'changed' | 'deleted';
+  /** Where the file's backup has an intact copy, if the file is damaged. */
+  intactCopy?: string | undefined;
   /** A slow action is running. */
   busy?: boolean;
 }

@@ -10,6 +10,7 @@ import type {
   ShownError,
 } from '../../app/messages/fileMessages';
 import type { CallOptions } from '../../app/workers/operationsClient';
+import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { samePath } from '../../core/util/paths';
@@ -42,6 +43,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   #searching: AbortController | undefined;
   #isDisposed = false;
   readonly #watcher: vscode.FileSystemWatcher;
+  readonly #storeListener: vscode.Disposable;
   readonly #messages = new vscode.EventEmitter<FileReply>();
   /** Fires with each message for the document's pages. */
   readonly onMessage = this.#messages.event;
@@ -52,6 +54,9 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     private readonly services: Services,
     private readonly fallbackFormat: string,
   ) {
+    this.#storeListener = services.store.onDidChange(() => {
+      if (this.#findIntactCopy() !== this.#page.intactCopy) this.#update({});
+    });
     // Watch the folder, because a file name may contain glob characters.
     const pattern = new vscode.RelativePattern(vscode.Uri.joinPath(uri, '..'), '*');
     this.#watcher = vscode.workspace.createFileSystemWatcher(pattern);
@@ -81,6 +86,13 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   get stateMessage(): Extract<FileReply, { type: 'state' }> {
     return { type: 'state', name: this.name, ...this.#page };
+  }
+
+  #findIntactCopy(): string | undefined {
+    const { state } = this.#page;
+    if (state.kind !== 'shown' || state.shown.error === undefined) return undefined;
+    const copy = findBackupByPath(this.services.store, this.file)?.backup.intactCopy;
+    return copy && locationText(copy);
   }
 
   /** Reads the file from the start and discards earlier results. Never rejects: errors become part of the state. */
@@ -201,6 +213,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     this.#isDisposed = true;
     this.#release();
     this.#watcher.dispose();
+    this.#storeListener.dispose();
     this.#messages.dispose();
   }
 
@@ -252,6 +265,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   #update(change: Partial<FilePage>): void {
     this.#page = { ...this.#page, ...change };
+    this.#page.intactCopy = this.#findIntactCopy();
     if (!this.#isDisposed) this.#messages.fire(this.stateMessage);
   }
 

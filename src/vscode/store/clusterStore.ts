@@ -216,7 +216,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       backupFolder: await this.backupFolderOf(entry),
       listLocation: (at, { isNeeded }) => {
         copies.areNeeded = isNeeded;
-        copies.areAwaited = isNeeded && !this.#locations.haveResponded(config);
+        copies.areAwaited = this.#locations.areAwaited(config, isNeeded);
         return this.#locations.last(config, at);
       },
     });

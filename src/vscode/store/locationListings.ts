@@ -13,6 +13,10 @@ interface Listing {
   last?: { copies: Copies } | { error: ErrorInfo };
   /** When the last request ended, in milliseconds since 1970. */
   ended?: number;
+  /** The cluster's verdict depends on the location. */
+  isNeeded?: boolean;
+  /** It has responded since then. */
+  isCurrent?: boolean;
   running?: Promise<void> | undefined;
   /** The request that starts after the running one. All callers in the meantime share it. */
   queued?: Promise<void> | undefined;
@@ -36,8 +40,14 @@ export class LocationListings {
       : Promise.resolve(last.copies);
   }
 
-  haveResponded(cluster: Cluster): boolean {
-    return locationsOf(cluster).every((at) => this.#listingOf(cluster, at).last !== undefined);
+  /** Whether a verdict has to wait for a location. A response from before the verdict depended on it may lack copies. */
+  areAwaited(cluster: Cluster, isNeeded: boolean): boolean {
+    const listings = locationsOf(cluster).map((at) => this.#listingOf(cluster, at));
+    const outdated = listings.filter((one) => isNeeded && !one.isNeeded && one.last !== undefined);
+    for (const listing of listings) listing.isNeeded = isNeeded;
+    for (const listing of outdated) listing.isCurrent = false;
+    if (outdated.length > 0) void this.refresh(cluster);
+    return isNeeded && listings.some(({ isCurrent }) => !isCurrent);
   }
 
   /** Lists a cluster's locations again, except those that have responded within `maxAgeMs`. Never rejects. */
@@ -67,6 +77,7 @@ export class LocationListings {
       listing.last = { error: toErrorInfo(error) };
     }
     listing.ended = Date.now();
+    listing.isCurrent = true;
     listing.running = undefined;
     await this.onResponse(cluster);
   }

@@ -39,7 +39,7 @@ const UNLOCK_TEXTS = {
 };
 
 /** The backup's sheet with its buttons, or why the backup can't be shown yet. */
-export function pageSheet({ name, state, file, busy }: FilePage): Sheet {
+export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sheet {
   if (state.kind === 'reading') {
     const { progress = { phase: 'Reading' } } = state;
     const actions = [{ id: 'cancel', title: 'Cancel', icon: 'close' }];
@@ -49,8 +49,16 @@ export function pageSheet({ name, state, file, busy }: FilePage): Sheet {
   const { notRestorable, browsable, vendor, size } = state.shown;
   const sheet = fileSheet(state.shown, { time: (iso) => timeTexts(iso).local });
   const slowAction = { busy: busy === true, disabled: file === 'deleted' };
-  const restore = notRestorable ? { disabled: true, hint: notRestorable } : { primary: true };
-  const [verdict, ...notices] = applicableEntries([FILE_NOTICES[file], sheet.verdict]);
+  const hasCopy = intactCopy !== undefined;
+  const restore =
+    notRestorable && !hasCopy ? { disabled: true, hint: notRestorable } : { primary: true };
+  const copyAdvice = hasCopy && {
+    next: `The copy at ${intactCopy} is intact, and a restore uses it.`,
+  };
+  const [verdict, ...notices] = applicableEntries([
+    FILE_NOTICES[file],
+    sheet.verdict && { ...sheet.verdict, ...copyAdvice },
+  ]);
   return {
     ...sheet,
     title: name,

@@ -45,6 +45,7 @@ export async function encryptFiles(
   const cluster = await resolveCluster(config, withoutTokens, secrets.storedOrPrompt);
   const locations = policy?.copies?.map(({ to }) => to) ?? [];
   const params = { cluster, locations, knownPassphrase };
+  const askedFor = new Set<string | undefined>();
   for (;;) {
     const testing = `Testing the encryption of the backups of ${name}`;
     const plan = await runOperation(services, testing, 'planEncryption', params);
@@ -78,7 +79,9 @@ export async function encryptFiles(
     });
     if (answer === start) await showResult(services, name, verb, apply());
     if (answer !== ENTER_SECRET || locked === undefined) return true;
-    cluster.decryption = await withPreviousSecret(services, cluster.decryption, locked);
+    const isRetry = askedFor.has(locked.file);
+    askedFor.add(locked.file);
+    cluster.decryption = await withPreviousSecret(services, cluster.decryption, locked, isRetry);
   }
 }
 
@@ -87,13 +90,14 @@ async function withPreviousSecret(
   services: Services,
   known: DecryptionSecrets,
   { file = '', reason }: LeftFile,
+  isRetry: boolean,
 ): Promise<DecryptionSecrets> {
   const kind = reason === 'needsKey' ? 'openpgp' : 'passphrase';
   const {
     passphrase,
     privateKeys = [],
     ...rest
-  } = (await askDecryption(services, file, kind, false)) ?? {};
+  } = (await askDecryption(services, file, kind, isRetry)) ?? {};
   return {
     ...known,
     ...rest,
