@@ -5,6 +5,7 @@ import { defined } from '../../core/util/defined';
 import type { BackupRef, SourceRef } from '../../app/createClusterDependencies';
 import { readKeyFile } from '../../app/config/resolvedCluster';
 import { STDIN } from '../../app/stdinSource';
+import { isUsableFile } from '../../core/backups/backup';
 import { configErrors } from '../../core/config/configErrors';
 import {
   isRemote,
@@ -123,6 +124,12 @@ export async function resolveSourceDecryption(
     options.passphraseEnv === undefined
       ? undefined
       : readSecretVariable(cli, options.passphraseEnv, '--passphrase-env');
+  const file = source.backup?.backup;
+  if (file !== undefined && (file.manifest.encryption.kind === 'none' || !isUsableFile(file))) {
+    // Another file of the backup may be read instead, and may have another encryption.
+    const secrets = await secretsAtHand(cli, source, options, givenPassphrase);
+    if (secrets.passphrase !== undefined || secrets.privateKeys !== undefined) return secrets;
+  }
   const kind =
     source.backup?.backup.manifest.encryption.kind ??
     (source.path === STDIN
@@ -160,6 +167,25 @@ export async function resolveSourceDecryption(
   }
   cli.out.maskSecret(passphrase);
   return { passphrase };
+}
+
+/** Returns the secrets of the options and of the configuration, as far as they are there without asking. */
+async function secretsAtHand(
+  cli: Cli,
+  source: ResolvedSource,
+  { privateKey }: DecryptionOptions,
+  passphrase: string | undefined,
+): Promise<DecryptionSecrets> {
+  if (privateKey !== undefined) {
+    const key = await readKeyFile(absolutePath(cli.terminal, privateKey));
+    return { privateKeys: [key], ...defined({ keyPassphrase: passphrase }) };
+  }
+  const cluster = await findClusterOfSource(cli, source);
+  const configured =
+    cluster === undefined || cluster.encryption === 'none'
+      ? {}
+      : await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster).catch(() => ({}));
+  return { ...configured, ...defined({ passphrase, keyPassphrase: passphrase }) };
 }
 
 /** Like `resolveSourceDecryption`, for a question that the index answers. */

@@ -3,7 +3,9 @@ import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:f
 import { delimiter, join } from 'node:path';
 import { z } from 'zod';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
-import { temporaryFolder } from '../../../programs/folders';
+import { exists, temporaryFolder } from '../../../programs/folders';
+import { waitFor } from '../../../programs/wait';
+import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 import { requireUnixFeature } from '../../../support/platform';
 import { CliWorkspace } from '../support/cliWorkspace';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
@@ -45,6 +47,84 @@ describe('The backups of a cluster with copies', function () {
       listed.parse(JSON.parse((await at.run(['list', '--json'], env)).out));
     return { at, there, older, newer, list };
   }
+
+  it('keep the copies of vanished backups until the loss is acknowledged', async () => {
+    const { at, there, older, list } = await place('kept');
+    const prod = { system: 'consul', address: '127.0.0.1:1' };
+    await at.configure({ prod: { ...prod, copies: [there], policy: { manualCount: 1 } } });
+    await Promise.all([rm(older.path), rm(`${older.path}.manifest.json`)]);
+    await at.json(['copy']);
+    assert.equal((await list()).onlyCopies.length, 1);
+    const { out } = await at.run(['acknowledge', 'prod', '--yes']);
+    assert.match(out, new RegExp(`${older.manifest.id} .*there`));
+    await at.json(['copy']);
+    assert.deepEqual((await list()).onlyCopies, []);
+  });
+
+  it('keep their pin at the location, also when the backup folder has lost them', async () => {
+    const { at, there, older, newer, list } = await place('pinned');
+    const prod = { system: 'consul', address: '127.0.0.1:1' };
+    await at.configure({ prod: { ...prod, copies: [there], policy: { manualCount: 1 } } });
+    await at.json(['pin', older.manifest.id, newer.manifest.id]);
+    await at.json(['copy']);
+    await at.json(['unpin', newer.manifest.id]);
+    await rm(older.path);
+    await at.json(['acknowledge', 'prod', '--yes']);
+    await at.json(['copy']);
+    assert.equal((await list()).onlyCopies.length, 1);
+    const copy = await readFile(
+      join(there, 'prod', `${newer.manifest.file}.manifest.json`),
+      'utf8',
+    );
+    assert.doesNotMatch(copy, /"pin"/);
+  });
+
+  it('are copied again into an emptied location after the step that the error names', async () => {
+    const { at, there } = await place('emptied');
+    await rm(there, { recursive: true });
+    const { out, err } = await at.run(['copy']);
+    const [, file = ''] =
+      /create\s+(\S+)\s+as\s+an\s+empty/.exec(out + err) ?? assert.fail(out + err);
+    await mkdir(there);
+    await writeFile(file, '');
+    await at.json(['copy']);
+    assert.equal(
+      (await readdir(join(there, 'prod'))).filter((name) => name.endsWith('.snap')).length,
+      2,
+    );
+  });
+
+  it('include a file that waits for its import, also for the verdict', async () => {
+    const { at } = await place('waiting');
+    const path = join(at.backupFolder, 'prod', 'by-cron.snap');
+    await writeFile(path, (await keysContent({ key: 'value' })).bytes);
+    await waitFor(
+      '"clusters" to import the file',
+      async () => {
+        await at.run(['clusters', '--no-status']);
+        return (await exists(`${path}.manifest.json`)) || undefined;
+      },
+      { timeoutMs: 120_000 },
+    );
+  });
+
+  it('are read from an encrypted copy if their unencrypted file is damaged', async () => {
+    const at = new CliWorkspace(join(folder.path, 'mixed'), {
+      PASSPHRASE: 'a passphrase for tests',
+    });
+    const prod = { system: 'consul', address: '127.0.0.1:1', copies: [join(at.folder, 'there')] };
+    await at.configure({ prod });
+    const content = await keysContent({ key: 'value' });
+    const { id, path } = await writeBackupOfDay([at.backupFolder, 'prod'], 1, content);
+    await at.json(['verify', id]);
+    await at.json(['copy']);
+    await writeFile(path, 'cut');
+    await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'PASSPHRASE' } } } });
+    await at.run(['passphrase', 'prod', '--encrypt-existing', '--yes']);
+    const { out, err } = await at.run(['cat', id, 'kv/key']);
+    assert.equal(out, 'value', err);
+    assert.match(err, /Using its copy/);
+  });
 
   it('include a vanished backup, which is found at its location until the loss is acknowledged and after it', async () => {
     const { at, older, newer, list } = await place('vanished');
