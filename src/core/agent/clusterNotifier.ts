@@ -92,7 +92,8 @@ export class ClusterNotifier {
     const isBad = new Set(bad.map(({ id }) => id));
     const reportedCount = this.reportedDamaged.size;
     for (const id of this.reportedDamaged) if (!isBad.has(id)) this.reportedDamaged.delete(id);
-    if (reportedCount > 0 && this.reportedDamaged.size === 0) {
+    // A damaged file that has vanished is no good news.
+    if (reportedCount > 0 && this.reportedDamaged.size === 0 && this.reportedLost.size === 0) {
       this.recovered(`"${this.name}" has no damaged backups any more.`);
     }
     if (this.reportedUnverified.size === 0) return;

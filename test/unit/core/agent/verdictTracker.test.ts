@@ -37,6 +37,17 @@ describe('the agent, on the verdict', () => {
     assert.deepEqual(told().slice(1), ['recovered restorable']);
   });
 
+  it('does not recover because a damaged backup has vanished', async () => {
+    let vanished: VanishedBackup[] = [];
+    world.add('prod', HOURLY, [{ ...EIGHT, check: 'damaged' }, NINE]);
+    world.work.backups = () => Promise.resolve({ ...listOf(world.of()), vanished });
+    await world.start();
+    vanished = [EIGHT];
+    world.backups.set('prod', [NINE]);
+    await wake();
+    assert.deepEqual(told(), ['damaged restorable', 'vanished atRisk']);
+  });
+
   it('reports an older backup whose file is gone', async () => {
     world.add('prod', HOURLY, [{ ...EIGHT, missing: true }, NINE]);
     await world.once();
