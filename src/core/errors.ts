@@ -1,5 +1,5 @@
 import { defined } from './util/defined';
-import type { ChangeResult } from './model';
+import type { ChangeResult } from './changeResult';
 
 /**
  * What a failure means to the caller, and the source of the exit code. `failed`: something broke. `refused`: a check

@@ -7,6 +7,7 @@ const MAX_LABEL_LENGTH = 200;
 /** Cluster names become folder names in a backup folder, so they must be valid on every file system. */
 export const CLUSTER_NAME_PATTERN = /^[A-Za-z0-9][A-Za-z0-9_-]{0,62}$/;
 
+export type { ChangeResult } from './changeResult';
 export type { Manifest, Rehearsal, Verification } from './manifest';
 
 /** One file in which a backup is stored. */
@@ -268,15 +269,6 @@ export function labelForFileName(label = ''): string {
     .filter((word) => word !== '')
     .join('-')
     .slice(0, 25);
-}
-
-/** The result of a chosen change. */
-export interface ChangeResult {
-  id: string;
-  /** `left`: the object already existed and was identical. `notReached`: an earlier change failed. */
-  result: 'done' | 'left' | 'failed' | 'notReached';
-  /** What was done, or why not. */
-  message?: string;
 }
 
 /** How many objects of one kind were added, removed and changed. */

@@ -145,7 +145,9 @@ async function readAndCompare(
     content,
     current,
     comparison:
-      systemPlan.changes === undefined && content.notUnderstood === undefined
+      systemPlan.changes === undefined &&
+      content.notUnderstood === undefined &&
+      damage === undefined
         ? compareCounts(content, current, deps.definition)
         : [],
     items,
@@ -215,7 +217,7 @@ async function readSource(
   deps: ClusterDependencies,
   context: RunContext,
 ): Promise<SourceReport> {
-  const verified = await verifySource(source, deps, context);
+  const verified = await verifySource(source, deps, context, { returnsOtherFiles: true });
   const content = verified.report;
   const fingerprint = planFingerprint(verified.storedSha256, content, deps);
   if (verified.error === undefined) return { content, fingerprint };

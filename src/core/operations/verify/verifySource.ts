@@ -53,11 +53,14 @@ export interface VerifyResult {
 /**
  * Reads a stored snapshot to its end: verifies checksums, and counts its records. Damage is returned as a result. It
  * throws only if it can't read the snapshot (cancelled, no passphrase, unreadable disk, not a backup, a newer format).
+ *
+ * @param options.returnsOtherFiles a file that is not a backup is a result too, for a plan that names it as a blocker
  */
 export async function verifySource(
   source: StoredSource,
   deps: { format: SnapshotFormat; encryptor: Encryptor; decryption: DecryptionSecrets },
   context: RunContext,
+  { returnsOtherFiles = false } = {},
 ): Promise<VerifyResult> {
   const plain = await openPlainOrDamaged(source, deps, context, 'Verifying');
   const checker = deps.format.checker();
@@ -74,6 +77,8 @@ export async function verifySource(
     } catch (error) {
       throwIfCancelled(context.signal);
       damage = await damageBehind(error, source, context);
+      if (returnsOtherFiles && isOtherFileCode(toErrorInfo(error).code))
+        damage ??= toErrorInfo(error);
       if (damage === undefined) throw error;
       report = await checker.partial();
     }
