@@ -16,9 +16,13 @@ export function isProtection({
   safety,
   singleObjects,
   isExport,
+  isOtherFile,
   failed,
-}: Pick<PolicyBackup, 'safety' | 'singleObjects' | 'isExport' | 'failed'>): boolean {
-  return !safety && !singleObjects && !isExport && !failed;
+}: Pick<
+  PolicyBackup,
+  'safety' | 'singleObjects' | 'isExport' | 'isOtherFile' | 'failed'
+>): boolean {
+  return !safety && !singleObjects && !isExport && !isOtherFile && !failed;
 }
 
 /** Whether any file of a backup was verified as intact, and still exists. */

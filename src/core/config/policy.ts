@@ -60,7 +60,7 @@ export const policySchema = z
       .min(0)
       .optional()
       .describe(
-        'Number of manual backups to keep. Complete backups, partial backups and safety backups are counted separately. Default: all.',
+        'Number of manual backups to keep. Complete backups, partial backups, safety backups and imported files are counted separately. Default: all.',
       ),
     maxBackups: z
       .number()

@@ -1,3 +1,4 @@
+import { isOtherFileCode } from '../operations/verify/otherFiles';
 import { defined } from '../util/defined';
 import type { BackupFile } from '../model';
 
@@ -14,6 +15,7 @@ export interface PolicyBackup {
   scheduled: boolean;
   /** Made before a restore. */
   safety?: true;
+  imported?: true;
   /** Part of the cluster was deliberately left out. */
   part?: true;
   /** With `part`: only chosen objects were backed up. */
@@ -22,6 +24,8 @@ export interface PolicyBackup {
   parts?: readonly string[];
   /** The file is an export, which can't be restored. */
   isExport?: true;
+  /** An encrypted import that turned out to be no backup. */
+  isOtherFile?: true;
   pinned: boolean;
   /** When the backup was last restored, in milliseconds since 1970. */
   restored?: number;
@@ -46,15 +50,16 @@ export interface PolicyBackup {
   copyOnly?: 'deleted' | 'vanished';
   /** Stored on the platform, so it can't be copied. */
   hosted?: true;
-  /** Sizes are compared only between backups with the same key: format, mode, scope, encryption and missing objects. */
+  /** Sizes are compared only between backups with the same key: format, scope, encryption and missing objects. */
   alike: string;
 }
 
 /** Returns the facts of one file. For a cluster's backups, use `backupsOf`, which recognizes twins. */
 export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
-  const { format, mode, scope, incomplete, encryption } = manifest;
+  const { format, scope, incomplete, encryption } = manifest;
   const takenAt = takenAtOf(manifest);
+  const isOtherFile = origin.kind === 'adopted' && isOtherFileCode(verification?.code);
   const took = Date.parse(manifest.finished) - Date.parse(created);
   return {
     id,
@@ -62,13 +67,15 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(takenAt === undefined && { undated: true }),
     ...(origin.kind !== 'adopted' && took > 60_000 && { took }),
     scheduled: origin.kind === 'schedule',
-    ...(origin.kind === 'safety' && { safety: true }),
+    ...(isSafetyBackup(manifest) && { safety: true }),
+    ...(origin.kind === 'adopted' && { imported: true }),
     ...(isPartialScope(scope) && { part: true }),
     ...((scope?.only ?? []).length > 0 && { singleObjects: true }),
     ...(scope?.parts !== undefined && scope.whole !== true && { parts: scope.parts }),
     pinned: pin === true,
     ...(restored !== undefined && { restored: Date.parse(restored) }),
-    check: verificationStateOf(manifest),
+    check: isOtherFile ? 'none' : verificationStateOf(manifest),
+    ...(isOtherFile && { isOtherFile }),
     ...(verification !== undefined && { checked: Date.parse(verification.at) }),
     missing: state === 'missing',
     ...defined({ incomplete }),
@@ -77,7 +84,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
       rehearsed: { at: Date.parse(manifest.drill.at), isGood: manifest.drill.result === 'ok' },
     }),
     ...defined({ copies: manifest.copies?.flatMap(({ at, damaged }) => (damaged ? [] : at)) }),
-    alike: JSON.stringify([format, mode, scope, encryption.kind, incomplete]),
+    alike: JSON.stringify([format, scope, encryption.kind, incomplete]),
   };
 }
 
@@ -91,6 +98,16 @@ export function takenAtOf({
   snapshot,
 }: BackupFile['manifest']): string | undefined {
   return origin.kind === 'adopted' ? snapshot?.time : created;
+}
+
+/** A file that lost its manifest is still marked by its name. */
+export function isSafetyBackup({
+  origin,
+  file,
+}: Pick<BackupFile['manifest'], 'origin' | 'file'>): boolean {
+  return (
+    origin.kind === 'safety' || (origin.kind === 'adopted' && /-[0-9a-z]{6}\.safety\./.test(file))
+  );
 }
 
 /** A matching checksum adds no knowledge about the contents: a file that was never decrypted stays unverified. */

@@ -1,6 +1,6 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
-type Origin = Pick<PolicyBackup, 'scheduled' | 'safety' | 'part'>;
+type Origin = Pick<PolicyBackup, 'scheduled' | 'safety' | 'imported' | 'part'>;
 
 /** Backups compete only with those of the same origin and the same scope (whole or partial). */
 export interface BackupKind<T> {
@@ -22,7 +22,15 @@ export function byKind<T extends Origin>(backups: readonly T[]): BackupKind<T>[]
   return [...kinds.values()];
 }
 
-function kindText({ scheduled, safety, part }: Origin): string {
-  const origin = scheduled ? 'by a schedule' : safety === true ? 'before a restore' : 'by hand';
-  return part === true ? `made ${origin}, of a part` : `made ${origin}`;
+function kindText(origin: Origin): string {
+  return origin.part === true
+    ? `made ${purposeText(origin)}, of a part`
+    : `made ${purposeText(origin)}`;
+}
+
+/** An import may be of another cluster, so it must not displace a backup that was made here. */
+function purposeText({ scheduled, safety, imported }: Origin): string {
+  if (scheduled) return 'by a schedule';
+  if (safety) return 'before a restore';
+  return imported ? 'elsewhere' : 'by hand';
 }

@@ -28,6 +28,7 @@ export interface ForecastEntry extends Pick<
   | 'created'
   | 'scheduled'
   | 'safety'
+  | 'imported'
   | 'part'
   | 'singleObjects'
   | 'parts'

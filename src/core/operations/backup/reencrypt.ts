@@ -5,6 +5,7 @@ import { idsOf } from '../../backups/backup';
 import { isVerifiedFile } from '../../backups/reencrypted';
 import { clusterInFileName } from '../../copies/copyNames';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
+import { isSafetyBackup, takenAtOf } from '../../policy/policyBackup';
 import type { BackupFile } from '../../model';
 import type {
   DecryptionSecrets,
@@ -71,13 +72,14 @@ export async function writeReencrypted(
   deps: ReencryptDependencies,
   context: RunContext,
 ): Promise<BackupFile> {
-  const { backupFolder, encryptor, encryption, ending, otherIds = [] } = deps;
+  const { backupFolder, encryptor, encryption, otherIds = [] } = deps;
   // The records of copies describe the old file.
   const { file, bytes, sha256, copies: _, verification, ...kept } = backup.manifest;
   const source = { name: file, size: bytes, backup, open };
   const plain = await openPlainOrDamaged(source, deps, context, `Re-encrypting ${file}`);
-  const created = new Date(kept.created);
-  const id = ulid(created.getTime());
+  const id = ulid(Date.parse(kept.created));
+  // Someone who restores by hand takes the last name, so an import without a known time must sort first.
+  const created = new Date(takenAtOf(backup.manifest) ?? 0);
   const { cluster, label } = kept;
   const content = createHash('sha256');
   let checksum = '';
@@ -97,6 +99,8 @@ export async function writeReencrypted(
   }
   // A previous name of the cluster shows in which folders its copies are.
   const namedAfter = kept.origin.kind === 'adopted' ? undefined : clusterInFileName(file);
+  const isMarkedByName = kept.origin.kind === 'adopted' && isSafetyBackup(backup.manifest);
+  const ending = isMarkedByName ? `.safety${deps.ending}` : deps.ending;
   let writer: BackupFolderWriter | undefined;
   try {
     writer = await backupFolder.create({ id, cluster, namedAfter, created, label, ending });

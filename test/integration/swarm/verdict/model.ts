@@ -7,6 +7,7 @@ import type { Manifest } from '../../../../src/core/model';
 export interface State {
   number: number;
   kind: 'complete' | 'partial' | 'safety';
+  isImported?: boolean;
   isPinned?: boolean;
   /** It left the backup folder without the product, and nobody has acknowledged that. */
   hasVanished?: boolean;
@@ -86,16 +87,30 @@ export class Model {
     const intact = (files: FoundFile[]) => files.filter(({ bytes }) => bytes === 'intact');
     // Backups that are about to be copied count, too.
     const rivals = intact([...this.in(folder), ...this.in(this.folder)]).filter(isKnown);
-    const isPinned = ({ state }: FoundFile) =>
-      state.isPinned === true && this.in(this.folder).some((file) => file.state === state);
-    const newerThan = ({ state: { kind, number } }: FoundFile) =>
+    const isPinned = ({ state, manifest }: FoundFile) =>
+      this.in(this.folder).some((file) => file.state === state)
+        ? state.isPinned === true
+        : manifest.pin === true;
+    const newerThan = ({ state: { kind, isImported, number } }: FoundFile) =>
       new Set(
         rivals
-          .filter((one) => one.state.kind === kind && one.state.number > number && !isPinned(one))
+          .filter(
+            (one) =>
+              one.state.kind === kind &&
+              one.state.isImported === isImported &&
+              one.state.number > number &&
+              !isPinned(one),
+          )
           .map(({ state }) => state),
       );
     return intact(this.in(folder))
-      .filter((file) => isPinned(file) || !isKnown(file) || newerThan(file).size < count)
+      .filter(
+        (file) =>
+          isPinned(file) ||
+          file.state.hasVanished === true ||
+          !isKnown(file) ||
+          newerThan(file).size < count,
+      )
       .map(({ state }) => state);
   }
 

@@ -163,7 +163,7 @@ export class Trial {
     await other.configure({ prod: { system: 'swarm', host: this.engine.host, ...encryption } });
     const out = await new Product(other).succeed('create', 'prod', '--json');
     const { path } = (JSON.parse(out) as { backup: { path: string } }).backup;
-    this.spares.push({ state, path, isEncrypted });
+    this.spares.push({ state: { ...state, isImported: true }, path, isEncrypted });
   }
 
   /** Imports an old file, or one that is newer than all backups. */

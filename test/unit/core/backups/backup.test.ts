@@ -90,6 +90,17 @@ describe('The backups that are stored in a set of files', () => {
     assert.equal(backupsOf([importedEncrypted(1), importedEncrypted(1)]).length, 2);
   });
 
+  it('include no damaged one for an import that turned out to be of another product', () => {
+    const verification = {
+      at: hoursAgo(0),
+      by: 'test',
+      result: 'damaged',
+      code: 'snapshot.otherProduct',
+    } as const;
+    const [backup] = backupsOf([changed(importedEncrypted(1), { verification })]);
+    assert.deepEqual([backup?.check, backup?.isOtherFile], ['none', true]);
+  });
+
   it('are ordered by the time of their content, and come last if that is not known', () => {
     const undated = importedEncrypted(0);
     const old = changed(importedEncrypted(1), { snapshot: { time: hoursAgo(90) } });

@@ -12,9 +12,17 @@ describe('The newest restorable backup', () => {
   const verification = { at: hoursAgo(0), by: 'test', result: 'ok' } as const;
   const never: Record<string, BackupFile> = {
     'a safety backup': made(1, { origin: { kind: 'safety' } }),
+    'a safety backup that lost its manifest': made(1, {
+      origin: { kind: 'adopted' },
+      file: 'prod-20261122T110000Z-7f3k2a.safety.snap',
+      snapshot: { time: hoursAgo(1) },
+    }),
     'a backup of single objects': made(1, { scope: { only: [{ kind: 'volume', name: 'data' }] } }),
     'a damaged backup': damaged(made(1)),
     'a backup without its file': missing(made(1)),
+    'a file of another product': changed(importedEncrypted(1), {
+      verification: { ...verification, result: 'damaged', code: 'snapshot.otherProduct' },
+    }),
     'an unverified backup': importedEncrypted(1),
   };
   const lastResort: Record<string, BackupFile> = {

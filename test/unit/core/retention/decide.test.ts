@@ -143,6 +143,18 @@ describe('Retention: the decision', () => {
     );
   });
 
+  it('counts imports apart from the backups that were made here', () => {
+    const given = [
+      backup('2026-11-22T11:00:00Z', { scheduled: false, imported: true }),
+      backup('2026-11-21T10:00:00Z', { scheduled: false }),
+      backup('2026-11-20T10:00:00Z', { scheduled: false, imported: true }),
+    ];
+    assert.deepEqual(
+      rows({ manualCount: 1 }, given).map((row) => row[0]),
+      ['+', '+', '-'],
+    );
+  });
+
   it('keeps a backup without a known time, and does not count it', () => {
     const given = [
       backup('2026-11-22T11:00:00Z', { scheduled: false, undated: true, check: 'none' }),

@@ -135,7 +135,10 @@ describe('Retention: the decision for random backups and policies', () => {
       more: PolicyBackup[],
       now: number,
     ) => {
-      const byHand = all.map(({ safety: _s, part: _p, ...one }) => ({ ...one, scheduled: false }));
+      const byHand = all.map(({ safety: _s, part: _p, imported: _i, ...one }) => ({
+        ...one,
+        scheduled: false,
+      }));
       const left = kept(given, byHand, now);
       const after = kept(given, [...byHand, ...more], now);
       // Only backups kept as the newest verified or the last restored one may lose that protection.

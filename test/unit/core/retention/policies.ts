@@ -66,6 +66,7 @@ const more = fc
   .record(
     {
       safety: fc.constant(true as const),
+      imported: fc.constant(true as const),
       part: fc.constant(true as const),
       incomplete: fc.constant(['volume/data']),
       restored: moments,

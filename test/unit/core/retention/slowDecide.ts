@@ -99,8 +99,8 @@ function stopOf(
 
 /** True if both have the same scope and origin. */
 function isLike(a: PolicyBackup, b: PolicyBackup): boolean {
-  const kind = ({ part, scheduled, safety }: PolicyBackup) =>
-    JSON.stringify([part, scheduled, scheduled || safety]);
+  const kind = ({ part, scheduled, safety, imported }: PolicyBackup) =>
+    JSON.stringify([part, scheduled, scheduled || safety, scheduled || safety || imported]);
   return kind(a) === kind(b);
 }
 
