@@ -14,6 +14,7 @@ import type { BackupFolderProblem, CopyStore } from '../core/ports';
 import { isVerified } from '../core/retention/guards';
 import { withLinkedSignal } from '../core/util/linkedSignal';
 import { untilCancelled } from '../core/util/untilCancelled';
+import { shellWord } from '../text/escape';
 import { openCopyLocation } from './openFolderOrCopies';
 
 /** How long a location may take for each response, if the answer depends on it, and if it only adds to the answer. */
@@ -92,7 +93,7 @@ async function withImpatientStore<T>(
       if (!signal.aborted) throw error;
       throw copyErrors.unreachable({
         message: `${locationText(address)} did not respond within ${seconds} seconds.`,
-        next: 'To wait longer, run "cluster-backup list --copies ADDRESS".',
+        next: `To wait longer, run "cluster-backup list --copies ${shellWord(address)}".`,
       });
     } finally {
       clearTimeout(timer);

@@ -181,7 +181,8 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       return withFileTimeout(root, () => listClusterFolders(root), LISTING_TIMEOUT_MS);
     },
     vanished: (cluster, listed) => knownIds.vanished(cluster, listed),
-    forgetVanished: (cluster, ids) => knownIds.forget(cluster, ids),
+    acknowledge: (cluster, ids) => knownIds.acknowledge(cluster, ids),
+    acknowledged: (cluster) => knownIds.acknowledged(cluster),
     get: async (id) => (await find(id))?.backup,
     begin: () => identity.begin(),
     create: async (name) => {

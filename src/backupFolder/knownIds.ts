@@ -5,12 +5,14 @@ import type { BackupFile } from '../core/model';
 import type { VanishedBackup } from '../core/ports';
 import { backupFolderError } from './errors';
 import { makeFolder, mapLimited, openNewFile } from './fs/files';
-import { rm } from './fs/retryingFs';
+import { rename, rm } from './fs/retryingFs';
 import { KNOWN_IDS_FOLDER, ULID } from './names';
 import { listClusterFolders, readFolder } from './scan';
 import { exists, makeClusterFolder } from './writer';
 
 const PARALLEL_CHANGES = 16;
+/** Marks the ID of a backup whose loss the user has accepted. */
+const ACKNOWLEDGED = '.acknowledged';
 
 /**
  * The IDs of the backups that a backup folder should have, as empty files `.ids/<cluster>/.<ID>`. They are outside the
@@ -43,12 +45,26 @@ export class KnownIds {
 
   /** @throws `vault.…` like other changes of the backup folder */
   async forget(cluster: string, ids: readonly string[]): Promise<void> {
-    const folder = join(this.folder, cluster);
-    await mapLimited(ids, PARALLEL_CHANGES, (id) =>
-      rm(join(folder, `.${id}`), { force: true }),
-    ).catch((error: unknown) => {
-      throw backupFolderError(error, 'Recording the deletion', folder, 'write');
+    await this.change(cluster, ids, async (path) => {
+      await Promise.all([path, path + ACKNOWLEDGED].map((one) => rm(one, { force: true })));
     });
+  }
+
+  /** @throws as `forget` */
+  async acknowledge(cluster: string, ids: readonly string[]): Promise<void> {
+    const known = new Set(await this.read(cluster));
+    const path = join(this.folder, cluster);
+    await this.write(
+      cluster,
+      ids.filter((id) => !known.has(id)),
+    ).catch((error: unknown) => {
+      throw backupFolderError(error, 'Recording the loss', path, 'write');
+    });
+    await this.change(cluster, ids, (one) => rename(one, one + ACKNOWLEDGED));
+  }
+
+  async acknowledged(cluster: string): Promise<VanishedBackup[]> {
+    return newestFirst(await this.read(cluster, ACKNOWLEDGED));
   }
 
   /** See `BackupFolder.vanished`. */
@@ -63,10 +79,9 @@ export class KnownIds {
     const idEnds = new Set(
       names.flatMap(({ name }) => name.match(/(?<=-)[0-9a-z]{6}(?=\.)/g) ?? []),
     );
-    return stillAbsent
-      .filter((id) => stillKnown.has(id) && !idEnds.has(id.slice(-6).toLowerCase()))
-      .map((id) => ({ id, created: decodeTime(id) }))
-      .sort((a, b) => b.created - a.created);
+    return newestFirst(
+      stillAbsent.filter((id) => stillKnown.has(id) && !idEnds.has(id.slice(-6).toLowerCase())),
+    );
   }
 
   /** Returns the IDs of all backups of a cluster, and removes them from its previous names. */
@@ -81,9 +96,25 @@ export class KnownIds {
     return [...ids];
   }
 
-  private async read(cluster: string): Promise<string[]> {
+  private async read(cluster: string, suffix = ''): Promise<string[]> {
     const entries = await readFolder(join(this.folder, cluster));
-    return entries.map(({ name }) => name.slice(1)).filter((id) => ULID.test(id));
+    return entries.flatMap(({ name }) => {
+      const id = name.slice(1, name.length - suffix.length);
+      return name.endsWith(suffix) && ULID.test(id) ? id : [];
+    });
+  }
+
+  private async change(
+    cluster: string,
+    ids: readonly string[],
+    work: (path: string) => Promise<void>,
+  ): Promise<void> {
+    const folder = join(this.folder, cluster);
+    await mapLimited(ids, PARALLEL_CHANGES, (id) => work(join(folder, `.${id}`))).catch(
+      (error: unknown) => {
+        throw backupFolderError(error, 'Recording the deletion', folder, 'write');
+      },
+    );
   }
 
   private async write(cluster: string, ids: readonly string[]): Promise<void> {
@@ -94,6 +125,10 @@ export class KnownIds {
       (await openNewFile(join(folder, `.${id}`))).close(),
     );
   }
+}
+
+function newestFirst(ids: readonly string[]): VanishedBackup[] {
+  return ids.map((id) => ({ id, created: decodeTime(id) })).sort((a, b) => b.created - a.created);
 }
 
 function withoutIdsOf(files: readonly BackupFile[], ids: readonly string[]): string[] {

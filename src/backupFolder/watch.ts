@@ -6,6 +6,7 @@ import { FOLDER_MODE } from './fs/files';
 import {
   CHECK_LOCK,
   COPY_LOCK,
+  KNOWN_IDS_FOLDER,
   LOCK,
   LOCK_HOLDER,
   LAST_SCHEDULED_FILE,
@@ -87,7 +88,10 @@ export class FolderWatch {
       watcher.close();
       this.watchers.delete(folder);
     }
-    const now = (await Promise.all(folders.map(folderStamp))).join('\n');
+    // Acknowledging a loss changes only these folders.
+    const ids = join(root, KNOWN_IDS_FOLDER);
+    const idFolders = (await listClusterFolders(ids)).map((name) => join(ids, name));
+    const now = (await Promise.all([...folders, ...idFolders].map(folderStamp))).join('\n');
     if (!first && now !== this.lastStamp) this.notifyChange();
     this.lastStamp = now;
   }

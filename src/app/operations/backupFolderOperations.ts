@@ -138,7 +138,7 @@ export function createBackupFolderOperations({ record }: Runtime) {
       return record(about, context, run, ({ manifest }) => manifest.id);
     },
 
-    /** Accepts the loss of these backups: forgets the vanished ones, and deletes the manifests of missing files. */
+    /** Accepts the loss of these backups: they are no longer reported, and the manifests of missing files are deleted. */
     async acknowledgeVanished(
       params: { backupFolder: string; cluster: string; ids: readonly string[] },
       context: RunContext,
@@ -148,14 +148,12 @@ export function createBackupFolderOperations({ record }: Runtime) {
       const files = await backupFolder.list(cluster);
       const vanished = (await backupFolder.vanished(cluster, files)).map(({ id }) => id);
       const accepted = new Set(ids);
-      await backupFolder.forgetVanished(
-        cluster,
-        vanished.filter((id) => accepted.has(id)),
+      const missing = files.flatMap(({ manifest: { id }, state }) =>
+        state === 'missing' && accepted.has(id) ? id : [],
       );
-      for (const { manifest, state } of files) {
-        if (state === 'missing' && accepted.has(manifest.id))
-          await backupFolder.remove(manifest.id);
-      }
+      for (const id of missing) await backupFolder.remove(id);
+      const lost = [...vanished.filter((id) => accepted.has(id)), ...missing];
+      if (lost.length > 0) await backupFolder.acknowledge(cluster, lost);
     },
 
     /** Copies a backup's file out of the backup folder, as it is stored. */

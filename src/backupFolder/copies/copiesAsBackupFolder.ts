@@ -217,7 +217,8 @@ export function openCopiesAsBackupFolder(
         ({ path }) => cluster === undefined || basename(dirname(locationText(path))) === cluster,
       ),
     vanished: () => Promise.resolve([]),
-    forgetVanished: rejectReadOnly,
+    acknowledge: rejectReadOnly,
+    acknowledged: () => Promise.resolve([]),
     get: async (id) => (await list()).find(({ manifest }) => manifest.id === id),
     async read({ manifest }) {
       if (!files.has(manifest.id)) await list(manifest.cluster);

@@ -17,6 +17,8 @@ export interface BackupList<B extends PolicyBackup = Backup> {
   backups: B[];
   /** Backups that were in the backup folder, and that Cluster Backup did not delete. Newest first. */
   vanished: VanishedBackup[];
+  /** Vanished backups that are no longer reported. Unlike those of deleted ones, their copies still count. */
+  acknowledged?: VanishedBackup[];
   /** Where there may be more backups. */
   unknown: UnknownPart[];
 }
@@ -86,13 +88,19 @@ export async function listClusterBackups(
     attempt('backupFolder', backupFolder.location, readFolder(backupFolder, cluster)),
     sources.listPlatform && attempt('platform', cluster, sources.listPlatform()),
   ]);
-  const { files: inFolder = [], vanished = [], problems = [], waiting = [] } = folder ?? {};
+  const {
+    files: inFolder = [],
+    vanished = [],
+    acknowledged = [],
+    problems = [],
+    waiting = [],
+  } = folder ?? {};
   addProblems('manifest', problems);
   const { error } = platform?.mainGroup ?? {};
   if (error !== undefined) unknown.push({ what: 'platform', where: cluster, error });
   addProblems('import', waiting);
   const listWith = async (copies: readonly BackupFile[]): Promise<BackupList> => {
-    const vanishedIds = new Set(vanished.map(({ id }) => id));
+    const vanishedIds = new Set([...vanished, ...acknowledged].map(({ id }) => id));
     const stored = await backupsWithPauses([...inFolder, ...copies]);
     for (const backup of stored) {
       if (sources.hasExports === true) backup.isExport = true;
@@ -100,7 +108,7 @@ export async function listClusterBackups(
         backup.copyOnly = 'vanished';
     }
     const backups = [...stored, ...(platform ? platformBackupsOf(platform) : [])];
-    return { backups: backups.sort(newerFirst), vanished, unknown };
+    return { backups: backups.sort(newerFirst), vanished, acknowledged, unknown };
   };
 
   const withoutCopies = await listWith([]);
@@ -150,7 +158,14 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
   const waiting = await backupFolder.waitingFiles(cluster);
   const files = await backupFolder.list(cluster);
   const problems = [...backupFolder.problems(cluster)];
-  return { files, problems, waiting, vanished: await backupFolder.vanished(cluster, files) };
+  const vanished = await backupFolder.vanished(cluster, files);
+  return {
+    files,
+    problems,
+    waiting,
+    vanished,
+    acknowledged: await backupFolder.acknowledged(cluster),
+  };
 }
 
 /** Whether a copy could change which backup is the newest restorable one. */
@@ -163,7 +178,8 @@ export function dependsOnCopies(
   if (newest === undefined) return true;
   // Nothing but its time is known of a vanished backup, so it may be better than one that has a flaw.
   const isFlawless = isDatedBy(newest, now.getTime()) && hasAllData(newest, requirement);
-  if (list.vanished.some(({ created }) => !isFlawless || created >= newest.created)) return true;
+  const lost = [...list.vanished, ...(list.acknowledged ?? [])];
+  if (lost.some(({ created }) => !isFlawless || created >= newest.created)) return true;
   const allCopied = list.backups.map((backup) =>
     hasIntactFile(backup) ? backup : { ...backup, intactCopy: 'anywhere' },
   );

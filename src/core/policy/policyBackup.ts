@@ -46,7 +46,7 @@ export interface PolicyBackup {
   copies?: readonly string[];
   /** The address of the first listed location that has an intact copy. */
   intactCopy?: string;
-  /** The backup has no file in the backup folder, because that was deleted by a user or a policy, or has vanished. */
+  /** The backup has no file in the backup folder, because that was deleted by a user or a policy, or has vanished (acknowledged or not). */
   copyOnly?: 'deleted' | 'vanished';
   /** Stored on the platform, so it can't be copied. */
   hosted?: true;

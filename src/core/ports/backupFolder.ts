@@ -64,13 +64,15 @@ export interface BackupFolder {
   /** Backups that the last `list()` found and could not read, of one cluster or of all. */
   problems(cluster?: string): readonly BackupFolderProblem[];
   /**
-   * Returns a cluster's vanished backups, newest first, until they are back or forgotten.
+   * Returns a cluster's vanished backups, newest first, until they are back or acknowledged.
    *
    * @param listed the result of `list(cluster)`
    */
   vanished(cluster: string, listed: readonly BackupFile[]): Promise<VanishedBackup[]>;
-  /** Stops reporting vanished backups. */
-  forgetVanished(cluster: string, ids: readonly string[]): Promise<void>;
+  /** Records that the user accepts the loss of these backups, which are no longer in the folder. */
+  acknowledge(cluster: string, ids: readonly string[]): Promise<void>;
+  /** Returns the backups whose loss was acknowledged, newest first. */
+  acknowledged(cluster: string): Promise<VanishedBackup[]>;
   get(id: string): Promise<BackupFile | undefined>;
   create(options: {
     id: string;

@@ -9,6 +9,7 @@ import type {
   RowsQuery,
   ShownError,
 } from '../../app/messages/fileMessages';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { CallOptions } from '../../app/workers/operationsClient';
 import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
@@ -115,10 +116,26 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       );
       if (this.#reading === reading) this.#decryption = secrets;
       show({ kind: 'shown', shown: { ...file, error: error && toShownError(error) } });
+      this.#tellStore(error !== undefined, secrets ?? {});
     } catch (error) {
       show(this.#stateForError(error, secrets));
     }
     if (this.#reading === reading) this.#reading = undefined;
+  }
+
+  /** The tree has to show what reading the file has found. Damage in the backup folder arrives by its watcher. */
+  #tellStore(isDamaged: boolean, decryption: DecryptionSecrets): void {
+    const { store, client, log } = this.services;
+    const found = findBackupByPath(store, this.file);
+    if (found === undefined) return;
+    const { entry, backup } = found;
+    if (isDamaged) void store.refreshCopies(entry);
+    else if (backup.undated && backup.check === 'none' && backup.copyOnly === undefined) {
+      // An encrypted import gets its time only when it is verified.
+      client
+        .call('verify', { source: backupSourceOf(entry, backup.id), decryption }, { own: true })
+        .catch((error: unknown) => log.warn(`${this.file}: ${toErrorInfo(error).message}`));
+    }
   }
 
   /** Cancels all reading. The page then offers to start again. */

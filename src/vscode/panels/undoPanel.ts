@@ -24,6 +24,7 @@ import {
   withOverwrite,
   withUndoAnswer,
 } from './undoPageSheet';
+import { isSameCluster } from '../../app/clusterEntry';
 import type { UndoPageState } from './undoPageSheet';
 
 interface PlannedUndo extends Pick<UndoPageState, 'plan' | 'backupNames'> {
@@ -88,10 +89,13 @@ export class UndoPanel {
       result,
     } = this.page.shown;
     const choices = defined({ only, except, accept, answers });
-    if (result === undefined) return this.#plan(choices);
+    const { entry: planned } = this.planned;
+    const entry = this.services.store.entries.find(({ key }) => key === planned.key) ?? planned;
+    // With another configuration, the backups may need other secrets.
+    if (result === undefined && isSameCluster(entry, planned)) return this.#plan(choices);
     // The result stays open, because it has the button that undoes this undo.
     const [from = '', to] = [plan.from.backupId, plan.to.backupId];
-    await this.planned.planOther({ entry: this.planned.entry, from, to, choices });
+    await this.planned.planOther({ entry, from, to, choices });
   }
 
   /** Replaces a plan that is still being made. */

@@ -20,13 +20,14 @@ describe('vanished backups', () => {
   const idsOf = (...files: BackupFile[]) => files.map(({ manifest }) => manifest.id).sort();
   const empty = (cluster = 'prod') => rm(join(folder, cluster), { recursive: true });
 
-  it('are reported after the folder was emptied, also after a new backup, until they are forgotten', async () => {
+  it('are reported after the folder was emptied, also after a new backup, until they are acknowledged', async () => {
     const lost = idsOf(await writeBackup(backupFolder), await writeBackup(backupFolder));
     await empty();
     await writeBackup(backupFolder);
     assert.deepEqual(await vanished(), lost);
-    await backupFolder.forgetVanished('prod', lost);
+    await backupFolder.acknowledge('prod', lost);
     assert.deepEqual(await vanished(), []);
+    assert.deepEqual((await backupFolder.acknowledged('prod')).map(({ id }) => id).sort(), lost);
   });
 
   it('are no longer reported when their files are back', async () => {

@@ -304,6 +304,7 @@ function mockServices(world: CliScenario, calls: CliOutcome['calls']): Services 
     problems: () => world.problems ?? [],
     waitingFiles: () => Promise.resolve([]),
     vanished: () => Promise.resolve([]),
+    acknowledged: () => Promise.resolve([]),
     list: (name?: string) =>
       Promise.resolve(backups.filter((b) => name === undefined || b.manifest.cluster === name)),
     lock: () =>

@@ -51,7 +51,7 @@ export function planRemoval(
         : isLastRestorable(stored, remaining, requirement, now) &&
             warning(
               'vault.lastWhole',
-              'This is the last backup of this cluster that can be restored',
+              'This is the last backup in the backup folder that can be restored',
             ),
       remaining.length > 0 &&
         lastRestored([...remaining, stored]) === stored &&

@@ -63,7 +63,8 @@ async function showPlan(
   const nameOf = (id: string) => backupName(store.entryOfBackup(id).backup);
   const backupNames = to === undefined ? [nameOf(from)] : [nameOf(from), nameOf(to)];
   const cluster = await store.resolve(entry, secrets.storedOrPrompt);
-  let decryption = known ?? (await configuredDecryption(services, entry));
+  const configured = await configuredDecryption(services, entry);
+  let decryption = known === undefined ? configured : withEarlierSecrets(configured, known);
   const subject = `the backups of ${entry.config.name}`;
   return withDecryption(services, subject, decryption, async (entered) => {
     decryption = withEarlierSecrets(entered, decryption);

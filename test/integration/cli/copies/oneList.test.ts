@@ -3,6 +3,7 @@ import { chmod, copyFile, mkdir, readdir, readFile, rm, writeFile } from 'node:f
 import { delimiter, join } from 'node:path';
 import { z } from 'zod';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
+import type { BackupFile } from '../../../../src/core/model';
 import { exists, temporaryFolder } from '../../../programs/folders';
 import { waitFor } from '../../../programs/wait';
 import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
@@ -59,6 +60,26 @@ describe('The backups of a cluster with copies', function () {
     assert.match(out, new RegExp(`${older.manifest.id} .*there`));
     await at.json(['copy']);
     assert.deepEqual((await list()).onlyCopies, []);
+  });
+
+  it('are restored from the copy of a lost one, but not from that of a deleted one', async () => {
+    const chosen = async (
+      name: string,
+      remove: (at: CliWorkspace, newer: BackupFile) => Promise<unknown>,
+    ) => {
+      const { at, newer } = await place(name);
+      await remove(at, newer);
+      return (await at.run(['export', 'prod', '-'])).out.slice(0, 10);
+    };
+    const lose = async (at: CliWorkspace, { path }: BackupFile) => {
+      await Promise.all([rm(path), rm(`${path}.manifest.json`)]);
+      await at.json(['acknowledge', 'prod', '--yes']);
+    };
+    assert.equal(await chosen('lost', lose), '2026-01-03');
+    assert.equal(
+      await chosen('deleted', (at, { manifest }) => at.json(['delete', manifest.id, '--yes'])),
+      '2026-01-01',
+    );
   });
 
   it('keep their pin at the location, also when the backup folder has lost them', async () => {

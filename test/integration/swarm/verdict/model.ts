@@ -11,6 +11,8 @@ export interface State {
   isPinned?: boolean;
   /** It left the backup folder without the product, and nobody has acknowledged that. */
   hasVanished?: boolean;
+  /** Its loss was acknowledged. */
+  wasLost?: boolean;
 }
 
 /** A manifest on the disk, and what is true of its file. */
@@ -66,7 +68,9 @@ export class Model {
     const complete = this.files.filter(({ state }) => state.kind === 'complete');
     const inFolder = this.in(this.folder);
     const wasNotDeleted = ({ state }: FoundFile) =>
-      state.hasVanished === true || inFolder.some((file) => file.state === state);
+      state.hasVanished === true ||
+      state.wasLost === true ||
+      inFolder.some((file) => file.state === state);
     const good = complete.filter(isGood);
     const { state } = good.find(wasNotDeleted) ?? good[0] ?? {};
     if (state === undefined) {
@@ -120,7 +124,11 @@ export class Model {
   }
 
   acknowledge(): void {
-    for (const state of this.states.values()) state.hasVanished = false;
+    for (const { state, bytes } of this.in(this.folder))
+      if (bytes === 'missing') state.hasVanished = true;
+    for (const state of this.states.values()) {
+      if (state.hasVanished === true) Object.assign(state, { hasVanished: false, wasLost: true });
+    }
   }
 }
 

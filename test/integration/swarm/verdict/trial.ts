@@ -238,8 +238,8 @@ export class Trial {
   }
 
   private async acknowledge(): Promise<void> {
-    await this.guarded(() => this.product.succeed('acknowledge', 'prod', '--yes'));
     this.model.acknowledge();
+    await this.guarded(() => this.product.succeed('acknowledge', 'prod', '--yes'));
   }
 
   private present(): FoundFile[] {
