@@ -110,6 +110,13 @@ describe('A person who encrypts the backups of an existing cluster', function ()
       });
       await writeBackupOfDay([backupFolder, 'prod'], day + 1, content, { passphrase: SECOND });
     }
+    const whole = await keysContent({ cut: 'off' });
+    await writeBackupOfDay(
+      [backupFolder, 'prod'],
+      -1,
+      { ...whole, bytes: whole.bytes.subarray(0, -40) },
+      { passphrase: SECOND },
+    );
     await workbench.page.keyboard.press('Escape');
     await workbench.runCommand('Cluster Backup: Search All Backups…');
     await workbench.quickPickItem('Paths only').waitFor();
@@ -119,8 +126,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await workbench.page.getByText('Found the hidden text in 2 objects.').waitFor();
     await workbench.row(RESULTS, /^kv\/db\/password/);
     await workbench.row(RESULTS, /^Only 4 Mar/);
-    // The two sample backups contain no snapshot.
-    await workbench.row(RESULTS, /^prod: 2 unreadable backups/);
+    await workbench.row(RESULTS, /^prod: 1 unreadable backup/);
     assert.doesNotMatch(await workbench.page.locator('.part.sidebar').innerText(), /hunter2/);
   });
 
@@ -144,6 +150,8 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     const own = join(folder, 'home', '.config', 'cluster-backup');
     await mkdir(own, { recursive: true });
     await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
+    // Over the side bar, the pointer would open a tooltip that covers the question.
+    await page.mouse.move(700, 600);
     await page.goto(`${server.origin}/?ew=true`);
     await page
       .locator('.statusbar')

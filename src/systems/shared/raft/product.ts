@@ -70,7 +70,8 @@ export function detectArchiveProduct(head: Buffer): RaftProduct | undefined {
 
 /** Whether a file that shows no product may still be a snapshot that is cut off or changed near its start. */
 export function mayBeDamagedArchive(head: Buffer): boolean {
-  if (!resemblesGzip(head)) return false;
+  // A browser or a server may have removed the compression.
+  if (!resemblesGzip(head)) return head.toString('latin1', 0, 10) === 'meta.json\0';
   try {
     const tar = gunzipStart(head, 2 ** 14).toString('latin1', 0, 2 ** 20);
     if (/(^|\0)state\.bin\0|^meta\.json\0[^]*"Index"/.test(tar)) return true;
