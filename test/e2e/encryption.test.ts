@@ -150,8 +150,6 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     const own = join(folder, 'home', '.config', 'cluster-backup');
     await mkdir(own, { recursive: true });
     await writeFile(join(own, 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
-    // Over the side bar, the pointer would open a tooltip that covers the question.
-    await page.mouse.move(700, 600);
     await page.goto(`${server.origin}/?ew=true`);
     await page
       .locator('.statusbar')

@@ -43,7 +43,9 @@ export function processTerminal(): Terminal {
 /** Resolves a path that the user typed. An absolute one needs no current folder, which may have been deleted. */
 export function absolutePath(terminal: Pick<Terminal, 'cwd'>, path: string): string {
   // On Windows, `\folder` is on the drive of the current folder.
-  return isAbsolute(path) && process.platform !== 'win32' ? resolve(path) : resolve(terminal.cwd, path);
+  return isAbsolute(path) && process.platform !== 'win32'
+    ? resolve(path)
+    : resolve(terminal.cwd, path);
 }
 
 function ignoreWriteErrors(stream: NodeJS.WriteStream): NodeJS.WriteStream {

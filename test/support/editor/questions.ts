@@ -28,6 +28,8 @@ export class Questions {
     await item.waitFor();
     const shown = await item.elementHandle();
     const text = await item.innerText();
+    // A pointer that rests on a long row opens a tooltip, which covers the row.
+    await this.page.mouse.move(0, 0);
     await item.click();
     // The next question may reuse the same box and row, so wait until this one has gone.
     const isGone = async () => !(await shown.isVisible()) || (await shown.innerText()) !== text;
