@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { createOperations } from '../../../src/app/operations';
 import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { startConsul } from '../../programs/consul/server';
+import { snapOf } from '../../support/snapshots/archives';
+import { kv, stateBin } from '../../support/snapshots/records';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { clusterAt, createTestFolders, operationsIn, silentLog } from './support';
@@ -126,7 +128,7 @@ describe('an operation killed at any step', function () {
   });
 
   it('leaves an imported file either absent or complete', async () => {
-    const large = randomBytes((1 << 20) + 1);
+    const large = await snapOf(stateBin([kv('large', randomBytes(1 << 20))]));
     await writeFile(join(place.folder, 'large.snap'), large);
     const seen = new Set<string>();
     for (let step = 1; ; step++) {

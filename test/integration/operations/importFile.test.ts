@@ -7,6 +7,8 @@ import type { Operations } from '../../../src/app/operations';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { ProgressUpdate, RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../programs/folders';
+import { snapOf } from '../../support/snapshots/archives';
+import { kv, stateBin } from '../../support/snapshots/records';
 import { createTestFolders, silentLog } from './support';
 import type { TestFolders } from './support';
 
@@ -50,7 +52,9 @@ describe('A file that is imported into a backup folder', () => {
   });
 
   it('leaves nothing behind if the import is cancelled while copying or verifying', async () => {
-    await writeFile(path, randomBytes((1 << 20) + 1));
+    const large = await snapOf(stateBin([kv('large', randomBytes(1 << 20))]));
+    // A damaged file is read once more, for its checksum.
+    await writeFile(path, large.subarray(0, -40));
     for (const phase of ['Copying', 'Importing']) {
       const abort = new AbortController();
       const cancelled = take((update) => update.phase === phase && abort.abort(), abort);

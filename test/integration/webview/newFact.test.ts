@@ -7,6 +7,7 @@ import type { BuildOptions, Plugin } from 'esbuild';
 import type { InspectOperations } from '../../../src/app/operations/inspectOperations';
 import type { InspectedFile } from '../../../src/core/ports';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
+import { backupsOf } from '../../../src/core/backups/backup';
 import { systemById } from '../../../src/systems/registry';
 import { ScreenPage } from '../../support/pages/screenPage';
 import { coreContext } from '../../unit/core/mocks';
@@ -105,7 +106,8 @@ describe('A new fact about a backup that is defined in one place', function () {
 
   it('appears in the tree and its tooltip', () => {
     const entry = { key: 'prod', config: {}, definition: systemById('consul') };
-    const item = editor.backupItem({ entry, backup: shown.backup }, new Date());
+    const [backup] = backupsOf([shown.backup ?? assert.fail()]);
+    const item = editor.backupItem({ entry, backup }, new Date());
     assert.match(item.description, /north 7/);
     assert.match(item.tooltip.value, /Rack \| north 7/);
   });
