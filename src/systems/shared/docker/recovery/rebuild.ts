@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import { retry } from '../../../../core/util/retry';
@@ -9,6 +10,9 @@ import { isLockedKey, decryptManagerKey, withKeyFile } from './managerKey';
 import type { RecoveryRun } from './run';
 import { listenAddress, decryptableManagers } from './steps';
 import { hasQuorum, listNodes } from './survey';
+
+/** How long a busy engine may take to refuse an unlock key. */
+const REFUSAL_WAIT_MS = 5_000;
 
 /** Matches the errors of an engine whose previous manager still uses its files or its port. */
 const RESOURCES_IN_USE = /already locked|address already in use/;
@@ -49,6 +53,8 @@ export async function unlockManager(run: RecoveryRun): Promise<void> {
       });
       return state === 'locked' ? undefined : true;
     });
+    // While the engine tries a wrong key, it does not report that it is locked either.
+    await Promise.race([request, delay(REFUSAL_WAIT_MS, undefined, { ref: false })]);
   } finally {
     controller.abort();
     await request;
