@@ -58,7 +58,7 @@ export function statusBarContent(clusters: Clusters, problems: number, now: Date
 }
 
 /**
- * Returns the worst verdict. While all clusters are restorable, another problem takes its place.
+ * Returns the worst verdict. While all clusters are restorable, another problem is named with it.
  *
  * @param sorted worst first
  */
@@ -71,9 +71,11 @@ function headline(
   const line = urgent?.state.lines[0];
   if (urgent !== undefined && line !== undefined) {
     const others = sorted.filter(({ state }) => state.lines.length > 0).length - 1;
+    const { verdict } = urgent.state;
+    const withVerdict = verdict ? `${VERDICT_TITLES[verdict.state]} · ${line.label}` : line.label;
     const { label, tone, icon } = line.isReason
       ? verdictDisplay(urgent.state, now)
-      : { label: line.label, tone: line.severity, icon: TONE_ICONS[line.severity] };
+      : { label: withVerdict, tone: line.severity, icon: TONE_ICONS[line.severity] };
     return {
       tone,
       icon,

@@ -46,7 +46,7 @@ describe('The status bar item', () => {
       ['info', 'circle-large-outline', 'new: Not checked'],
       ['good', 'pass-filled', 'good: Restorable · 3 hours'],
       ['good', 'pass-filled', '2 clusters: Restorable'],
-      ['bad', 'error', 'failed: last run failed'],
+      ['bad', 'error', 'failed: Restorable · last run failed'],
       ['warning', 'warning', 'warned: At risk · backup overdue'],
       ['bad', 'error', 'prod: No backup'],
     ]);
@@ -63,7 +63,7 @@ describe('The status bar item', () => {
 
   it('says that schedules are not running, with a link to start them', () => {
     const { text, tooltip } = statusFor([cluster('prod', { verdict: restorable, idle: {} }), good]);
-    assert.equal(text, 'prod: schedules off');
+    assert.equal(text, 'prod: Restorable · schedules off');
     assert.match(tooltip, /\(command:clusterBackup\.schedules\.start\)$/);
     assert.ok(!statusFor([bad]).tooltip.includes('command:'));
   });
