@@ -58,7 +58,11 @@ function sheetOf(read: ReadBackup, keys?: KeyRows): Sheet {
     read.kind.id === 'consulState'
       ? "State.bin of a Consul server's Raft folder"
       : 'Consul snapshot';
-  const remarks = snapshotRemarks(report).map((one) => ({ title: one.title, lines: [one.detail] }));
+  // Damaged bytes look like unknown records.
+  const remarks = (read.error ? [] : snapshotRemarks(report)).map((one) => ({
+    title: one.title,
+    lines: [one.detail],
+  }));
   return {
     title: read.manifest ? `${title} of ${read.manifest.cluster}` : title,
     verdict: verdictNotice(report, read.kind, read.error),
