@@ -24,7 +24,7 @@ export function openFolderStore(folder: string, known?: KnownBackupFolders): Cop
   const identity = new BackupFolderIdentity(
     root,
     known,
-    `Mount it and try again. To start anew in this location instead, create ${join(root, IDENTITY_FILE)} as an empty file.`,
+    `Mount it and try again. To use this folder as a new location instead, create ${join(root, IDENTITY_FILE)} as an empty file.`,
   );
   const pathOf = (name: string): string => {
     const path = resolve(root, name);
