@@ -41,9 +41,8 @@ describe('A cluster whose backups go through random steps', function () {
         try {
           if ((await trial.steps[name]?.()) !== false) done.push(`${name}: ${await trial.check()}`);
         } catch (error) {
-          if (error instanceof Error)
-            error.message += `\nAt "${name}", after:\n${done.join('\n')}\n${repeatText(seed)}`;
-          throw error;
+          const steps = `At "${name}", after:\n${done.join('\n')}\n${repeatText(seed)}`;
+          throw new Error(`${String(error)}\n${steps}`, { cause: error });
         }
       }
     });
