@@ -191,7 +191,7 @@ describe('Notifications in a window', () => {
       `${name}: At risk · 1 backup vanished. [Acknowledge…] [Show Cluster]`,
     ]);
     assert.match(dialogs.asked.join(), /Accept the loss of 1 backup/);
-    assert.deepEqual(await readdir(ids), []);
+    assert.match((await readdir(ids)).join(), /^\.\w{26}\.acknowledged$/);
   });
 
   it('combine many problems into one message', async () => {
