@@ -53,7 +53,7 @@ export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sh
   const restore =
     notRestorable && !hasCopy ? { disabled: true, hint: notRestorable } : { primary: true };
   const copyAdvice = hasCopy && {
-    next: `The copy at ${intactCopy} is intact, and a restore uses it.`,
+    next: `A restore uses the copy at ${intactCopy}, and verifies it first.`,
   };
   const [verdict, ...notices] = applicableEntries([
     FILE_NOTICES[file],
