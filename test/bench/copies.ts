@@ -4,7 +4,7 @@ import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ensureDebianPackage } from '../programs/debian';
-import { startS3 } from '../programs/storage/s3Server';
+import { startMinio } from '../programs/storage/minio';
 import { openCopies } from '../../src/backupFolder/copies/openCopies';
 import { runMeasuredTask, measure, sideBySide } from './measure';
 import type { BenchRow } from './measure';
@@ -16,7 +16,7 @@ const TURNS = 1;
 export async function bench(): Promise<BenchRow[]> {
   const folder = mkdtempSync(join(tmpdir(), 'cluster-backup-bench-'));
   await ensureDebianPackage('rclone', 'rclone', () => undefined);
-  const s3 = await startS3();
+  const s3 = await startMinio();
   try {
     const file = join(folder, 'backup.snap');
     const hash = createHash('sha256');

@@ -12,8 +12,8 @@ import { listensOnPort } from '../../programs/listening';
 import { noLog } from '../../programs/log';
 import { plainEnvironment, run, startProcess } from '../../programs/processes';
 import type { RunningProcess } from '../../programs/processes';
-import { startS3 } from '../../programs/storage/s3Server';
-import type { RunningS3 } from '../../programs/storage/s3Server';
+import { startMinio } from '../../programs/storage/minio';
+import type { RunningMinio } from '../../programs/storage/minio';
 import { waitFor } from '../../programs/wait';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import { openS3Store } from '../../../src/backupFolder/copies/s3';
@@ -70,14 +70,14 @@ describe('a copy location', function () {
   const environment = { ...process.env };
   let folder: string;
   let remove: () => Promise<void>;
-  let s3: RunningS3;
+  let s3: RunningMinio;
   /** A proxy for the S3 server. */
   let proxy: FaultProxy;
   let sftp: RunningProcess;
 
   before(async () => {
     ({ path: folder, remove } = await temporaryFolder('copies'));
-    [s3, sftp] = await Promise.all([startS3(), startSftp(folder)]);
+    [s3, sftp] = await Promise.all([startMinio(), startSftp(folder)]);
     proxy = await startFaultProxy(s3.endpoint);
     Object.assign(process.env, s3.env, { RCLONE_CONFIG: join(folder, 'rclone.conf') });
     // An older rclone fails if this variable is set.

@@ -6,7 +6,7 @@ import { ensureDebianPackage } from '../../programs/debian';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
-import { startS3 } from '../../programs/storage/s3Server';
+import { startMinio } from '../../programs/storage/minio';
 import { startSshServer } from '../../programs/storage/sshServer';
 import { waitFor } from '../../programs/wait';
 import { shellWord } from '../../../src/text/escape';
@@ -37,12 +37,12 @@ const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1]);
 describe('The recovery sheet', function () {
   this.timeout(300_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
-  let s3: Awaited<ReturnType<typeof startS3>>;
+  let s3: Awaited<ReturnType<typeof startMinio>>;
   let ssh: Awaited<ReturnType<typeof startSshServer>>;
   before(async () => {
     folder = await temporaryFolder('cli-sheet');
     await ensureDebianPackage('rclone', 'rclone', noLog);
-    [s3, ssh] = await Promise.all([startS3(), startSshServer()]);
+    [s3, ssh] = await Promise.all([startMinio(), startSshServer()]);
   });
   after(async () => {
     await Promise.all([s3.stop(), ssh.stop()]);

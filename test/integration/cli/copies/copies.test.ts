@@ -6,8 +6,8 @@ import { z } from 'zod';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
-import { startS3 } from '../../../programs/storage/s3Server';
-import type { RunningS3 } from '../../../programs/storage/s3Server';
+import { startMinio } from '../../../programs/storage/minio';
+import type { RunningMinio } from '../../../programs/storage/minio';
 import { locationText } from '../../../../src/core/copies/copyAddress';
 import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
 import { startFaultProxy } from '../../../support/faultProxy';
@@ -47,14 +47,14 @@ const OPENED = ['--passphrase-env', 'CLUSTER_BACKUP_SECRET_KEY'];
 describe('Copies on the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
-  let s3: RunningS3;
+  let s3: RunningMinio;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let bucket: string;
   const PASSPHRASE = { CLUSTER_BACKUP_SECRET_KEY: 'correct horse battery' };
 
   before(async () => {
     folder = await temporaryFolder('cli-copies');
-    [consul, s3] = await Promise.all([startConsul(), startS3()]);
+    [consul, s3] = await Promise.all([startConsul(), startMinio()]);
     bucket = `s3://${s3.bucket}/ours?endpoint=${s3.endpoint}`;
     Object.assign(process.env, s3.env);
   });

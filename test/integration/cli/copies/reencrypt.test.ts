@@ -9,8 +9,8 @@ import { startMockS3 } from '../../../mocks/s3';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
-import { startS3 } from '../../../programs/storage/s3Server';
-import type { RunningS3 } from '../../../programs/storage/s3Server';
+import { startMinio } from '../../../programs/storage/minio';
+import type { RunningMinio } from '../../../programs/storage/minio';
 import { startFaultProxy } from '../../../support/faultProxy';
 import { startPrograms } from '../../gpg/programs';
 import type { Programs } from '../../gpg/programs';
@@ -37,7 +37,7 @@ const resultSchema = z.object({
 describe('Re-encrypting on the command line', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
-  let s3: RunningS3;
+  let s3: RunningMinio;
   let programs: Programs;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 
@@ -45,7 +45,7 @@ describe('Re-encrypting on the command line', function () {
     folder = await temporaryFolder('again');
     [consul, s3, programs] = await Promise.all([
       startConsul(),
-      startS3(),
+      startMinio(),
       startPrograms(folder.path, PASSPHRASE),
     ]);
     Object.assign(process.env, s3.env);

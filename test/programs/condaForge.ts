@@ -1,0 +1,34 @@
+import { copyFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
+import { MissingPart } from './missingPart';
+import { findOnPath, run } from './processes';
+
+/**
+ * Returns the path of a self-contained program from conda-forge. PATH is not searched: `mc` there is usually Midnight
+ * Commander.
+ *
+ * @param spec the package and its version: `seaweedfs=4`
+ */
+export async function ensureFromCondaForge(program: string, spec: string): Promise<string> {
+  const target = join(cacheFolder(), spec.replace('=', '-'));
+  const folder = await ensureCachedFolder(target, async (draft) => {
+    const micromamba = findOnPath('micromamba');
+    if (micromamba === undefined) {
+      throw new MissingPart(program, 'Install micromamba, which fetches it from conda-forge.');
+    }
+    // With a package cache of its own, several processes can install at once.
+    const root = join(draft, 'mamba');
+    const prefix = join(root, 'installed');
+    const from = ['--override-channels', '--channel', 'conda-forge', '--no-deps'];
+    const into = ['--root-prefix', root, '--prefix', prefix];
+    await run(micromamba, ['create', '--yes', '--quiet', ...into, ...from, spec]).catch(
+      (error: unknown) => {
+        throw new MissingPart(program, `Its package could not be installed: ${String(error)}`);
+      },
+    );
+    await copyFile(join(prefix, 'bin', program), join(draft, program));
+    await removeFolder(root);
+  });
+  return join(folder, program);
+}
