@@ -31,7 +31,7 @@ export async function describeCopyRemotes(
 async function bucketEndpointOf({
   options,
 }: Extract<CopyAddress, { kind: 's3' }>): Promise<Record<string, string>> {
-  const { readAwsSettings } = await import('../backupFolder/copies/awsSettings');
+  const { readAwsSettings } = await import('../backupFolder/copies/s3/awsSettings');
   const { endpoint, region } = await readAwsSettings(options).then(
     ({ client }) => client,
     () => options,

@@ -17,7 +17,7 @@ export async function openCopies(address: string, known?: KnownBackupFolders): P
   }
   switch (read.kind) {
     case 's3':
-      return (await import('./s3')).openS3Store(read);
+      return (await import('./s3/s3Store')).openS3Store(read);
     case 'rclone':
       return (await import('./rclone')).openRcloneStore(read.remote);
     case 'folder':

@@ -16,7 +16,7 @@ import { startMinio } from '../../programs/storage/minio';
 import type { RunningMinio } from '../../programs/storage/minio';
 import { waitFor } from '../../programs/wait';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
-import { openS3Store } from '../../../src/backupFolder/copies/s3';
+import { openS3Store } from '../../../src/backupFolder/copies/s3/s3Store';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { startFaultProxy } from '../../support/faultProxy';
 import type { Fault, FaultProxy } from '../../support/faultProxy';

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
 import { temporaryFolder } from '../../programs/folders';
-import { openS3Store } from '../../../src/backupFolder/copies/s3';
+import { openS3Store } from '../../../src/backupFolder/copies/s3/s3Store';
 import { startMockS3 } from '../../mocks/s3';
 import type { Behaviour, MockS3 } from '../../mocks/s3';
 import { expectError } from '../../support/expectError';

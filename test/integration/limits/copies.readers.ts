@@ -144,7 +144,7 @@ function awsFile(
       oversized: tooLarge,
     },
     async prepare(trial) {
-      const { readAwsSettings } = await import('../../../src/backupFolder/copies/awsSettings');
+      const { readAwsSettings } = await import('../../../src/backupFolder/copies/s3/awsSettings');
       useAwsFolder(trial.folder);
       const path = join(trial.folder, file);
       if (trial.fault === 'endless') await symlink('/dev/zero', path);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { readAwsSettings } from '../../../../src/backupFolder/copies/awsSettings';
+import { readAwsSettings } from '../../../../src/backupFolder/copies/s3/awsSettings';
 import { expectError } from '../../../support/expectError';
 
 const CONFIG = `

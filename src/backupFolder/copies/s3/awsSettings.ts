@@ -8,12 +8,12 @@ import { createSecureContext, rootCertificates } from 'node:tls';
 import type { SecureContext } from 'node:tls';
 import { HttpProxyAgent } from 'http-proxy-agent';
 import { HttpsProxyAgent } from 'https-proxy-agent';
-import { defined } from '../../core/util/defined';
-import type { CopyAddress } from '../../core/copies/copyAddress';
-import { CURL_PROXY_RULES, proxyFor } from '../../network/proxy';
-import { FileLimitError, readSmallFile } from '../fs/smallFile';
-import { copyErrors } from './errors';
-import { messageOf } from '../../core/errors';
+import { defined } from '../../../core/util/defined';
+import type { CopyAddress } from '../../../core/copies/copyAddress';
+import { CURL_PROXY_RULES, proxyFor } from '../../../network/proxy';
+import { FileLimitError, readSmallFile } from '../../fs/smallFile';
+import { copyErrors } from '../errors';
+import { messageOf } from '../../../core/errors';
 
 type Options = Extract<CopyAddress, { kind: 's3' }>['options'];
 type Section = Partial<Record<string, string>>;

@@ -1,30 +1,26 @@
 import { createHash } from 'node:crypto';
-import { Readable } from 'node:stream';
 import {
   CopyObjectCommand,
-  GetObjectCommand,
   GetObjectLockConfigurationCommand,
   ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
-  DeleteObjectCommand,
-  ListObjectVersionsCommand,
 } from '@aws-sdk/client-s3';
-import { defined } from '../../core/util/defined';
-import type { CopyAddress } from '../../core/copies/copyAddress';
-import { throwIfCancelled } from '../../core/errors';
-import type { CopyStore } from '../../core/ports';
+import { defined } from '../../../core/util/defined';
+import type { CopyAddress } from '../../../core/copies/copyAddress';
+import { throwIfCancelled } from '../../../core/errors';
+import type { CopyStore } from '../../../core/ports';
 import { readAwsSettings } from './awsSettings';
-import { copyErrors } from './errors';
-import { FileList, listTooLongError } from './fileList';
-import { verifyByReadingBack } from './verifiedReads';
-import { collectResponse, S3Requests, isRefusedByService } from './s3Requests';
-import { S3Checksums, S3Upload } from './s3Upload';
+import { copyErrors } from '../errors';
+import { FileList, listTooLongError } from '../fileList';
+import { verifyByReadingBack } from '../verifiedReads';
+import { collectResponse, S3Requests } from './requests';
+import { download } from './download';
+import { S3Checksums, S3Upload } from './upload';
+import { VersionDeleter } from './versions';
 
 type Bucket = Extract<CopyAddress, { kind: 's3' }>;
 
-/** The limit for consecutive download attempts that make no progress. */
-const MAX_DOWNLOAD_ATTEMPTS = 5;
 const MAX_PAGES = 10_000;
 
 /** The timeouts for connecting and for an idle connection. A transfer may take any time while bytes arrive. */
@@ -131,46 +127,8 @@ export async function openS3Store(
       await versions.remove(keyOf(from), signal);
     },
 
-    async read(name, signal) {
-      const get = (from: number, IfMatch?: string) =>
-        requests.transfer('s3:GetObject', signal, async () => {
-          const Range = from === 0 ? undefined : `bytes=${from}-`;
-          const input = { Bucket: bucket, Key: keyOf(name), Range, IfMatch };
-          const { Body, ETag, ContentLength } = await client.send(new GetObjectCommand(input), {
-            abortSignal: signal,
-          });
-          return { body: Body as Readable, tag: ETag, bytes: ContentLength };
-        });
-      const first = await get(0);
-      let { body } = first;
-      async function* bytes(): AsyncGenerator<Buffer> {
-        let done = 0;
-        for (let attempts = 1; ; attempts++) {
-          const before = done;
-          let failure: unknown = new Error('the download ended early');
-          try {
-            for await (const chunk of body as AsyncIterable<Buffer>) {
-              done += chunk.length;
-              yield chunk;
-            }
-            // A truncated download may end without an error.
-            if (done >= (first.bytes ?? 0)) return;
-          } catch (error) {
-            failure = error;
-          } finally {
-            body.destroy();
-          }
-          throwIfCancelled(signal);
-          if (reading.destroyed) return;
-          if (done > before) attempts = 1;
-          if (attempts === MAX_DOWNLOAD_ATTEMPTS)
-            throw requests.toCopyError(failure, 's3:GetObject');
-          body = (await get(done, first.tag)).body;
-        }
-      }
-      const reading = Readable.from(bytes(), { objectMode: false, highWaterMark: 1 << 18 });
-      return reading.once('close', () => body.destroy());
-    },
+    read: (name, signal) =>
+      download(client, requests, { Bucket: bucket, Key: keyOf(name) }, signal),
 
     remove: (name, signal) => versions.remove(keyOf(name), signal),
 
@@ -237,101 +195,4 @@ function nextPageToken(
   }
   seen.add(checksum);
   return token;
-}
-
-/** The version ID of an unversioned file. */
-const NO_VERSION = 'null';
-
-/**
- * Deletes files with all their versions. A versioned bucket, such as every Backblaze bucket, only hides a deleted or
- * replaced file, and charges for it until its version is deleted.
- */
-class VersionDeleter {
-  /** Whether the bucket kept versions that these credentials may not delete. */
-  hasUndeletedVersions = false;
-  /** The files that were deleted here, but whose versions were kept. */
-  private readonly hidden = new Set<string>();
-
-  constructor(
-    private readonly client: S3Client,
-    private readonly requests: S3Requests,
-    private readonly Bucket: string,
-  ) {}
-
-  /** A missing file is not an error. */
-  async remove(Key: string, signal: AbortSignal): Promise<void> {
-    if (await this.deleteAllBut(undefined, Key, signal)) return;
-    const input = new DeleteObjectCommand({ Bucket: this.Bucket, Key });
-    const { DeleteMarker, VersionId } = await this.requests.send(
-      's3:DeleteObject',
-      signal,
-      (options) => this.client.send(input, options),
-    );
-    if (DeleteMarker !== true || VersionId === NO_VERSION) return;
-    // If there was no such file, the marker is all there is to delete.
-    if (await this.deleteAllBut(undefined, Key, signal)) return;
-    this.hasUndeletedVersions = true;
-    this.hidden.add(Key);
-  }
-
-  /** Returns the deleted files that still have a version. Without the right to list versions, only those deleted here. */
-  async keptOfDeleted(Prefix: string, signal: AbortSignal): Promise<string[]> {
-    const [kept, present] = [new Set<string>(), new Set<string>()];
-    let after: Pick<ListObjectVersionsCommand['input'], 'KeyMarker' | 'VersionIdMarker'> = {};
-    try {
-      for (let pages = 0; pages < MAX_PAGES; pages++) {
-        const list = new ListObjectVersionsCommand({ Bucket: this.Bucket, Prefix, ...after });
-        const page = await this.requests.send('s3:ListBucketVersions', signal, (options) =>
-          this.client.send(list, options),
-        );
-        for (const { Key = '', IsLatest } of page.Versions ?? [])
-          (IsLatest === false ? kept : present).add(Key);
-        if (page.IsTruncated !== true || page.NextKeyMarker === undefined) break;
-        after = { KeyMarker: page.NextKeyMarker, VersionIdMarker: page.NextVersionIdMarker };
-      }
-    } catch (error) {
-      if (!isRefusedByService(error)) throw error;
-    }
-    return [...new Set([...kept, ...this.hidden])].filter((key) => !present.has(key));
-  }
-
-  /** @param current version of a file that was just written; undefined if the bucket has no versions */
-  async removeOld(current: string | undefined, Key: string, signal: AbortSignal): Promise<void> {
-    if (current === undefined || current === NO_VERSION) return;
-    if (!(await this.deleteAllBut(current, Key, signal))) this.hasUndeletedVersions = true;
-  }
-
-  /** @returns whether the bucket is versioned and the other versions were deleted */
-  private async deleteAllBut(
-    current: string | undefined,
-    Key: string,
-    signal: AbortSignal,
-  ): Promise<boolean> {
-    const { Bucket } = this;
-    try {
-      const list = new ListObjectVersionsCommand({ Bucket, Prefix: Key });
-      const { Versions: VersionDeleter = [], DeleteMarkers = [] } = await this.requests.send(
-        's3:ListBucketVersions',
-        signal,
-        (options) => this.client.send(list, options),
-      );
-      const versionsOfKey = [...DeleteMarkers, ...VersionDeleter].filter(
-        (version) => version.Key === Key,
-      );
-      if (!versionsOfKey.some(({ VersionId = NO_VERSION }) => VersionId !== NO_VERSION))
-        return false;
-      // The newest last: after an interruption, the file is still listed and will be deleted again.
-      versionsOfKey.sort((a, b) => Number(a.IsLatest ?? false) - Number(b.IsLatest ?? false));
-      for (const { VersionId } of versionsOfKey) {
-        if (VersionId === current) continue;
-        await this.requests.send('s3:DeleteObjectVersion', signal, (options) =>
-          this.client.send(new DeleteObjectCommand({ Bucket, Key, VersionId }), options),
-        );
-      }
-      return true;
-    } catch (error) {
-      if (isRefusedByService(error)) return false;
-      throw error;
-    }
-  }
 }

@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
-import { coreErrors, isCancellation, throwIfCancelled } from '../../core/errors';
-import { copyErrors } from './errors';
+import { coreErrors, isCancellation, throwIfCancelled } from '../../../core/errors';
+import { copyErrors } from '../errors';
 
 /** The limit for a response other than a download. A page of a listing has about 500 kB. */
 const MAX_RESPONSE_BYTES = 16 << 20;

@@ -9,12 +9,12 @@ import {
   UploadPartCommand,
 } from '@aws-sdk/client-s3';
 import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/client-s3';
-import { defined } from '../../core/util/defined';
-import type { LocalFile, RunContext } from '../../core/ports';
-import { copyErrors } from './errors';
-import { readVerifiedChunks } from './verifiedReads';
-import { isRefusedByService } from './s3Requests';
-import type { S3Requests } from './s3Requests';
+import { defined } from '../../../core/util/defined';
+import type { LocalFile, RunContext } from '../../../core/ports';
+import { copyErrors } from '../errors';
+import { readVerifiedChunks } from '../verifiedReads';
+import { isRefusedByService } from './requests';
+import type { S3Requests } from './requests';
 
 /** The smallest part size. S3 accepts at most 10,000 parts, and only the last may be below 5 MB. */
 const MIN_PART_BYTES = 8 << 20;
