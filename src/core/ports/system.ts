@@ -190,6 +190,8 @@ export interface SystemDefinition {
   secretFields: readonly string[];
   /** Environment variables with secrets that the system reads by default. */
   secretVariables?: readonly string[];
+  /** The other environment variables that the system reads. A service of the agent gets them from the shell. */
+  settingVariables?: readonly string[];
   /** Environment variables that decide the address if the entry has none. */
   addressVariables?: readonly string[];
   /**
@@ -238,6 +240,8 @@ export interface SystemDefinition {
   manualRestoreSteps?(restore: ManualRestore): ManualStep[];
   /** Loads the function that starts a temporary system for a rehearsal. Absent if none can be started. */
   loadRehearsal?(): Promise<StartRehearsalSystem>;
+  /** A rehearsal on this machine needs all the rights of root. */
+  rehearsalNeedsRoot?: boolean;
   /** Advice for the user if the backup folder has backups whose restore can't be rehearsed. */
   noRehearsalAdvice?: string;
   /** Shown and enforced when a new passphrase is entered. */

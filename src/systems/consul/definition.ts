@@ -116,6 +116,12 @@ export const consul: SystemDefinition = {
   },
   secretFields: ['token', 'httpAuth'],
   secretVariables: ['CONSUL_HTTP_TOKEN', 'CONSUL_HTTP_AUTH'],
+  settingVariables: [
+    'CONSUL_HTTP_ADDR',
+    'CONSUL_HTTP_SSL',
+    'CONSUL_HTTP_TOKEN_FILE',
+    ...Object.values<string>({ ...TLS_VARIABLES }),
+  ],
   pathFields: ['tokenFile', ...TLS_PATH_FIELDS],
   capabilities: consulCapabilities,
   format: consulFormatInfo,

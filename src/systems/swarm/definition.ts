@@ -7,6 +7,7 @@ import {
   engineEntries,
   enginesField,
   dockerConnectionWarnings,
+  dockerVariables,
 } from '../shared/docker/engine/connectionFields';
 import { swarmSetup } from '../shared/docker/setup';
 import { nameField } from '../shared/tar/tarHeaders';
@@ -103,10 +104,11 @@ export const swarm: SystemDefinition = {
   ],
   capabilities: swarmCapabilities,
   format: swarmFiles,
-  addressVariables: ['DOCKER_HOST'],
+  ...dockerVariables,
   setup: swarmSetup,
   find: async (env) => (await import('../shared/docker/find')).findEngines(env),
   manualRestoreSteps: swarmManualRestoreSteps,
+  rehearsalNeedsRoot: true,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
   get rehearsalHostSchema() {
     return dockerConnectionSchema.shape.host.describe(

@@ -16,6 +16,7 @@ import {
   engineEntries,
   enginesField,
   dockerConnectionWarnings,
+  dockerVariables,
 } from '../shared/docker/engine/connectionFields';
 import { swarmSetup } from '../shared/docker/setup';
 import { nonEmptyText, seconds } from '../shared/http/fields';
@@ -202,7 +203,7 @@ export const ucp: SystemDefinition = {
   format: ucpFormatInfo,
   countTitles: { Volume: 'Volumes' },
   credentialErrors: ['ucp.apiLogin'],
-  addressVariables: ['DOCKER_HOST'],
+  ...dockerVariables,
   setup: ucpSetup,
   // The only secret is the password, and it is sent only to the API.
   manualRestoreSteps,

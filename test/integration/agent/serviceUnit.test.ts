@@ -148,12 +148,13 @@ describe('The service definition that "agent unit" prints', function () {
         `${process.execPath} ${CLI} agent --config "${config}" --listen 127.0.0.1:9745`,
       ]);
       assert.deepEqual(line('ReadWritePaths'), [
-        `"${at.backupFolder.replaceAll('%', '%%')}"`,
-        '/srv/backups',
-        `"${home}/activities"`,
-        `"${home}/state"`,
+        `"-${at.backupFolder.replaceAll('%', '%%')}"`,
+        '-/srv/backups',
+        `"-${home}/activities"`,
+        `"-${home}/state"`,
       ]);
-      assert.deepEqual(line('Environment'), [`"CLUSTER_BACKUP_HOME=${home}"`]);
+      assert.equal(line('Environment')[0], `"CLUSTER_BACKUP_HOME=${home}"`);
+      assert.doesNotMatch(unit, /^PrivateTmp/m, 'it would hide the configuration');
       assert.deepEqual(line('User'), [userInfo().username]);
       assert.deepEqual(line('EnvironmentFile'), ['/etc/cluster-backup/agent.env']);
       for (const name of Object.keys(SECRETS)) assert.ok(unit.includes(`#   ${name}: `), name);
@@ -186,19 +187,19 @@ describe('The service definition that "agent unit" prints', function () {
       assert.deepEqual(
         unit.out.split('\n').filter((line) => line.startsWith('ReadWritePaths=')),
         [
-          `ReadWritePaths=${home}/backups`,
-          `ReadWritePaths=${home}/.local/state/cluster-backup/activities`,
-          `ReadWritePaths=${home}/.local/share/cluster-backup/state`,
+          `ReadWritePaths=-${home}/backups`,
+          `ReadWritePaths=-${home}/.local/state/cluster-backup/activities`,
+          `ReadWritePaths=-${home}/.local/share/cluster-backup/state`,
         ],
       );
-      assert.ok(!unit.out.includes(homedir() + '/.local'));
+      assert.ok(!unit.out.includes(homedir() + '/.local/s'));
       assert.match(unit.out, /daemon must be able to read .*clusters\.jsonc/);
       assert.equal(await verified(unit.out), 'ended with 0\n', unit.out);
       const homeless = await own.run(['agent', 'unit', 'systemd', '--run-as', 'nobody'], {
         RCLONE_CONFIG: '/etc/rclone.conf',
       });
       assert.doesNotMatch(homeless.out, /nonexistent/);
-      assert.match(homeless.out, /^ReadWritePaths=\/var\/lib\/cluster-backup\/state$/m);
+      assert.match(homeless.out, /^ReadWritePaths=-\/var\/lib\/cluster-backup\/state$/m);
       assert.match(homeless.out, /^Environment="?CLUSTER_BACKUP_HOME=\/var\/lib\/cluster-backup/m);
       assert.match(homeless.out, /^Environment="?RCLONE_CONFIG=\/etc\/rclone\.conf/m);
       const none = await own.run(['agent', 'unit', 'systemd', '--run-as', 'no-such-user']);
@@ -240,7 +241,10 @@ describe('The service definition that "agent unit" prints', function () {
   });
 
   it('lists the sockets and programs of this machine that a container lacks', async () => {
-    const here = new CliWorkspace(join(folder.path, 'here'));
+    const here = new CliWorkspace(join(folder.path, 'here'), {
+      SSL_CERT_FILE: '',
+      SSL_CERT_DIR: '',
+    });
     const command = ['./flush-queues'];
     await here.configure({
       consul: { system: 'consul', address: 'http://127.0.0.1:8500', policy },
@@ -305,7 +309,8 @@ describe('The service definition that "agent unit" prints', function () {
       systemd.includes(`#   AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY: ${title}\n`),
       systemd,
     );
-    assert.match(systemd, /^ReadWritePaths=\/mnt\/usb$/m);
+    assert.match(systemd, /^ProtectSystem=full$/m);
+    assert.doesNotMatch(systemd, /^ReadWritePaths/m);
     const credentials = await unit('systemd', '--credentials');
     assert.match(
       credentials,
@@ -322,6 +327,71 @@ describe('The service definition that "agent unit" prints', function () {
       prod: { system: 'consul', copies: ['s3://box?profile=backups'] },
     });
     assert.match(await unit('systemd'), /AWS_SHARED_CREDENTIALS_FILE: path of an .*\[backups\]/);
+  });
+
+  it('gives the agent the settings of the shell, and only names what may be a secret', async () => {
+    const shell = new CliWorkspace(join(folder.path, 'shell'), {
+      CONSUL_HTTP_ADDR: 'https://consul.example:8501',
+      CONSUL_CACERT: './clusters.jsonc',
+      CONSUL_HTTP_TOKEN: 'hidden',
+      DOCKER_HOST: 'ssh://ops@manager.example',
+      DOCKER_CUSTOM_HEADERS: 'Authorization=hidden',
+      AWS_ENDPOINT_URL: 'https://s3.example',
+      AWS_PROFILE: 'backups',
+      AWS_SESSION_TOKEN: 'hidden',
+      RCLONE_CONFIG: '/etc/rclone/rclone.conf',
+      RCLONE_CONFIG_PASS: 'hidden',
+      RCLONE_CONFIG_AZ_SAS_URL: 'https://az.example/?sig=hidden',
+      PASS_FILE: '/etc/passphrase',
+      PASS_FORMER: 'hidden',
+      XDG_DATA_HOME: '/data',
+      UNRELATED: 'hidden',
+    });
+    const copies = ['s3://box', 'rclone:az:a'];
+    await shell.configure({
+      prod: { system: 'consul', encryption: { passphrase: { env: 'PASS' } }, copies },
+      apps: { system: 'swarm', policy },
+    });
+    const unit = async (...args: string[]) => {
+      const { out, err } = await shell.run(['agent', 'unit', ...args]);
+      assert.doesNotMatch(out + err, /hidden|UNRELATED/);
+      return out.split('\n');
+    };
+    const systemd = await unit('systemd');
+    const secrets = [
+      'CONSUL_HTTP_TOKEN',
+      'DOCKER_CUSTOM_HEADERS',
+      'PASS_FORMER',
+      'RCLONE_CONFIG_AZ_SAS_URL',
+      'RCLONE_CONFIG_PASS',
+    ];
+    for (const line of [
+      'Environment=CONSUL_HTTP_ADDR=https://consul.example:8501',
+      `Environment=CONSUL_CACERT=${shell.config}`,
+      'Environment=DOCKER_HOST=ssh://ops@manager.example',
+      'Environment=AWS_ENDPOINT_URL=https://s3.example',
+      'Environment=AWS_PROFILE=backups',
+      'Environment=PASS_FILE=/etc/passphrase',
+      'Environment=XDG_DATA_HOME=/data',
+      'ReadWritePaths=-/etc/rclone',
+      '# AWS_SESSION_TOKEN of this shell expires. Give the agent keys of its own, or a role.',
+      ...secrets.map((name) => `#   ${name}: as in this shell`),
+    ]) {
+      assert.ok(systemd.includes(line), `${line} in ${systemd.join('\n')}`);
+    }
+    const stack = await unit('swarm');
+    for (const line of [
+      '      "AWS_ENDPOINT_URL": "https://s3.example"',
+      ...[...secrets, 'CONSUL_CACERT'].map((name) => `#   the variable ${name} of this shell`),
+    ]) {
+      assert.ok(stack.includes(line), `${line} in ${stack.join('\n')}`);
+    }
+    assert.ok(!stack.some((line) => line.includes('a server on the same machine')));
+    await shell.configure({ apps: { system: 'swarm', policy, drill: { every: '1M' } } });
+    assert.ok(
+      !(await unit('systemd')).includes('RestrictNamespaces=yes'),
+      'a rehearsal needs them',
+    );
   });
 
   describe('for Kubernetes', () => {
@@ -383,7 +453,7 @@ describe('The service definition that "agent unit" prints', function () {
         '/var/lib/cluster-backup/keys/client.pem',
       ]);
       assert.deepEqual(
-        container?.env.map(({ name }) => name),
+        container?.env.map(({ name }) => name).filter((name) => name !== 'TZ'),
         ['CLUSTER_BACKUP_HOME', 'HOME', ...Object.keys(SECRETS).map((name) => `${name}_FILE`)],
       );
       const text = await printed('kubernetes');

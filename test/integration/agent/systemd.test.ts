@@ -7,6 +7,7 @@ import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders'
 import { httpRequest } from '../../programs/http';
 import { freePort } from '../../programs/ports';
 import { run } from '../../programs/processes';
+import { ensureRcloneOf } from '../../programs/storage/rclone';
 import { waitFor } from '../../programs/wait';
 import { parseMetrics } from '../../unit/cli/agent/exposition';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
@@ -25,7 +26,12 @@ const UNIT = 'cluster-backup-agent';
 /** An unprivileged account that every Debian has. */
 const ACCOUNT = { name: 'daemon', id: 1 };
 /** Paths on the systemd machine. */
-const MACHINE_PATHS = { node: '/srv/node', program: '/srv/program', place: '/srv/place' };
+const MACHINE_PATHS = {
+  node: '/srv/node',
+  program: '/srv/program',
+  place: '/srv/place',
+  rclone: '/srv/rclone',
+};
 /** The account owns the folder, so only the unit prevents writing to it. */
 const HOOK =
   'echo yes > home/state/inside; echo yes > beside-the-vault || echo no > home/state/refused; ' +
@@ -67,6 +73,7 @@ describe('The agent as a service of systemd', function () {
       [process.execPath]: MACHINE_PATHS.node,
       [here.program]: MACHINE_PATHS.program,
       [here.place]: MACHINE_PATHS.place,
+      [await ensureRcloneOf('sid')]: MACHINE_PATHS.rclone,
     });
     ends.push(() => machine.stop());
   });
@@ -82,9 +89,12 @@ describe('The agent as a service of systemd', function () {
     machine.run('sh', '-ec', script, 'sh', ...args);
 
   /** Generates a unit on that machine and follows the instructions in its comments. */
-  const install = async (...args: string[]): Promise<string> => {
+  const install = async (args: string[], shell: string[] = []): Promise<string> => {
     const unit = await machine.run(
-      ...(['env', `CLUSTER_BACKUP_HOME=${MACHINE_PATHS.place}/home`, MACHINE_PATHS.node] as const),
+      'env',
+      `CLUSTER_BACKUP_HOME=${MACHINE_PATHS.place}/home`,
+      ...shell,
+      MACHINE_PATHS.node,
       `${MACHINE_PATHS.program}/cli.js`,
       'agent',
       'unit',
@@ -125,7 +135,7 @@ describe('The agent as a service of systemd', function () {
     (await at.backupFolderFiles()).filter((name) => name.includes('.partial'));
 
   it('starts and makes backups within the restrictions of the unit', async () => {
-    const unit = await install('--run-as', ACCOUNT.name);
+    const unit = await install(['--run-as', ACCOUNT.name]);
     await machine.run('chown', '-R', ACCOUNT.name, MACHINE_PATHS.place);
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup; printf '%s=%s\\n' "$1" "$2" > /etc/cluster-backup/agent.env`,
@@ -195,7 +205,7 @@ describe('The agent as a service of systemd', function () {
   });
 
   it('takes its secrets from credentials, and as root writes to the backup folder of another account', async () => {
-    await install('--credentials', '--run-as', 'root');
+    await install(['--credentials', '--run-as', 'root']);
     await inShell(
       `umask 077; mkdir -p /etc/cluster-backup/secrets; printf %s "$2" > "/etc/cluster-backup/secrets/$1"`,
       SECRET,
@@ -207,5 +217,50 @@ describe('The agent as a service of systemd', function () {
     await aBackup();
     await machine.run('systemctl', 'stop', UNIT);
     assert.equal(await property('Result'), 'success');
+  });
+
+  it("has the shell's variables, lets rclone update its configuration, and copies to a disk that is mounted later", async () => {
+    const [disk, remote] = ['/run/usb', '/run/remote'];
+    const rcloneConfig = '/etc/rclone/rclone.conf';
+    const renew = ['rclone', 'config', 'update', 'far', 'description', 'renewed'];
+    await at.configure({
+      prod: {
+        system: 'consul',
+        copies: [`${disk}/copies`, 'rclone:far:'],
+        policy: { schedules: [{ interval: '3s', count: 5 }], after: [{ command: renew }] },
+      },
+    });
+    await inShell(
+      `mkdir "$1" "$2" /etc/rclone; chmod 555 "$1"; chown daemon "$2"
+       printf '[far]\\ntype = alias\\nremote = %s\\n' "$2" > "$3"; chown -R daemon /etc/rclone "$4"`,
+      ...[disk, remote, rcloneConfig, MACHINE_PATHS.place],
+    );
+    const unit = await install(
+      ['--run-as', ACCOUNT.name],
+      [
+        `PATH=${MACHINE_PATHS.rclone}:/usr/bin:/bin`,
+        `RCLONE_CONFIG=${rcloneConfig}`,
+        `CONSUL_HTTP_ADDR=${proxy.address}`,
+        `CONSUL_HTTP_TOKEN=${TOKEN}`,
+      ],
+    );
+    assert.match(unit, /^# {3}CONSUL_HTTP_TOKEN: as in this shell$/m);
+    await inShell(`echo "CONSUL_HTTP_TOKEN=$1" > /etc/cluster-backup/agent.env`, TOKEN);
+    await machine.run('systemctl', 'daemon-reload');
+    await machine.run('systemctl', 'start', UNIT);
+    const eventually = (what: string, script: string, path: string) =>
+      waitFor(what, () => inShell(script, path).then(() => true), AGENT_WAIT);
+    const aCopyIn = (folder: string) =>
+      eventually(`a copy in ${folder}`, 'ls "$1"/prod/*.manifest.json', folder);
+    await aCopyIn(remote);
+    await machine.run('mount', '-t', 'tmpfs', 'none', disk);
+    await eventually('the new configuration', 'grep renewed "$1"', rcloneConfig);
+    await aCopyIn(`${disk}/copies`);
+    await inShell('umount --lazy "$1"; mount -t tmpfs none "$1"; touch "$1/second"', disk);
+    assert.match(
+      await machine.run('ls', `/proc/${await property('MainPID')}/root${disk}`),
+      /second/,
+    );
+    await machine.run('systemctl', 'stop', UNIT);
   });
 });

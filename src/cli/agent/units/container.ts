@@ -3,8 +3,9 @@ import { basename, join } from 'node:path';
 import { parseConfig } from '../../../core/config/parse';
 import { commentText, shellWord } from '../../../text/escape';
 import type { Cli } from '../../cli';
-import { requireConfigText, agentRequirements } from './requirements';
+import { agentRequirements, isAmongSecrets } from './requirements';
 import type { AgentRequirements } from './requirements';
+import { requireConfigText } from './userSetup';
 
 /** The paths, port and user inside the agent's container. */
 export const CONTAINER = {
@@ -45,20 +46,27 @@ export const AGENT_ARGUMENTS = [
   `0.0.0.0:${CONTAINER.port}`,
 ] as const;
 
-/** Returns the agent's environment variables: its home folder, and the file of each secret. */
-export function containerEnvironment({ secrets }: AgentRequirements): Record<string, string> {
+/** Returns the agent's environment variables: its home folder, the shell's settings, and the file of each secret. */
+export function containerEnvironment({
+  secrets,
+  shell,
+}: AgentRequirements): Record<string, string> {
   return {
     CLUSTER_BACKUP_HOME: CONTAINER.home,
     HOME: CONTAINER.home,
+    ...shell.settings,
     ...Object.fromEntries(
       secrets.map(({ variable }) => [`${variable}_FILE`, `${CONTAINER.secrets}/${variable}`]),
     ),
   };
 }
 
-/** Returns the agent's home folder, and the backup folders outside it. */
-export function persistentFolders({ backupFolders }: AgentRequirements): PersistentFolder[] {
-  const externalBackupFolders = backupFolders.filter(
+/** Returns the agent's home folder, and the backup folders and locations outside it. */
+export function persistentFolders({
+  backupFolders,
+  copyFolders,
+}: AgentRequirements): PersistentFolder[] {
+  const externalBackupFolders = [...new Set([...backupFolders, ...copyFolders])].filter(
     (path) => path !== CONTAINER.home && !path.startsWith(`${CONTAINER.home}/`),
   );
   return [
@@ -83,16 +91,23 @@ export function configHash(text: string): string {
 }
 
 /** Returns comment lines that list the clusters with a policy, and what they need that the container lacks. */
-export function clusterCommentLines({ clusters, hostOnly }: AgentRequirements): string[] {
+export function clusterCommentLines(needs: AgentRequirements): string[] {
+  const { clusters, shell } = needs;
+  const missing = [
+    ...needs.hostOnly,
+    ...[...Object.keys(shell.paths), ...shell.secret, ...shell.temporary]
+      .filter((name) => !isAmongSecrets(name, needs))
+      .map((name) => `the variable ${name} of this shell`),
+  ];
   return [
     clusters.length === 0
       ? '# No cluster in the configuration has a policy yet, so the agent has nothing to do.'
       : `# Clusters with a policy: ${clusters.join(', ')}`,
-    ...(hostOnly.length === 0
+    ...(missing.length === 0
       ? []
       : [
           '# MISSING in the container: add it to the image, mount it, or use an address that the container can reach.',
-          ...hostOnly.map((what) => `#   ${commentText(what)}`),
+          ...missing.map((what) => `#   ${commentText(what)}`),
         ]),
   ];
 }
@@ -115,9 +130,9 @@ export async function readContainerOptions(
   return {
     config,
     configHere: hostConfig.file,
-    needs: agentRequirements(containerConfig.clusters, systems),
+    needs: agentRequirements(containerConfig.clusters, systems, cli.terminal.env),
     // Both lists come from the same clusters and fields, so the files are in the same order.
-    filesHere: agentRequirements(hostConfig.clusters, systems).files,
+    filesHere: agentRequirements(hostConfig.clusters, systems, cli.terminal.env).files,
   };
 }
 

@@ -1,11 +1,4 @@
-import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
-import { readConfigText } from '../../../app/config/configFiles';
-import { userFolders } from '../../../app/environment/userFolders';
-import { configErrors } from '../../../core/config/configErrors';
-import { parseConfig } from '../../../core/config/parse';
+import type { Environment } from '../../../app/environment/userFolders';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
 import type { CopyAddress } from '../../../core/copies/copyAddress';
@@ -14,8 +7,11 @@ import { secretNeeds, webhookNeeds } from '../../../core/config/secretNeeds';
 import type { SystemDefinition } from '../../../core/ports';
 import { isLoopback } from '../../../network/loopback';
 import { listText } from '../../../text/figures';
-import type { Cli } from '../../cli';
-import { cliErrors } from '../../cliErrors';
+import { shellVariablesOf } from './shellVariables';
+import type { ShellVariables } from './shellVariables';
+
+const BUCKET_SECRET = 'AWS_SHARED_CREDENTIALS';
+const BUCKET_KEYS = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'];
 
 /** A secret that the agent's service must be given. */
 export interface RequiredSecret {
@@ -25,14 +21,21 @@ export interface RequiredSecret {
   title: string;
   /** The variable and description to use in an environment file, if they differ. */
   inEnvironmentFile?: { variable: string; title: string };
+  /** It may also come from the user's own files, or from a role of the machine. */
+  isOptional?: boolean;
 }
 
 /** What the agent requires on the machine where it runs, according to its configuration. */
 export interface AgentRequirements {
   /** The names of the clusters with a policy. */
   clusters: string[];
-  /** The folders that the agent writes to: backup folders and copy locations. */
   backupFolders: string[];
+  /** The locations for copies that are folders. */
+  copyFolders: string[];
+  usesRclone: boolean;
+  /** A scheduled rehearsal needs all the rights of root. */
+  rehearsesAsRoot: boolean;
+  shell: ShellVariables;
   /** The certificate and key files that the agent reads, including duplicates. */
   files: string[];
   secrets: RequiredSecret[];
@@ -44,18 +47,25 @@ export interface AgentRequirements {
  * Returns the requirements of the clusters with a policy. If no cluster has one yet, returns those of all clusters.
  *
  * @param clusters as the agent will read them, because paths depend on where it runs
+ * @param env of the shell
  */
 export function agentRequirements(
   clusters: readonly ClusterConfig[],
   systems: readonly SystemDefinition[],
+  env: Environment,
 ): AgentRequirements {
   const withPolicy = clusters.filter((cluster) => cluster.policy !== undefined);
   const relevantClusters = withPolicy.length > 0 ? withPolicy : clusters;
   const secrets = new Map<string, RequiredSecret>();
   const files: string[] = [];
+  const usedSystems = new Set<SystemDefinition>();
+  let rehearsesAsRoot = false;
   for (const cluster of relevantClusters) {
     const system = systems.find(({ id }) => id === cluster.system);
     if (system === undefined) continue;
+    usedSystems.add(system);
+    const { drill } = cluster.policy ?? {};
+    if (drill && drill.host === undefined && system.rehearsalNeedsRoot) rehearsesAsRoot = true;
     files.push(...keyAndCertificatePaths(cluster, system));
     for (const { reference, title } of [
       ...secretNeeds(cluster, system),
@@ -69,17 +79,34 @@ export function agentRequirements(
   const folders = locations.flatMap((location) =>
     location.kind === 'folder' ? location.path : [],
   );
+  const kinds = locations.map(({ kind }) => kind);
+  const used = { systems: [...usedSystems], locations: kinds, secrets: [...secrets.keys()] };
+  const shell = shellVariablesOf(env, used);
+  const addressesInShell = ({ system }: ClusterConfig) =>
+    (systems.find(({ id }) => id === system)?.addressVariables ?? []).flatMap(
+      (name) => shell.settings[name] ?? [],
+    );
   return {
     clusters: withPolicy.map(({ name }) => name),
-    backupFolders: [
-      ...new Set([...relevantClusters.map(({ backupFolder }) => backupFolder), ...folders]),
-    ],
+    backupFolders: [...new Set(relevantClusters.map(({ backupFolder }) => backupFolder))],
+    copyFolders: [...new Set(folders)],
+    usesRclone: kinds.includes('rclone'),
+    rehearsesAsRoot,
+    shell,
     files,
-    secrets: [...secrets.values(), ...bucketSecrets(locations)],
+    secrets: [...secrets.values(), ...bucketSecrets(locations, shell)],
     hostOnly: relevantClusters.flatMap((cluster) =>
-      hostOnlyRequirements(cluster).map((requirement) => `${cluster.name}: ${requirement}`),
+      hostOnlyRequirements(cluster, addressesInShell(cluster)).map(
+        (requirement) => `${cluster.name}: ${requirement}`,
+      ),
     ),
   };
+}
+
+/** Whether a variable of the shell has one of the required secrets, or names its file. */
+export function isAmongSecrets(name: string, { secrets }: AgentRequirements): boolean {
+  const variable = BUCKET_KEYS.includes(name) ? BUCKET_SECRET : name.replace(/_FILE$/, '');
+  return secrets.some((one) => one.variable === variable);
 }
 
 function copyLocations({ policy }: ClusterConfig): (CopyAddress & { to: string })[] {
@@ -93,20 +120,29 @@ function copyLocations({ policy }: ClusterConfig): (CopyAddress & { to: string }
  * Returns the credentials for all buckets. The AWS client reads them from variables, or from one file with a section
  * per profile.
  */
-function bucketSecrets(locations: readonly (CopyAddress & { to: string })[]): RequiredSecret[] {
+function bucketSecrets(
+  locations: readonly (CopyAddress & { to: string })[],
+  shell: ShellVariables,
+): RequiredSecret[] {
   const buckets = locations.filter((location) => location.kind === 's3');
   if (buckets.length === 0) return [];
   const title = `keys for copies at ${listText([...new Set(buckets.map(({ to }) => locationText(to)))])}`;
-  const profiles = [...new Set(buckets.map(({ options }) => options.profile ?? 'default'))];
+  const { AWS_PROFILE: profile = 'default' } = shell.settings;
+  const profiles = [...new Set(buckets.map(({ options }) => options.profile ?? profile))];
   const file = `AWS credentials file (${profiles.map((one) => `[${one}]`).join(', ')}) with the ${title}`;
-  const hasProfile = buckets.some(({ options }) => options.profile !== undefined);
+  const hasKeys = shell.secret.some((name) => BUCKET_KEYS.includes(name));
+  // Keys in the environment take precedence over AWS_PROFILE, but not over the profile of an address.
+  const hasProfile =
+    buckets.some(({ options }) => options.profile !== undefined) ||
+    (profile !== 'default' && !hasKeys);
   return [
     {
-      variable: 'AWS_SHARED_CREDENTIALS',
+      variable: BUCKET_SECRET,
       title: file,
+      isOptional: !hasKeys,
       inEnvironmentFile: hasProfile
         ? { variable: 'AWS_SHARED_CREDENTIALS_FILE', title: `path of an ${file}` }
-        : { variable: 'AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY', title },
+        : { variable: BUCKET_KEYS.join(', '), title },
     },
   ];
 }
@@ -134,15 +170,19 @@ const ADDRESS_FIELDS = ['address', 'host', 'context', 'clientBundle'];
 /**
  * Describes, for the user, what a cluster uses that exists on the host but not in a container: programs of hooks,
  * sockets and loopback addresses.
+ *
+ * @param inShell the addresses that apply if the configuration has none
  */
-export function hostOnlyRequirements(cluster: ClusterConfig): string[] {
+function hostOnlyRequirements(cluster: ClusterConfig, inShell: readonly string[]): string[] {
   const { connection, policy = {} } = cluster;
   const remotes = copyLocations(cluster).filter(({ kind }) => kind === 'rclone');
   const hooks = [...(policy.before ?? []), ...(policy.after ?? []), ...(policy.notices ?? [])];
   const programs = hooks.flatMap((hook) => ('command' in hook ? [hook.command[0] ?? ''] : []));
-  const values = nestedStrings(connection);
+  const isConfigured = ADDRESS_FIELDS.some((field) => connection[field] !== undefined);
+  const values = [...nestedStrings(connection), ...(isConfigured ? [] : inShell)];
   const hasAddress =
-    ADDRESS_FIELDS.some((field) => connection[field] !== undefined) ||
+    isConfigured ||
+    inShell.length > 0 ||
     values.some((value) => URL.canParse(value) && !isLoopbackUrl(value));
   return [
     ...[...new Set(programs)].map((program) => `the program of a hook, ${program}`),
@@ -170,70 +210,4 @@ const isSocket = (value: string) => /^(unix|npipe):/.test(value) || /^\/.*\.sock
 
 function isLoopbackUrl(value: string): boolean {
   return URL.canParse(value) && isLoopback(new URL(value).hostname);
-}
-
-/** The configuration as another user's agent reads it: `~` and the default folders are that user's. */
-export interface UserSetup {
-  clusters: readonly ClusterConfig[];
-  /** The folders of the activity log and the state. */
-  folders: string[];
-  /** The value for `CLUSTER_BACKUP_HOME`, if the user has no home folder. */
-  serviceHome: string | undefined;
-}
-
-const SERVICE_HOME = '/var/lib/cluster-backup';
-
-/**
- * Reads the configuration as another user's agent would, and returns that user's folders. A service has no login
- * environment, so these are the XDG defaults.
- *
- * @throws `cli.usage` if the user does not exist, `config.unreadable`
- */
-export async function readUserSetup(cli: Cli, user: string): Promise<UserSetup> {
-  const userHome = await findHomeFolder(user);
-  // System accounts often have "/nonexistent" or "/".
-  const serviceHome = userHome === '/' || !existsSync(userHome) ? SERVICE_HOME : undefined;
-  const home = serviceHome ?? userHome;
-  const [{ file }, systems] = await Promise.all([cli.configuration(), cli.services.systems()]);
-  const text = await requireConfigText(file);
-  const data = join(home, '.local/share/cluster-backup');
-  const ownHome = cli.terminal.env.CLUSTER_BACKUP_HOME || serviceHome;
-  const { backupFolder, activities, state } = ownHome
-    ? userFolders({ CLUSTER_BACKUP_HOME: ownHome })
-    : {
-        backupFolder: join(data, 'vault'),
-        activities: join(home, '.local/state/cluster-backup/activities'),
-        state: join(data, 'state'),
-      };
-  const { clusters } = parseConfig(text, file, {
-    systems,
-    defaultBackupFolder: backupFolder,
-    home,
-  });
-  return { clusters, folders: [activities, state], serviceHome };
-}
-
-/**
- * Reads the configuration file in whichever encoding it was saved.
- *
- * @throws `config.unreadable`, `config.tooLarge`
- */
-export async function requireConfigText(file: string): Promise<string> {
-  const decoded = await readConfigText(file);
-  if (decoded !== undefined) return decoded.text;
-  throw configErrors.unreadable({ message: `The configuration file ${file} no longer exists.` });
-}
-
-/** Uses `getent`, which finds both local users and those of a directory service. */
-async function findHomeFolder(user: string): Promise<string> {
-  const entry = await promisify(execFile)('getent', ['passwd', '--', user]).then(
-    ({ stdout }) => stdout.trim().split(':'),
-    () => [],
-  );
-  const home = entry[5];
-  if (home !== undefined && home !== '') return home;
-  throw cliErrors.usage({
-    message: `There is no user "${user}" with a home folder on this machine.`,
-    next: 'Create the user first, or print the unit on the machine where the agent will run.',
-  });
 }

@@ -1,24 +1,16 @@
 import { commentText, systemdArgument, systemdWord } from '../../../text/escape';
-import type { AgentRequirements } from './requirements';
+import { isAmongSecrets } from './requirements';
+import type { AgentRequirements, RequiredSecret } from './requirements';
+import { restrictionLines } from './systemdRestrictions';
+import type { RestrictionOptions } from './systemdRestrictions';
 
-export interface SystemdOptions {
-  needs: AgentRequirements;
-  /** The command line before `agent`, with absolute paths. */
-  program: readonly string[];
-  /** Absolute path of the configuration. */
-  config: string;
+export interface SystemdOptions extends RestrictionOptions {
   /** The `host:port` for metrics and health, or undefined for no server. */
   listen: string | undefined;
-  /** The folders that the agent writes to besides the backup folders: activity log and state. */
-  folders: readonly string[];
   /** The service's environment variables, such as `CLUSTER_BACKUP_HOME`. Must not contain secrets. */
   environment: Readonly<Record<string, string>>;
   /** The proxy variables of the shell, which may contain passwords. */
   proxyVariables: readonly (readonly [name: string, value: string])[];
-  /** For the user's own service manager, without root. */
-  user: boolean;
-  /** The user that a system unit runs as. */
-  runAs: string;
   /** Whether `runAs` differs from the current user. */
   isOtherUser: boolean;
   /** Passes secrets as systemd credentials instead of an environment file. */
@@ -29,12 +21,11 @@ const NAME = 'cluster-backup-agent';
 
 /** Returns a systemd unit file, with installation instructions as comments. */
 export function renderSystemdUnit(options: SystemdOptions): string {
-  const { needs, program, config, listen, user, runAs, environment } = options;
-  const writableFolders = [...new Set([...needs.backupFolders, ...options.folders])];
+  const { program, config, listen, user, runAs } = options;
   const address = listen === undefined ? ['--no-listen'] : ['--listen', listen];
   const command = [...program, 'agent', '--config', config, ...address];
   const lines = [
-    ...headerComment(options, writableFolders),
+    ...headerComment(options),
     '[Unit]',
     'Description=Cluster Backup agent',
     'Wants=network-online.target',
@@ -44,7 +35,7 @@ export function renderSystemdUnit(options: SystemdOptions): string {
     'Type=exec',
     `ExecStart=${command.map(systemdArgument).join(' ')}`,
     ...(user ? [] : [`User=${runAs}`]),
-    ...Object.entries(environment).map(environmentLine),
+    ...variableLines(options),
     ...proxyLines(options),
     ...secretLines(options),
     'Restart=on-failure',
@@ -57,7 +48,7 @@ export function renderSystemdUnit(options: SystemdOptions): string {
     'TimeoutStopSec=90s',
     '',
     'UMask=0077',
-    ...hardeningLines(options, writableFolders),
+    ...restrictionLines(options),
     '',
     '[Install]',
     `WantedBy=${user ? 'default.target' : 'multi-user.target'}`,
@@ -65,19 +56,19 @@ export function renderSystemdUnit(options: SystemdOptions): string {
   return `${lines.join('\n')}\n`;
 }
 
-function headerComment(options: SystemdOptions, writableFolders: readonly string[]): string[] {
-  const { needs, user, runAs, isOtherUser, config, program } = options;
+function headerComment(options: SystemdOptions): string[] {
+  const { needs, user, runAs, isOtherUser } = options;
   const systemctl = user ? 'systemctl --user' : 'systemctl';
   const folder = user ? '~/.config/systemd/user' : '/etc/systemd/system';
   return [
     '# The agent of Cluster Backup as a service of systemd.',
     `#   1. Save this as ${folder}/${NAME}.service`,
-    `#   2. Create these folders${user ? '' : ` for ${runAs}`} if they do not exist. The agent does not start without them.`,
-    ...writableFolders.map((path) => `#        ${commentText(path)}`),
-    ...(isOtherUser
-      ? [`#      ${runAs} must be able to read ${commentText([config, ...program].join(', '))}`]
-      : []),
-    needs.secrets.length === 0 && !options.proxyVariables.some(hasLogin)
+    `#   2. Create these folders${user ? '' : ` for ${runAs}`} if they do not exist.`,
+    ...[...new Set([...needs.backupFolders, ...options.folders])].map(
+      (path) => `#        ${commentText(path)}`,
+    ),
+    ...(isOtherUser ? otherUserLines(options) : []),
+    secretLines(options).length === 0 && !options.proxyVariables.some(hasLogin)
       ? '#   3. No secrets to set: the configuration refers to none.'
       : '#   3. Set the secrets that are named below.',
     `#   4. ${systemctl} daemon-reload && ${systemctl} enable --now ${NAME}`,
@@ -85,9 +76,19 @@ function headerComment(options: SystemdOptions, writableFolders: readonly string
     ...(needs.clusters.length === 0
       ? ['# No cluster in the configuration has a policy yet, so the agent has nothing to do.']
       : [`# Clusters with a policy: ${needs.clusters.join(', ')}`]),
-    '# If an update moves the program in ExecStart, print this file again.',
+    '# Print this file again if an update moves the program in ExecStart, or if you add a folder, a location or a variable.',
     '',
   ];
+}
+
+function otherUserLines({ needs, runAs, config, program, rcloneFolder }: SystemdOptions): string[] {
+  const read = [config, ...program, ...Object.values(needs.shell.paths)];
+  const written = [...needs.copyFolders, ...(rcloneFolder === undefined ? [] : [rcloneFolder])];
+  return [
+    `${runAs} must be able to read ${read.join(', ')}`,
+    ...(written.length === 0 ? [] : [`${runAs} must be able to write to ${written.join(', ')}`]),
+    `The agent uses the settings for AWS, rclone, Docker and SSH in the home folder of ${runAs}, not yours.`,
+  ].map((text) => `#      ${commentText(text)}`);
 }
 
 function environmentLine([name, value]: readonly [string, string]): string {
@@ -114,66 +115,59 @@ function proxyLines({ proxyVariables, user }: SystemdOptions): string[] {
   ];
 }
 
-function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
-  const { secrets } = needs;
-  if (secrets.length === 0) return [];
-  const folder = secretsFolder(user);
-  const descriptions = secrets
-    .map((one) => (credentials ? one : (one.inEnvironmentFile ?? one)))
-    .map(({ variable, title }) => `#   ${variable}: ${commentText(title)}`);
-  if (credentials) {
-    return [
-      '# Secrets, one file each, readable by root only (systemd 250 or later). For files encrypted with',
-      '# systemd-creds, use LoadCredentialEncrypted=.',
-      ...descriptions,
-      ...secrets.flatMap(({ variable }) => [
-        `LoadCredential=${variable}:${folder}/secrets/${variable}`,
-        `Environment=${systemdWord(`${variable}_FILE=`)}%d/${variable}`,
-      ]),
-    ];
-  }
+/** With credentials, the shell's files of secrets are replaced. */
+function variableLines({ needs, environment, credentials }: SystemdOptions): string[] {
+  const { settings, paths, temporary } = needs.shell;
+  const keptPaths = Object.entries(paths).filter(
+    ([name]) => !credentials || !isAmongSecrets(name, needs),
+  );
   return [
-    '# Secrets: NAME=value lines in this file, mode 600. To read a secret from a file, write NAME_FILE=path.',
-    ...descriptions,
-    `EnvironmentFile=${folder}/agent.env`,
+    ...[...Object.entries({ ...environment, ...settings }), ...keptPaths].map(environmentLine),
+    ...temporary.map(
+      (name) => `# ${name} of this shell expires. Give the agent keys of its own, or a role.`,
+    ),
   ];
 }
 
-/** Returns the restrictions that still let the agent connect to clusters and run the user's hooks. */
-function hardeningLines(
-  { user, runAs }: SystemdOptions,
-  writableFolders: readonly string[],
-): string[] {
-  const commonRestrictions = [
-    'NoNewPrivileges=yes',
-    'LockPersonality=yes',
-    'RestrictRealtime=yes',
-    'RestrictSUIDSGID=yes',
-    'SystemCallArchitectures=native',
+function secretLines({ needs, user, credentials }: SystemdOptions): string[] {
+  const folder = secretsFolder(user);
+  const describe = ({ variable, title }: RequiredSecret) =>
+    `#   ${commentText(`${variable}: ${title}`)}`;
+  const loaded = credentials ? needs.secrets : [];
+  const inFile = environmentFileSecrets(needs, credentials);
+  const credentialLines = [
+    '# Secrets, one file each, readable by root only (systemd 250 or later). For files encrypted with',
+    '# systemd-creds, use LoadCredentialEncrypted=.',
+    ...loaded.map(describe),
+    ...loaded.flatMap(({ variable }) => [
+      `LoadCredential=${variable}:${folder}/secrets/${variable}`,
+      `Environment=${systemdWord(`${variable}_FILE=`)}%d/${variable}`,
+    ]),
   ];
-  if (user)
-    return [
-      "# A user's service manager can't restrict more than this on every system.",
-      ...commonRestrictions,
-    ];
-  return [
-    '# This applies to hooks too: they can write only to these folders.',
-    'ProtectSystem=strict',
-    ...writableFolders.map((path) => `ReadWritePaths=${systemdWord(path)}`),
-    'PrivateTmp=yes',
-    'PrivateDevices=yes',
-    'ProtectClock=yes',
-    'ProtectControlGroups=yes',
-    'ProtectHostname=yes',
-    'ProtectKernelLogs=yes',
-    'ProtectKernelModules=yes',
-    'ProtectKernelTunables=yes',
-    'RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK',
-    'RestrictNamespaces=yes',
-    // Without capabilities, root could not read the files of other users, such as their backup folder.
-    `CapabilityBoundingSet=${runAs === 'root' ? 'CAP_DAC_OVERRIDE CAP_FOWNER CAP_CHOWN' : ''}`,
-    'SystemCallFilter=@system-service',
-    'SystemCallErrorNumber=EPERM',
-    ...commonRestrictions,
+  const isOptional = inFile.every((one) => one.isOptional);
+  const fileLines = [
+    '# Secrets: NAME=value lines in this file, mode 600. Put a value with spaces or backslashes in single quotes.',
+    ...(needs.secrets.length > loaded.length
+      ? ['# To read a secret of the configuration from a file, write NAME_FILE=path.']
+      : []),
+    ...inFile.map(describe),
+    ...(isOptional
+      ? ["# The file is not needed if the keys are in the agent's ~/.aws, or come from a role."]
+      : []),
+    `EnvironmentFile=${isOptional ? '-' : ''}${folder}/agent.env`,
   ];
+  return [...(loaded.length > 0 ? credentialLines : []), ...(inFile.length > 0 ? fileLines : [])];
+}
+
+/** Returns the secrets that are neither credentials nor in a file that the shell names. */
+function environmentFileSecrets(needs: AgentRequirements, credentials: boolean): RequiredSecret[] {
+  const { paths, secret } = needs.shell;
+  const required = (credentials ? [] : needs.secrets)
+    .filter(({ variable, isOptional }) => isOptional === false || !(`${variable}_FILE` in paths))
+    .map((one) => ({ ...one, ...one.inEnvironmentFile }));
+  const listed = required.flatMap(({ variable }) => variable.split(', '));
+  const others = secret.filter(
+    (name) => !listed.includes(name) && !(credentials && isAmongSecrets(name, needs)),
+  );
+  return [...required, ...others.map((variable) => ({ variable, title: 'as in this shell' }))];
 }

@@ -1,3 +1,4 @@
+import { realpath } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { dirname, resolve } from 'node:path';
 import { Option } from 'commander';
@@ -12,9 +13,11 @@ import type { ListenAddress } from '../../agent/listenAddress';
 import { programFile } from '../../agent/programFile';
 import { readContainerOptions, renderDockerfile } from '../../agent/units/container';
 import { renderKubernetesManifests } from '../../agent/units/kubernetes';
-import { agentRequirements, readUserSetup } from '../../agent/units/requirements';
+import { agentRequirements } from '../../agent/units/requirements';
+import { programFolders, userFolderVariables } from '../../agent/units/shellVariables';
 import { renderSwarmStack } from '../../agent/units/swarm';
 import { renderSystemdUnit } from '../../agent/units/systemd';
+import { readUserSetup } from '../../agent/units/userSetup';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid } from '../../configuration';
@@ -169,24 +172,28 @@ async function printSystemdUnit(
     cli.services.folders(),
   ]);
   const { file, clusters } = configuration;
-  const { username } = userInfo();
+  const { username, homedir } = userInfo();
+  const { env } = cli.terminal;
   const { runAs = username } = options;
   const otherUser = runAs === username ? undefined : await readUserSetup(cli, runAs);
-  const home = cli.terminal.env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
-  const { RCLONE_CONFIG: rcloneConfig, NODE_EXTRA_CA_CERTS: caFile } = cli.terminal.env;
+  const home = env.CLUSTER_BACKUP_HOME || otherUser?.serviceHome;
+  const needs = agentRequirements(otherUser?.clusters ?? clusters, systems, env);
+  const rcloneConfig = needs.usesRclone ? needs.shell.paths['RCLONE_CONFIG'] : undefined;
+  const PATH = programFolders(env);
   cli.out.raw(
     renderSystemdUnit({
-      needs: agentRequirements(otherUser?.clusters ?? clusters, systems),
+      needs,
       program: [process.execPath, await programFile()],
       config: file,
       listen: options.listen === false ? undefined : listenAddressText(options.listen),
       folders: otherUser?.folders ?? [folders.activities, folders.state],
       environment: {
         ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
-        ...(rcloneConfig && { RCLONE_CONFIG: resolve(rcloneConfig) }),
-        ...(caFile && { NODE_EXTRA_CA_CERTS: resolve(caFile) }),
+        ...(PATH && { PATH }),
+        ...(otherUser === undefined && userFolderVariables(env, homedir)),
       },
-      proxyVariables: proxyVariables(cli.terminal.env),
+      rcloneFolder: rcloneConfig && dirname(await realpath(rcloneConfig).catch(() => rcloneConfig)),
+      proxyVariables: proxyVariables(env),
       user: options.user === true,
       runAs,
       isOtherUser: otherUser !== undefined,

@@ -155,3 +155,17 @@ export function hasTlsFields(entry: Partial<DockerConnection>): boolean {
     (field) => field !== undefined && field !== false,
   );
 }
+
+/** The variables of the docker command that apply to a connection. */
+export const dockerVariables = {
+  addressVariables: ['DOCKER_HOST'],
+  settingVariables: [
+    'DOCKER_HOST',
+    'DOCKER_CONTEXT',
+    'DOCKER_CONFIG',
+    'DOCKER_CERT_PATH',
+    'DOCKER_TLS',
+    'DOCKER_TLS_VERIFY',
+    'DOCKER_CUSTOM_HEADERS',
+  ],
+} as const;

@@ -1,0 +1,94 @@
+import { systemdWord } from '../../../text/escape';
+import type { AgentRequirements } from './requirements';
+
+export interface RestrictionOptions {
+  needs: AgentRequirements;
+  /** The command line before `agent`, with absolute paths. */
+  program: readonly string[];
+  /** Absolute path of the configuration. */
+  config: string;
+  /** The folders that the agent writes to besides the backup folders: activity log and state. */
+  folders: readonly string[];
+  /** The folder of rclone's configuration, if the shell names one. rclone replaces that file when it renews a token. */
+  rcloneFolder: string | undefined;
+  /** For the user's own service manager, without root. */
+  user: boolean;
+  /** The user that a system unit runs as. */
+  runAs: string;
+}
+
+const COMMON_RESTRICTIONS = [
+  'NoNewPrivileges=yes',
+  'LockPersonality=yes',
+  'RestrictRealtime=yes',
+  'RestrictSUIDSGID=yes',
+  'SystemCallArchitectures=native',
+];
+
+/** What `ProtectSystem=full` makes read-only. */
+const SYSTEM_FOLDER = /^\/(usr|boot|efi|etc)(\/|$)/;
+/** What `PrivateTmp` hides. */
+const TEMPORARY_FOLDER = /^(\/var)?\/tmp(\/|$)/;
+
+/** Returns the restrictions of a systemd unit that still let the agent do all that it does in a shell. */
+export function restrictionLines(options: RestrictionOptions): string[] {
+  const { needs, user, runAs, folders, config, program } = options;
+  if (needs.rehearsesAsRoot)
+    return ['# No restrictions: the scheduled rehearsals need all the rights of root.'];
+  if (user)
+    return [
+      "# A user's service manager can't restrict more than this on every system.",
+      ...COMMON_RESTRICTIONS,
+    ];
+  const { backupFolders, copyFolders, files, shell } = needs;
+  const paths = [
+    ...backupFolders,
+    ...copyFolders,
+    ...files,
+    ...Object.values(shell.paths),
+    ...folders,
+    ...program,
+    config,
+  ];
+  return [
+    ...writableLines(options),
+    ...(paths.some((path) => TEMPORARY_FOLDER.test(path)) ? [] : ['PrivateTmp=yes']),
+    'PrivateDevices=yes',
+    'ProtectClock=yes',
+    'ProtectControlGroups=yes',
+    'ProtectHostname=yes',
+    'ProtectKernelLogs=yes',
+    'ProtectKernelModules=yes',
+    'ProtectKernelTunables=yes',
+    'RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK',
+    'RestrictNamespaces=yes',
+    // Without capabilities, root could not read the files of other users, such as their backup folder.
+    `CapabilityBoundingSet=${runAs === 'root' ? 'CAP_DAC_OVERRIDE CAP_FOWNER CAP_CHOWN' : ''}`,
+    'SystemCallFilter=@system-service',
+    'SystemCallErrorNumber=EPERM',
+    ...COMMON_RESTRICTIONS,
+  ];
+}
+
+/**
+ * systemd makes a folder writable by mounting it at the start, so the service would keep a disk that has been
+ * exchanged. Locations are therefore not listed. The "-" lets the agent start without a folder, and report that.
+ */
+function writableLines({ needs, folders, rcloneFolder }: RestrictionOptions): string[] {
+  const { backupFolders, copyFolders, usesRclone } = needs;
+  const allow = (paths: string[]) =>
+    [...new Set(paths)].map((path) => `ReadWritePaths=${systemdWord(`-${path}`)}`);
+  if (copyFolders.length === 0 && !usesRclone) {
+    return [
+      '# This applies to hooks too: they can write only to these folders.',
+      'ProtectSystem=strict',
+      ...allow([...backupFolders, ...folders]),
+    ];
+  }
+  const written = [...backupFolders, ...folders, ...copyFolders, rcloneFolder ?? ''];
+  return [
+    '# Not "strict": disks for copies may be mounted at any time, and rclone updates its own files.',
+    'ProtectSystem=full',
+    ...allow(written.filter((path) => SYSTEM_FOLDER.test(path))),
+  ];
+}
