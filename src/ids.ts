@@ -37,6 +37,7 @@ export const commands = {
   importFile: 'clusterBackup.file.take',
   rehearseRestore: 'clusterBackup.backup.rehearse',
   copyBackups: 'clusterBackup.cluster.copyBackups',
+  refillFolder: 'clusterBackup.cluster.refill',
   saveRecoverySheet: 'clusterBackup.sheet.save',
   labelBackup: 'clusterBackup.backup.label',
   pinBackup: 'clusterBackup.backup.pin',

@@ -34,6 +34,7 @@ import { createEncryptionOperations } from './operations/encryptionOperations';
 import { createPassphraseOperations } from './operations/passphraseOperations';
 import { planWithDifferences } from './operations/planWithDifferences';
 import { createPolicyOperations } from './operations/policyOperations';
+import { createRefillOperations } from './operations/refillOperations';
 import { createRehearsalOperations } from './operations/rehearsalOperations';
 import type { ResolvedCluster } from './config/resolvedCluster';
 import { createRuntime } from './operations/runtime';
@@ -92,6 +93,7 @@ export function createOperations(options: OperationsOptions) {
     ...createIndexOperations(runtime),
     ...createSearchOperations(runtime),
     ...createCopyOperations(runtime),
+    ...createRefillOperations(runtime),
     ...createRehearsalOperations(runtime),
     ...createPassphraseOperations(),
     ...createEncryptionOperations(),

@@ -64,8 +64,10 @@ export interface BackupFolderOptions {
 export interface LocalBackupFolder extends BackupFolder {
   /**
    * Starts a backup folder in this folder, or accepts the one that is there. This is the answer to `vault.notMounted`.
+   *
+   * @param id of the lost backup folder that a new one replaces
    */
-  begin(): Promise<void>;
+  begin(id?: string): Promise<void>;
   watch(listener: (isUnlisted: boolean) => void): FolderWatch;
 }
 
@@ -181,10 +183,11 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       return withFileTimeout(root, () => listClusterFolders(root), LISTING_TIMEOUT_MS);
     },
     vanished: (cluster, listed) => knownIds.vanished(cluster, listed),
+    expect: (cluster, ids) => knownIds.expect(cluster, ids),
     acknowledge: (cluster, ids) => knownIds.acknowledge(cluster, ids),
     acknowledged: (cluster) => knownIds.acknowledged(cluster),
     get: async (id) => (await find(id))?.backup,
-    begin: () => identity.begin(),
+    begin: (id) => identity.begin(id),
     create: async (name) => {
       await identity.assertMounted();
       return FolderWriter.open(root, name, step, async (file) => {

@@ -77,10 +77,10 @@ export class BackupFolderIdentity {
   }
 
   /** Starts a backup folder in this folder, or accepts the one that is there, at the user's request. */
-  async begin(): Promise<void> {
+  async begin(id?: string): Promise<void> {
     try {
       await mkdir(this.root, { recursive: true, mode: FOLDER_MODE });
-      await this.known?.remember(this.root, (await this.read()) ?? (await this.write()));
+      await this.known?.remember(this.root, (await this.read()) ?? (await this.write(id)));
     } catch (error) {
       throw backupFolderError(error, 'Creating a backup folder', this.root, 'write');
     }

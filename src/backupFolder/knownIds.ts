@@ -51,7 +51,7 @@ export class KnownIds {
   }
 
   /** @throws as `forget` */
-  async acknowledge(cluster: string, ids: readonly string[]): Promise<void> {
+  async expect(cluster: string, ids: readonly string[]): Promise<void> {
     const known = new Set(await this.read(cluster));
     const path = join(this.folder, cluster);
     await this.write(
@@ -60,6 +60,11 @@ export class KnownIds {
     ).catch((error: unknown) => {
       throw backupFolderError(error, 'Recording the loss', path, 'write');
     });
+  }
+
+  /** @throws as `forget` */
+  async acknowledge(cluster: string, ids: readonly string[]): Promise<void> {
+    await this.expect(cluster, ids);
     await this.change(cluster, ids, (one) => rename(one, one + ACKNOWLEDGED));
   }
 

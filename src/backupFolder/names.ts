@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, labelForFileName } from '../core/model';
 import type { Manifest } from '../core/model';
 import { isPartialScope } from '../core/policy/policyBackup';
-import type { BackupFolder } from '../core/ports';
+import type { BackupName } from '../core/ports';
 import { backupFolderErrors } from './errors';
 
 /** The manifest next to each backup. */
@@ -37,8 +37,6 @@ export const INDEX_FILE = '.notes';
 
 export const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 const ENDING = /^(\.[A-Za-z0-9]{1,16}){1,4}$/;
-
-export type BackupName = Parameters<BackupFolder['create']>[0];
 
 /**
  * Returns `<cluster>-<UTC yyyymmddThhmmssZ>[-<label>]-<last 6 of the ULID>.snap[.gpg]`, which is unique, descriptive

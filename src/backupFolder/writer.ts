@@ -9,17 +9,17 @@ import { rename, rm } from './fs/retryingFs';
 import { manifestSchema } from '../core/manifest';
 import type { BackupFile } from '../core/model';
 import { AS_STORED } from '../core/ports';
-import type { BackupFolderWriter } from '../core/ports';
+import type { BackupFolder, BackupFolderWriter } from '../core/ports';
 import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
 import { makeFolder, openNewFile, syncFolder, type StepHook } from './fs/files';
 import { prepareManifest, type PreparedManifest } from './manifestFile';
 import { withManifestLock } from './locks/ownerFile';
 import {
   backupFileName,
+  backupPath,
   MANIFEST_SUFFIX,
   markedFileName,
   PARTIAL_SUFFIX,
-  type BackupName,
 } from './names';
 
 /** How far the source may be ahead of the disk, so that they don't wait for each other. */
@@ -41,7 +41,8 @@ export class FolderWriter implements BackupFolderWriter {
   private constructor(
     public file: string,
     private path: string,
-    private readonly ending: string,
+    /** Undefined if the name is final. */
+    private readonly ending: string | undefined,
     private readonly partial: string,
     private readonly handle: FileHandle,
     private readonly step: StepHook,
@@ -56,15 +57,14 @@ export class FolderWriter implements BackupFolderWriter {
   /** @param onCommitted called when the backup is complete; never fails */
   static async open(
     root: string,
-    name: BackupName,
+    name: Parameters<BackupFolder['create']>[0],
     step: StepHook,
     onCommitted: (file: BackupFile) => Promise<void>,
   ): Promise<FolderWriter> {
-    const file = backupFileName(name);
-    const folder = join(root, name.cluster);
-    const path = join(folder, file);
+    const [file, ending] = 'file' in name ? [name.file] : [backupFileName(name), name.ending];
+    const path = backupPath(root, { cluster: name.cluster, file });
     try {
-      await makeClusterFolder(folder);
+      await makeClusterFolder(dirname(path));
       if (await exists(path)) {
         throw backupFolderErrors.exists({ message: `The backup ${path} already exists.` });
       }
@@ -72,7 +72,7 @@ export class FolderWriter implements BackupFolderWriter {
       const partial = path + PARTIAL_SUFFIX;
       const handle = await openNewFile(partial);
       activePartials.add(partial);
-      return new FolderWriter(file, path, name.ending, partial, handle, step, onCommitted);
+      return new FolderWriter(file, path, ending, partial, handle, step, onCommitted);
     } catch (error) {
       throw backupFolderError(error, 'Starting the backup', path, 'write');
     }
@@ -98,7 +98,7 @@ export class FolderWriter implements BackupFolderWriter {
       await this.step('commit:sync');
       await this.handle.sync();
       await this.close();
-      this.file = markedFileName(this.file, this.ending, manifest);
+      if (this.ending !== undefined) this.file = markedFileName(this.file, this.ending, manifest);
       this.path = join(dirname(this.path), this.file);
       const { data, raw } = this.fullManifest(manifest);
       await withManifestLock(this.path, async () => {

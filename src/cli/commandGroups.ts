@@ -113,6 +113,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'recover a cluster that has lost its quorum',
       load: async () => (await import('./commands/restore/recover')).recoverCommand,
     },
+    refill: {
+      summary: 'fill an empty backup folder from its copies',
+      load: async () => (await import('./commands/restore/refill')).refillCommand,
+    },
     sheet: {
       summary: 'print how to restore without this program',
       load: async () => (await import('./commands/restore/sheet')).sheetCommand,

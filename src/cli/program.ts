@@ -120,6 +120,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   undo: ['undo 7f3k2a now --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
   rehearse: ['rehearse prod'],
+  refill: ['refill', 'refill prod --from s3://backups/consul --dry-run'],
   sheet: ['sheet > recovery.md'],
   export: ['export 7f3k2a /mnt/usb', 'export 7f3k2a out --only volume/node1/data/etc'],
   copy: ['copy', 'copy prod --to /mnt/usb'],

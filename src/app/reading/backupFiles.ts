@@ -170,7 +170,10 @@ async function listCopiesAt(
 }
 
 /** Opens the bytes of a listed copy. The connection is closed with the stream. */
-async function openCopy(location: string, { path, manifest }: BackupFile): Promise<Readable> {
+export async function openCopy(
+  location: string,
+  { path, manifest }: BackupFile,
+): Promise<Readable> {
   const store = await openCopyLocation(location);
   try {
     const file = { name: nameInAddress(location, path), bytes: manifest.bytes };

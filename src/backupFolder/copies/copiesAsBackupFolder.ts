@@ -217,6 +217,7 @@ export function openCopiesAsBackupFolder(
         ({ path }) => cluster === undefined || basename(dirname(locationText(path))) === cluster,
       ),
     vanished: () => Promise.resolve([]),
+    expect: rejectReadOnly,
     acknowledge: rejectReadOnly,
     acknowledged: () => Promise.resolve([]),
     get: async (id) => (await list()).find(({ manifest }) => manifest.id === id),

@@ -160,7 +160,7 @@ function missingReason(
 }
 
 function lossAdvice(cluster: string): string {
-  return `Find out who deleted the files, and put them back. To accept the loss, run "cluster-backup acknowledge ${cluster}".`;
+  return `Find out who deleted the files. To get them back from their copies, run "cluster-backup refill ${cluster}". To accept the loss, run "cluster-backup acknowledge ${cluster}".`;
 }
 
 function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {

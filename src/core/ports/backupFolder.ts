@@ -26,6 +26,17 @@ export interface BackupFolderWriter {
   abort(): Promise<void>;
 }
 
+/** What the name of a new backup's file is made of. */
+export interface BackupName {
+  id: string;
+  cluster: string;
+  /** The name that the file starts with. Default: the cluster's. */
+  namedAfter?: string | undefined;
+  created: Date;
+  label?: string | undefined;
+  ending: string;
+}
+
 export interface BackupFolderLock {
   /** Aborted if the lock is lost, e.g. when another process took it while the machine was suspended. */
   readonly signal: AbortSignal;
@@ -69,20 +80,15 @@ export interface BackupFolder {
    * @param listed the result of `list(cluster)`
    */
   vanished(cluster: string, listed: readonly BackupFile[]): Promise<VanishedBackup[]>;
+  /** Records that these backups belong in the folder, so that they count as vanished while they are absent. */
+  expect(cluster: string, ids: readonly string[]): Promise<void>;
   /** Records that the user accepts the loss of these backups, which are no longer in the folder. */
   acknowledge(cluster: string, ids: readonly string[]): Promise<void>;
   /** Returns the backups whose loss was acknowledged, newest first. */
   acknowledged(cluster: string): Promise<VanishedBackup[]>;
   get(id: string): Promise<BackupFile | undefined>;
-  create(options: {
-    id: string;
-    cluster: string;
-    /** The name that the file starts with. Default: the cluster's. */
-    namedAfter?: string | undefined;
-    created: Date;
-    label?: string | undefined;
-    ending: string;
-  }): Promise<BackupFolderWriter>;
+  /** @param name `file` is the name that a backup had before it was lost */
+  create(name: BackupName | { cluster: string; file: string }): Promise<BackupFolderWriter>;
   read(backup: BackupFile): Promise<Readable>;
   update(id: string, change: (manifest: Manifest) => Manifest): Promise<BackupFile>;
   /**

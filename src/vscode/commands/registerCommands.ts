@@ -153,6 +153,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.rehearseRestore]: clusterCommand(async (s, a) =>
     (await loadReadiness()).rehearseRestore(s, a),
   ),
+  [commands.refillFolder]: clusterCommand(async (s, a) =>
+    (await import('./backup/refillFolder')).refillFolder(s, a),
+  ),
   [commands.copyBackups]: clusterCommand(async (s, a) =>
     (await loadReadiness()).copyBackupsNow(s, a),
   ),

@@ -17,6 +17,7 @@ type RecordedMethod =
   | 'writeRetention'
   | 'prune'
   | 'copyBackups'
+  | 'refill'
   | 'rehearse'
   | 'removeRehearsal';
 type LongMethod =
@@ -25,6 +26,7 @@ type LongMethod =
   | 'applyEncryption'
   | 'planRestore'
   | 'planUndo'
+  | 'planRefill'
   | 'planHostedRehearsal'
   | 'planHostedRemove'
   | 'planPrune';

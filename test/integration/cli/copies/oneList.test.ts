@@ -100,6 +100,56 @@ describe('The backups of a cluster with copies', function () {
     assert.doesNotMatch(copy, /"pin"/);
   });
 
+  it('come back into a lost backup folder as they were, and their copies expire as before', async () => {
+    const { at, there, older, newer } = await place('refilled');
+    await at.json(['pin', newer.manifest.id]);
+    await at.json(['copy']);
+    await rm(at.backupFolder, { recursive: true });
+    assert.match((await at.run(['refill'])).err, /only unmounted[^]*confirmationNeeded/);
+    assert.equal(await exists(at.backupFolder), false);
+    await at.json(['refill', '--yes']);
+    const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
+    const facts = ({ path, manifest: { id, sha256, pin, copies } }: BackupFile) => [
+      path,
+      id,
+      sha256,
+      pin,
+      copies?.map((one) => one.at),
+    ];
+    assert.deepEqual((await backupFolder.list('prod')).map(facts), [
+      [newer.path, newer.manifest.id, newer.manifest.sha256, true, [there]],
+      [older.path, older.manifest.id, older.manifest.sha256, undefined, [there]],
+    ]);
+    await backupFolder.remove(older.manifest.id);
+    assert.match((await at.run(['refill'])).out, /Left out: 1 deleted or pruned backup/);
+    await at.configure({ prod: { system: 'consul', copies: [there], policy: { manualCount: 1 } } });
+    assert.match((await at.run(['copy'])).out, /1 copy deleted/);
+  });
+
+  it('come back from another location if a copy is damaged, and stay vanished if all are', async () => {
+    const { at, there, older, newer, list } = await place('refilled-damaged');
+    const second = join(at.folder, 'second');
+    await at.configure({ prod: { system: 'consul', copies: [there, second] } });
+    await at.json(['copy']);
+    for (const [location, { manifest }] of [
+      [there, newer],
+      [there, older],
+      [second, older],
+    ] as const) {
+      await writeFile(join(location, 'prod', manifest.file), Buffer.alloc(manifest.bytes));
+    }
+    await Promise.all([rm(newer.path), rm(older.path), rm(`${older.path}.manifest.json`)]);
+    const { code, err } = await at.run(['refill']);
+    assert.equal(code, 1);
+    assert.match(err, new RegExp(`${older.manifest.id} was not downloaded`));
+    assert.equal(await readFile(newer.path, 'utf8'), newer.manifest.created);
+    assert.deepEqual(
+      (await at.backupFolderFiles()).filter((name) => name.includes(older.manifest.file)),
+      [],
+    );
+    assert.deepEqual((await list()).vanished, [{ id: older.manifest.id }]);
+  });
+
   it('are copied again into an emptied location after the step that the error names', async () => {
     const { at, there } = await place('emptied');
     await rm(there, { recursive: true });

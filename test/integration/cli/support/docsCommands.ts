@@ -74,6 +74,7 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
     '7f3k2a': id.slice(-6),
   });
   assert.match(printed, /Using the copies at/);
+  assert.match(printed, /prod: 1 backup downloaded[^]*staging: 1 backup downloaded/);
   await assertRestored();
 
   await rm(old.folder, { recursive: true });

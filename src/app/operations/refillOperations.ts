@@ -1,0 +1,78 @@
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { isStored } from '../../core/backups/backup';
+import type { UnknownPart } from '../../core/backups/backupList';
+import { fromErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import { refill } from '../../core/operations/refill/refill';
+import type { RefillDependencies } from '../../core/operations/refill/refill';
+import { intactCopiesOf, planRefill } from '../../core/operations/refill/refillPlan';
+import type { RefillPlan } from '../../core/operations/refill/refillPlan';
+import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
+import type { RunContext } from '../../core/ports';
+import { backupFolderOptions } from '../backupFolderOptions';
+import { backupsOfCluster } from '../clusterBackups';
+import type { ListedCluster } from '../clusterBackups';
+import { listLocation } from '../listLocation';
+import { openCopy } from '../reading/backupFiles';
+import { recordCopyResult } from '../reading/copyResults';
+import type { ActivityParams, Runtime } from './runtime';
+
+export interface FolderRefillPlan extends RefillPlan {
+  /** Where there may be more copies. */
+  unknown: UnknownPart[];
+  /** Set if the backup folder is gone, which may also mean that its disk is not mounted. */
+  notMounted: ErrorInfo | undefined;
+}
+
+export function createRefillOperations({ record }: Runtime) {
+  return {
+    /** Changes nothing. Throws if the backup folder exists, but can't be read. */
+    async planRefill(
+      { cluster, all }: { cluster: ListedCluster; all?: boolean | undefined },
+      context: RunContext,
+    ): Promise<FolderRefillPlan> {
+      const backupFolder = openBackupFolder(backupFolderOptions(cluster.backupFolder, context.log));
+      const { backups, unknown } = await backupsOfCluster(cluster, 'always', context, {
+        listLocation: (at, { inFolder }) =>
+          listLocation(at, { cluster: cluster.name, inFolder, isNeeded: true }, context.signal),
+      });
+      const notMounted = unknown.find(({ what }) => what === 'backupFolder')?.error;
+      if (notMounted && notMounted.code !== 'vault.notMounted') throw fromErrorInfo(notMounted);
+      return {
+        ...planRefill(backups.filter(isStored), { folderId: await backupFolder.id?.(), all }),
+        unknown: unknown.filter(({ what }) => what === 'location' || what === 'copy'),
+        notMounted,
+      };
+    },
+
+    /** If the plan has `notMounted`, the user must have confirmed a new backup folder. */
+    refill(
+      params: ActivityParams & { cluster: ListedCluster; plan: FolderRefillPlan },
+      context: RunContext,
+    ) {
+      const { activityId: id, plan } = params;
+      const { name: cluster, backupFolder: folder } = params.cluster;
+      const run = async (c: RunContext) => {
+        const backupFolder = openBackupFolder(backupFolderOptions(folder, c.log));
+        if (plan.notMounted === undefined) await backupFolder.assertWritable();
+        // With the ID of the lost backup folder, the new one also deletes that folder's copies when they expire.
+        await backupFolder.begin(plan.wanted.flatMap(intactCopiesOf)[0]?.manifest.vault);
+        const deps: RefillDependencies = {
+          backupFolder,
+          cluster,
+          open: (copy) => openCopy(copy.location, copy),
+          onDamage: (backup, damage) =>
+            recordCopyResult(
+              { backup, copy: backup.location },
+              verificationOfDamage(damage, c.clock.now()),
+              backupFolder,
+              c,
+            ),
+        };
+        return refill(deps, plan, c);
+      };
+      const about = { kind: 'adopt', id, cluster, subject: 'copies' } as const;
+      return record(about, context, run, undefined, ({ failed }) => failed[0]?.error);
+    },
+  };
+}

@@ -1,0 +1,139 @@
+import { createHash } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { filesInFolder } from '../../backups/backup';
+import type { StoredBackup } from '../../backups/backup';
+import { locationText } from '../../copies/copyAddress';
+import { throwIfCancelled, toErrorInfo } from '../../errors';
+import type { ErrorInfo } from '../../errors';
+import type { BackupFile, Manifest } from '../../model';
+import type { BackupFolder, RunContext } from '../../ports';
+import { runWithLock } from '../optionalWrite';
+import { isDamageCode, verifyErrors } from '../verify/verifySource';
+import { intactCopiesOf, refillBytes } from './refillPlan';
+import type { RefillPlan } from './refillPlan';
+
+type Copy = BackupFile & { location: string };
+
+export interface RefillDependencies {
+  backupFolder: BackupFolder;
+  cluster: string;
+  open(copy: Copy): Promise<Readable>;
+  onDamage(copy: Copy, damage: ErrorInfo): Promise<void>;
+}
+
+export interface RefillReport {
+  /** The IDs of the backups that are in the backup folder again. */
+  refilled: string[];
+  failed: { id: string; error: ErrorInfo }[];
+}
+
+/**
+ * Downloads backups from their copies, newest first. Each keeps its ID, name and encryption. A backup that can't be
+ * downloaded does not stop the others.
+ *
+ * @throws `vault.locked`, `core.cancelled`
+ */
+export async function refill(
+  deps: RefillDependencies,
+  plan: RefillPlan,
+  outer: RunContext,
+): Promise<RefillReport> {
+  const { backupFolder, cluster } = deps;
+  const report: RefillReport = { refilled: [], failed: [] };
+  const total = refillBytes(plan);
+  const unreachable = new Map<string, ErrorInfo>();
+  let done = 0;
+
+  /** @returns why no copy could be downloaded */
+  async function fromAnyCopy(backup: StoredBackup, context: RunContext) {
+    let failure: ErrorInfo | undefined;
+    const onBytes = (bytes: number) =>
+      context.progress({ phase: 'Downloading copies', done: done + bytes, total, unit: 'bytes' });
+    for (const copy of intactCopiesOf(backup)) {
+      let error = unreachable.get(copy.location);
+      try {
+        if (error === undefined) {
+          await download(deps, backup, copy, onBytes, context);
+          done += copy.manifest.bytes;
+          return undefined;
+        }
+      } catch (cause) {
+        throwIfCancelled(context.signal);
+        error = toErrorInfo(cause);
+        if (error.code === 'copies.unreachable') unreachable.set(copy.location, error);
+        if (isDamageCode(error.code)) await deps.onDamage(copy, error);
+      }
+      failure ??= error;
+    }
+    return failure;
+  }
+
+  // A lock for copying, so that new backups are still made.
+  const lock = await backupFolder.lock(cluster, 'refill', 'copy', backupFolder.location);
+  await runWithLock(lock, outer, async (context) => {
+    // Until they are back, they count as vanished: their copies are kept, and the next refill continues with them.
+    await backupFolder.expect(
+      cluster,
+      plan.wanted.map(({ id }) => id),
+    );
+    for (const backup of plan.wanted) {
+      const error = await fromAnyCopy(backup, context);
+      if (error === undefined) report.refilled.push(backup.id);
+      else report.failed.push({ id: backup.id, error });
+    }
+  });
+  return report;
+}
+
+/** @throws `verify.storedHash` if the copy differs from its manifest; nothing is left in the backup folder then */
+async function download(
+  deps: RefillDependencies,
+  backup: StoredBackup,
+  copy: Copy,
+  onBytes: (bytes: number) => void,
+  { signal, clock }: RunContext,
+): Promise<void> {
+  const manifest = manifestInFolder(deps.cluster, backup, copy, clock.now());
+  const writer = await deps.backupFolder.create({ cluster: deps.cluster, file: manifest.file });
+  try {
+    const hash = createHash('sha256');
+    let bytes = 0;
+    for await (const chunk of (await deps.open(copy)) as AsyncIterable<Buffer>) {
+      throwIfCancelled(signal);
+      bytes += chunk.length;
+      if (bytes > manifest.bytes) break;
+      hash.update(chunk);
+      await writer.write(chunk);
+      onBytes(bytes);
+    }
+    if (bytes !== manifest.bytes || hash.digest('hex') !== manifest.sha256.stored) {
+      throw verifyErrors.storedHash({
+        message: `The copy of ${manifest.file} at ${locationText(copy.location)} does not match its manifest.`,
+      });
+    }
+    await writer.commit(manifest);
+  } catch (error) {
+    await writer.abort();
+    throw error;
+  }
+}
+
+/** The manifest of a missing file stays, because it has the newer label and pin. */
+function manifestInFolder(cluster: string, backup: StoredBackup, copy: Copy, now: Date): Manifest {
+  const isSameFile = ({ manifest }: BackupFile) =>
+    manifest.id === copy.manifest.id && manifest.sha256.stored === copy.manifest.sha256.stored;
+  const left = filesInFolder(backup).find(isSameFile);
+  if (left !== undefined) return left.manifest;
+  const { vault: _, ...manifest } = copy.manifest;
+  const locations = new Set(
+    intactCopiesOf(backup)
+      .filter(isSameFile)
+      .map(({ location }) => location),
+  );
+  const copies = Array.from(locations, (at) => ({
+    at,
+    made: manifest.finished,
+    ...(at === copy.location && { checked: now.toISOString() }),
+  }));
+  return { ...manifest, cluster, copies };
+}

@@ -1,0 +1,51 @@
+import { locationText } from '../../../core/copies/copyAddress';
+import { fromErrorInfo } from '../../../core/errors';
+import { refillBytes } from '../../../core/operations/refill/refillPlan';
+import { bytesText, counted } from '../../../text/figures';
+import { copyTargets } from '../../copyLocations';
+import type { Services } from '../../services';
+import { chooseCluster } from '../choose';
+import type { ClusterArgument } from '../choose';
+import { runOperation } from '../runOperation';
+
+/** *Refill Backup Folder from Copies…* */
+export async function refillFolder(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { ui, store } = services;
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to download its copies',
+    (one) => copyTargets(one).length > 0,
+  );
+  if (entry === undefined) return;
+  const { name, system, backupFolder } = entry.config;
+  const cluster = { name, system, backupFolder, policy: { copies: copyTargets(entry) } };
+  const title = `Refill the backup folder of ${name}`;
+  const plan = await runOperation(services, title, 'planRefill', { cluster });
+  const { wanted, damaged, unknown, notMounted } = plan;
+  const gaps = [
+    ...unknown.map(({ where }) => `${locationText(where)} can't be read.`),
+    ...(damaged.length > 0
+      ? [`No intact copy was found of ${counted(damaged.length, 'backup')}.`]
+      : []),
+  ];
+  if (wanted.length === 0) {
+    if (unknown[0] !== undefined) throw fromErrorInfo(unknown[0].error);
+    void ui.info(gaps[0] ?? `No lost backup of ${name} has a copy.`);
+    return;
+  }
+  const target = notMounted
+    ? `A new backup folder is created at ${backupFolder}. If its disk is only unmounted, select Cancel and mount it.`
+    : `Nothing in ${backupFolder} is replaced.`;
+  const isConfirmed = await ui.confirm({
+    message: `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
+    detail: [target, ...gaps].join(' '),
+    accept: 'Download',
+  });
+  if (!isConfirmed) return;
+  const { refilled, failed } = await store.refreshAfter(
+    runOperation(services, title, 'refill', { cluster, plan }),
+  );
+  if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
+  void ui.info(`Downloaded ${counted(refilled.length, 'backup')} of ${name}.`);
+}
