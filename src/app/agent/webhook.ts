@@ -11,7 +11,7 @@ import { namingProxy } from '../../systems/shared/http/httpErrors';
 import { httpSettings } from '../../systems/shared/http/settings';
 import type { Environment, HttpSettings } from '../../systems/shared/http/settings';
 
-/** Returns the body of a webhook request. It is a documented interface (docs/server.md). */
+/** Returns the body of a webhook request. It is a documented interface (docs/notifications.md). */
 export function webhookBody(event: AgentEvent): string {
   const { kind, cluster, at, text, schedule, backupId, error, verdict } = event;
   return JSON.stringify({
