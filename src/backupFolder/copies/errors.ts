@@ -37,6 +37,11 @@ export const copyErrors = errorTable('copies', {
     category: 'failed',
     next: 'Free up space at this location, or keep fewer copies ("keep"). The backup is safe in the backup folder. The next run of the agent or of "cluster-backup copy" copies it.',
   },
+  /** The storage service protects the copy from being deleted or replaced. */
+  locked: {
+    category: 'refused',
+    next: 'Nothing needs to be done: an expired copy is deleted when its lock has ended.',
+  },
   /** A copy no longer exists. */
   notThere: {
     category: 'usage',

@@ -86,8 +86,9 @@ export const copiesSchema = z
           to: address,
           keep: policySchema
             .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
+            .optional()
             .describe(
-              'How long copies are kept at this location. Default: as long as in the backup folder.',
+              'How long copies are kept at this location. Backups younger than its shortest interval are also kept as in the backup folder. Default: as long as in the backup folder.',
             ),
         }),
       ],

@@ -1,6 +1,6 @@
-import { counted } from '../../text/figures';
+import { counted, truncatedListText } from '../../text/figures';
 import { locationText } from './copyAddress';
-import type { CopyReport, UnreadableCopy } from '../operations/copy/copyTypes';
+import type { CopyDefect, CopyReport, UnreadableCopy } from '../operations/copy/copyTypes';
 import type { CopyRecord } from '../operations/copy/copyRecords';
 
 const MAX_LISTED_NAMES = 5;
@@ -26,6 +26,7 @@ export function locationRemarks(report: CopyReport): string[] {
   const { to, stored, rule, unreadable = [], notRemoved, notReplaced, error } = report;
   const count = notRemoved?.ids.length ?? 0;
   return [
+    ...defectTexts(report),
     ...(stored === 0 && error === undefined
       ? ['There is nothing to copy: the backup folder has no intact backup of this cluster.']
       : []),
@@ -58,4 +59,34 @@ export function copyStateText(
   if (checked !== undefined) return `verified ${time(checked)}`;
   if (verified === 'readBack') return 'verified while copying, by reading it back';
   return verified === 'checksum' ? 'verified while copying, by checksum' : 'never verified';
+}
+
+const DEFECT_TEXTS = {
+  missing: 'disappeared',
+  damaged: 'turned out to be damaged',
+  deleted: 'been deleted by someone',
+  overwritten: 'been overwritten by someone',
+};
+
+/** Returns a sentence for each kind of defect that a run found at a location, with what became of the copies. */
+export function defectTexts({ to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>): string[] {
+  const groups = new Map<string, CopyDefect[]>();
+  for (const defect of defects) {
+    const key = `${defect.cause} ${defect.repaired}`;
+    groups.set(key, [...(groups.get(key) ?? []), defect]);
+  }
+  return [...groups.values()].flatMap(([first, ...others]) => {
+    if (first === undefined) return [];
+    const { cause, repaired } = first;
+    const [has, it, was] = others.length === 0 ? ['has', 'It', 'was'] : ['have', 'They', 'were'];
+    const ids = truncatedListText([first, ...others].map(({ id }) => id));
+    const isHidden = cause === 'deleted' || cause === 'overwritten';
+    const outcome = repaired
+      ? `${it} ${was} made again.`
+      : isHidden
+        ? `${it} can still be restored from hidden versions.`
+        : `${it} could not be made again.`;
+    const advice = isHidden ? ' Find out who has the keys of the bucket.' : '';
+    return `${counted(others.length + 1, 'copy', 'copies')} at ${locationText(to)} ${has} ${DEFECT_TEXTS[cause]}: ${ids}. ${outcome}${advice}`;
+  });
 }

@@ -81,7 +81,7 @@ export class S3Requests {
     if (/AccessDenied|Forbidden/.test(codeText) || status === 403 || status === 401) {
       return copyErrors.denied({
         message: `${this.where}: ${reason}. This requires the permission ${permission}.`,
-        next: `Allow ${permission} for these credentials. docs/copies.md lists all permissions.`,
+        next: `Allow ${permission} for these credentials. docs/buckets.md lists all permissions.`,
         cause: error,
       });
     }

@@ -69,7 +69,7 @@ export async function removeCopy(
   await store.remove(copy.name + MANIFEST_SUFFIX, signal);
 }
 
-/** Some credentials may add copies, but not delete them. */
+/** Some credentials may add copies, but not delete them. Some locations lock them. */
 export function isRefusal({ code }: { code: string }): boolean {
-  return code === 'copies.denied' || code === 'vault.notWritable';
+  return code === 'copies.denied' || code === 'copies.locked' || code === 'vault.notWritable';
 }

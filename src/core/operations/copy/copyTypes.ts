@@ -15,12 +15,23 @@ export interface UnreadableCopy {
   error: ErrorInfo;
 }
 
+/** A copy that should be at a location, but was not there intact. */
+export interface CopyDefect {
+  /** Of the backup. */
+  id: string;
+  /** `deleted` and `overwritten`: by someone else, and the bucket has kept the copy as a hidden version. */
+  cause: 'missing' | 'damaged' | 'deleted' | 'overwritten';
+  /** Whether this run has made the copy again. */
+  repaired: boolean;
+}
+
 /** The result for one location. */
 export interface CopyReport {
   to: string;
   /** The IDs of the backups that were copied, and of the copies that the policy deleted. */
   copied: string[];
   removed: string[];
+  defects?: CopyDefect[];
   /** The IDs of the copies with an old encryption that were deleted after their re-encrypted file was copied. */
   replaced?: string[];
   /** The IDs of such copies that the location does not let us delete, and why. The new copies were made. */
