@@ -4,6 +4,7 @@ import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type * as z from 'zod';
 import { defined } from '../util/defined';
 import { parseCopyAddress } from '../copies/copyAddress';
+import { lockWarnings } from '../copies/copyLock';
 import { expandHome } from '../util/home';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { CopyTarget, PolicyConfig } from './policy';
@@ -245,6 +246,13 @@ function parseCluster(
   const faults = mergedPolicy === undefined ? [] : policyErrors(mergedPolicy, system);
   for (const fault of faults) reportTo(report, fault);
   for (const doubt of policyWarnings(mergedPolicy)) reportTo(warn, doubt);
+  for (const [index, { lock }] of (relatedSettings.copies ?? []).entries()) {
+    for (const { field, message } of lock === undefined ? [] : lockWarnings(lock)) {
+      const path = ['copies', index, 'lock', field];
+      const node = nodeAt(tree, ['clusters', name, ...path]) ?? nodeAt(tree, path);
+      warn(node?.offset ?? at(), `Cluster "${name}": ${problemSentence({ path, message })}`, name);
+    }
+  }
   return {
     name,
     system: system.id,

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import type { LockSetting } from '../copies/copyLock';
 import { defined } from '../util/defined';
 import type { SystemDefinition } from '../ports';
 import { intervalProblem } from '../retention/interval';
@@ -223,4 +224,5 @@ export interface CopyTarget {
   to: string;
   /** Default: the retention of the backup folder. */
   keep?: FolderRetention | undefined;
+  lock?: LockSetting | undefined;
 }

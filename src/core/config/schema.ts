@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../util/defined';
 import { parseCopyAddress } from '../copies/copyAddress';
+import { lockSettingSchema } from '../copies/copyLock';
 import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
 import { backupFolderFields, refuseTwoBackupFolders } from './backupFolderField';
@@ -82,15 +83,23 @@ export const copiesSchema = z
     z.union(
       [
         address,
-        z.strictObject({
-          to: address,
-          keep: policySchema
-            .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
-            .optional()
-            .describe(
-              'How long copies are kept at this location. Backups younger than its shortest interval are also kept as in the backup folder. Default: as long as in the backup folder.',
-            ),
-        }),
+        z
+          .strictObject({
+            to: address,
+            keep: policySchema
+              .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
+              .optional()
+              .describe(
+                'How long copies are kept at this location. Backups younger than its shortest interval are also kept as in the backup folder. Default: as long as in the backup folder.',
+              ),
+            lock: lockSettingSchema.optional(),
+          })
+          .superRefine(({ to, lock }, context) => {
+            const read = parseCopyAddress(to);
+            if (lock === undefined || typeof read === 'string' || read.kind === 's3') return;
+            const message = `Only a bucket with Object Lock can lock copies: whoever may write to ${read.kind === 'folder' ? 'a folder' : 'an rclone remote'} can also overwrite them. Use an s3:// address, or remove "lock"`;
+            context.addIssue({ code: 'custom', path: ['lock'], message });
+          }),
       ],
       'Write an address, "s3://bucket/prefix", or {"to": "s3://bucket/prefix", "keep": {"schedules": […]}}',
     ),
