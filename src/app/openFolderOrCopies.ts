@@ -1,4 +1,5 @@
 import { isUsableFile } from '../core/backups/backup';
+import type { LockSetting } from '../core/copies/copyLock';
 import { copyFolders } from '../core/copies/copyNames';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile } from '../core/model';
@@ -13,8 +14,8 @@ import { backupFolderOptions } from './backupFolderOptions';
 import { withCopyTimeouts } from '../backupFolder/copies/timeouts';
 
 /** Opens a location of copies, with this user's list of known backup folders. */
-export function openCopyLocation(to: string): Promise<CopyStore> {
-  return openCopies(to, openKnownBackupFolders(userFolders(process.env).state));
+export function openCopyLocation(to: string, lock?: LockSetting): Promise<CopyStore> {
+  return openCopies(to, openKnownBackupFolders(userFolders(process.env).state), lock);
 }
 
 /** Opens a backup folder, or a location of copies as a read-only backup folder. */

@@ -56,7 +56,7 @@ export async function encryptFiles(
   const operations = await cli.operations();
   const params = {
     cluster,
-    locations: policy?.copies?.map(({ to }) => to) ?? [],
+    targets: policy?.copies ?? [],
     knownPassphrase: [...cli.typedSecrets.values()].includes(cluster.decryption.passphrase ?? ''),
   };
   let plan = await operations.planEncryption(params, cli.context);

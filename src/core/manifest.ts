@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { copyLockSchema } from './copies/copyLock';
 import { maskSharePasswords } from './util/redact';
 
 const isoTime = z.iso.datetime({ offset: true });
@@ -113,7 +114,9 @@ export const manifestSchema = z.object({
         made: isoTime,
         checked: isoTime.optional(),
         /** How the copy was verified when it was made, as in `CopyCheck`. Later versions may have other ways. */
-        verified: z.enum(['checksum', 'readBack']).optional().catch(undefined),
+        verified: z.enum(['checksum', 'readBack', 'requests']).optional().catch(undefined),
+        /** The lock of the copy and its manifest, as the location has reported it. */
+        locked: copyLockSchema.optional().catch(undefined),
         /** Since when and why the copy can't be read. It exists, but may or may not be intact. */
         unreadable: z.object({ at: isoTime, code: z.string(), message: z.string() }).optional(),
         /** A reader found the copy with this ID damaged. It stays until the copy is made again or passes verification. */

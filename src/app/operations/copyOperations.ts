@@ -47,7 +47,8 @@ export function createCopyOperations({ record }: Runtime) {
               ...parts,
               open: async (to) => {
                 assertNotBackupFolder(to, backupFolder);
-                return withCopyTimeouts(await openCopyLocation(to), locationText(to));
+                const lock = parts.targets.find((target) => target.to === to)?.lock;
+                return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
               },
               list: (store, { to: address, folders }, { signal }) =>
                 listCopies(store, { address, folders, signal }),

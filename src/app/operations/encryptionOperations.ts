@@ -5,6 +5,7 @@ import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
 import { openFolderStore } from '../../backupFolder/copies/folderStore';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { rm } from '../../backupFolder/fs/retryingFs';
+import type { CopyTarget } from '../../core/config/policy';
 import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';
 import { applyEncryption } from '../../core/operations/encrypt/applyEncryption';
@@ -24,8 +25,8 @@ import { assertNotBackupFolder } from './copyOperations';
 
 export interface EncryptionParams {
   cluster: ResolvedCluster;
-  /** The addresses of the configured locations for copies. */
-  locations: readonly string[];
+  /** The configured locations for copies. */
+  targets: readonly CopyTarget[];
   /** The user has just entered the passphrase, so it need not open an earlier backup. */
   knownPassphrase?: boolean | undefined;
 }
@@ -49,7 +50,7 @@ export function createEncryptionOperations() {
 }
 
 async function dependenciesOf(
-  { cluster: resolved, locations }: EncryptionParams,
+  { cluster: resolved, targets }: EncryptionParams,
   { log, clock, signal }: RunContext,
 ): Promise<EncryptionDependencies> {
   const { encryption, decryption, backupFolder: folder } = resolved;
@@ -62,7 +63,7 @@ async function dependenciesOf(
   }
   return {
     cluster,
-    locations,
+    locations: targets.map(({ to }) => to),
     encryption,
     decryption,
     encryptor: await loadEncryptor(),
@@ -72,7 +73,8 @@ async function dependenciesOf(
     open: async (to) => {
       assertNotBackupFolder(to, folder);
       await assertLocationResponds(to, cluster, signal);
-      return withCopyTimeouts(await openCopyLocation(to), locationText(to));
+      const lock = targets.find((target) => target.to === to)?.lock;
+      return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
     },
     list: (store, { to: address, folders }, c) =>
       listCopies(store, { address, folders, signal: c.signal }),

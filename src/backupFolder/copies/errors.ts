@@ -42,6 +42,11 @@ export const copyErrors = errorTable('copies', {
     category: 'refused',
     next: 'Nothing needs to be done: an expired copy is deleted when its lock has ended.',
   },
+  /** A location has the setting `lock`, but its copies could not be locked. */
+  notLocked: {
+    category: 'failed',
+    next: 'Use a bucket with Object Lock (see docs/ransomware.md), or remove "lock" from this location.',
+  },
   /** A copy no longer exists. */
   notThere: {
     category: 'usage',

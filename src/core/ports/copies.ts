@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import type { CopyLock } from '../copies/copyLock';
 import type { RunContext } from './run';
 import type { BackupFolderLock } from './backupFolder';
 
@@ -19,9 +20,10 @@ export interface LocalFile {
 
 /**
  * How a copy was verified at its location: `checksum` if the storage's own checksum was compared, `readBack` if the copy was
- * read back and its SHA-256 was compared.
+ * read back and its SHA-256 was compared, `requests` if neither was possible, but the storage accepted each request with a
+ * checksum of its data.
  */
-export type CopyCheck = 'checksum' | 'readBack';
+export type CopyCheck = 'checksum' | 'readBack' | 'requests';
 
 /** A location that stores copies of backups: a bucket, an rclone remote or another folder. */
 export interface CopyStore {
@@ -58,6 +60,13 @@ export interface CopyStore {
    * @throws `copies.denied`, `copies.failed` … if the location can't move the file, which then stays
    */
   move?(from: string, to: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Locks a file, unless it is already locked for that long. A lock is never shortened, and keeps its mode.
+   *
+   * @returns the lock that the location reports afterwards
+   * @throws `copies.notLocked`
+   */
+  ensureLock?(name: string, wanted: CopyLock, signal: AbortSignal): Promise<CopyLock>;
   /**
    * Describes the location's own retention, which overrides the policy: "keeps each file for 30 days (object lock)".
    */

@@ -29,7 +29,7 @@ const quick = createEncryptor({ s2kCount: 0 });
 const operations = { ...createPassphraseOperations(), ...createEncryptionOperations() };
 
 async function encryptAll(cluster: ResolvedCluster, run = context) {
-  const params = { cluster, locations: [] };
+  const params = { cluster, targets: [] };
   const plan = await operations.planEncryption(params, run);
   const { files, left } = await operations.applyEncryption({ ...params, plan }, run);
   return { done: files.map(({ file }) => file), left };
@@ -164,7 +164,7 @@ describe('the passphrases of a cluster', function () {
   });
 
   it('are changed only for the files of the plan', async () => {
-    const params = { cluster: cluster('the first one'), locations: [] };
+    const params = { cluster: cluster('the first one'), targets: [] };
     await store(undefined, '2026-01-01T00:00:00Z');
     const plan = await operations.planEncryption(params, context);
     const { manifest } = await store(undefined, '2026-02-01T00:00:00Z');

@@ -8,18 +8,26 @@ import {
 } from '@aws-sdk/client-s3';
 import { defined } from '../../../core/util/defined';
 import type { CopyAddress } from '../../../core/copies/copyAddress';
+import { lockFrom } from '../../../core/copies/copyLock';
+import type { LockSetting } from '../../../core/copies/copyLock';
 import { throwIfCancelled } from '../../../core/errors';
 import type { CopyStore } from '../../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from '../errors';
 import { FileList, listTooLongError } from '../fileList';
-import { verifyByReadingBack } from '../verifiedReads';
 import { collectResponse, S3Requests } from './requests';
 import { download } from './download';
-import { S3Checksums, S3Upload } from './upload';
+import { ObjectLocks, writeLocked } from './objectLock';
+import { S3Checksums, S3Upload, verifyUpload } from './upload';
 import { VersionDeleter } from './versions';
 
 type Bucket = Extract<CopyAddress, { kind: 's3' }>;
+
+interface StoreSettings {
+  lock?: LockSetting | undefined;
+  silence?: number;
+  longest?: number;
+}
 
 const MAX_PAGES = 10_000;
 
@@ -33,13 +41,13 @@ const RESPONSE_TIMEOUT_MS = 5 * 60_000;
  * Stores copies in a bucket, through the AWS SDK. A large file is uploaded in parts, and an interrupted upload is
  * resumed.
  *
- * @param limits `silence`: the milliseconds without a byte after which a request is sent again; `longest`: the timeout
+ * @param settings `lock`: for each file that is written; `silence`: the milliseconds without a byte after which a request is sent again; `longest`: the timeout
  *   for a whole response
  * @throws `copies.badAddress`
  */
 export async function openS3Store(
   { bucket, prefix, options }: Bucket,
-  { silence = IDLE_TIMEOUT_MS, longest = RESPONSE_TIMEOUT_MS } = {},
+  { lock, silence = IDLE_TIMEOUT_MS, longest = RESPONSE_TIMEOUT_MS }: StoreSettings = {},
 ): Promise<CopyStore> {
   // The SDK's warning about an old Node version is not useful to our users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
@@ -72,6 +80,7 @@ export async function openS3Store(
   const requests = new S3Requests(where, proxy, longest, renew);
   const checksums = new S3Checksums(hasSha256);
   const versions = new VersionDeleter(client, requests, bucket);
+  const locks = new ObjectLocks(client, requests, bucket, where);
 
   const store: CopyStore = {
     list: (folder, signal) =>
@@ -96,11 +105,13 @@ export async function openS3Store(
     async put(name, file, context) {
       const { signal } = context;
       const target = { Bucket: bucket, Key: keyOf(name) };
-      const upload = new S3Upload(client, requests, checksums, target, stored, where);
-      const { isVerified, version } = await upload.run(file, context);
-      const check = isVerified
-        ? 'checksum'
-        : await verifyByReadingBack(store, name, file, where, context);
+      const { confirmed, version } = await writeLocked(lock, (locked) =>
+        new S3Upload(client, requests, checksums, target, { ...stored, ...locked }, where).run(
+          file,
+          context,
+        ),
+      );
+      const check = await verifyUpload(store, { name, file, confirmed }, where, context);
       await versions.removeOld(version, target.Key, signal);
       return check;
     },
@@ -111,19 +122,28 @@ export async function openS3Store(
       // Manifests never use the storage class of the copies: archived files can't be read, and the list of copies needs
       // the manifests.
       const put = { ...encrypted, ...file, ...checksums.requestFields(checksums.compute(Body)) };
-      const { VersionId } = await requests.send('s3:PutObject', signal, (sendOptions) =>
-        client.send(new PutObjectCommand(put), sendOptions),
+      const { VersionId } = await writeLocked(lock, (locked) =>
+        requests.send('s3:PutObject', signal, (sendOptions) =>
+          client.send(new PutObjectCommand({ ...put, ...locked }), sendOptions),
+        ),
       );
       await versions.removeOld(VersionId, file.Key, signal);
     },
+
+    ensureLock: (name, wanted, signal) => locks.ensure(keyOf(name), wanted, signal),
 
     async move(from, to, signal) {
       // Amazon refuses this for files above 5 GB, and for archived ones.
       const CopySource = `${bucket}/${keyOf(from)}`.split('/').map(encodeURIComponent).join('/');
       const copy = { ...stored, Bucket: bucket, Key: keyOf(to), CopySource };
-      await requests.transfer('s3:GetObject', signal, () =>
-        client.send(new CopyObjectCommand(copy), { abortSignal: signal }),
+      await writeLocked(lock, (locked) =>
+        requests.transfer('s3:GetObject', signal, () =>
+          client.send(new CopyObjectCommand({ ...copy, ...locked }), { abortSignal: signal }),
+        ),
       );
+      // SeaweedFS ignores the lock of a request that copies.
+      const wanted = lockFrom(lock, new Date());
+      if (wanted !== undefined) await locks.ensure(copy.Key, wanted, signal);
       await versions.remove(keyOf(from), signal);
     },
 
@@ -138,7 +158,7 @@ export async function openS3Store(
       ),
 
     async rule(signal) {
-      const lock = await requests
+      const configured = await requests
         .send('s3:GetBucketObjectLockConfiguration', signal, (sendOptions) =>
           client.send(new GetObjectLockConfigurationCommand({ Bucket: bucket }), sendOptions),
         )
@@ -147,10 +167,12 @@ export async function openS3Store(
           throwIfCancelled(signal);
           return undefined;
         });
-      const { Mode, Days, Years } = lock?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
+      const { Mode, Days, Years } =
+        configured?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
       const time = Days === undefined ? `${Years ?? '?'} years` : `${Days} days`;
       const rules = [
-        ...(Mode === undefined
+        // The location's own lock replaces that of the bucket.
+        ...(Mode === undefined || lock !== undefined
           ? []
           : [
               `The bucket keeps each copy for ${time} (object lock, ${Mode.toLowerCase()}), even if the policy would delete it earlier.`,

@@ -10,9 +10,10 @@ import {
 } from '@aws-sdk/client-s3';
 import type { CompletedPart, MultipartUpload, Part, S3Client } from '@aws-sdk/client-s3';
 import { defined } from '../../../core/util/defined';
-import type { LocalFile, RunContext } from '../../../core/ports';
+import { toErrorInfo } from '../../../core/errors';
+import type { CopyCheck, CopyStore, LocalFile, RunContext } from '../../../core/ports';
 import { copyErrors } from '../errors';
-import { readVerifiedChunks } from '../verifiedReads';
+import { readVerifiedChunks, verifyByReadingBack } from '../verifiedReads';
 import { isRefusedByService } from './requests';
 import type { S3Requests } from './requests';
 
@@ -59,17 +60,36 @@ interface StoredChecksums {
 }
 
 export interface UploadResult {
-  /** Whether the service reported the right checksum. */
-  isVerified: boolean;
+  /** Undefined if parts of an earlier attempt were matched only by their size. */
+  confirmed: Exclude<CopyCheck, 'readBack'> | undefined;
   /** In a versioned bucket. */
   version: string | undefined;
+}
+
+/**
+ * Reads an uploaded file back, unless the service has reported its checksum. A key that may not read has to rely on
+ * the checksums of the requests.
+ */
+export async function verifyUpload(
+  store: Pick<CopyStore, 'read' | 'remove'>,
+  { name, file, confirmed }: { name: string; file: LocalFile } & Pick<UploadResult, 'confirmed'>,
+  where: string,
+  context: Pick<RunContext, 'signal' | 'progress'>,
+): Promise<CopyCheck | undefined> {
+  if (confirmed === 'checksum') return confirmed;
+  const contents = await store.read(name, context.signal).catch((error: unknown) => {
+    if (toErrorInfo(error).code !== 'copies.denied') throw error;
+  });
+  if (contents === undefined) return confirmed;
+  const opened = { ...store, read: () => Promise.resolve(contents) };
+  return verifyByReadingBack(opened, name, file, where, context);
 }
 
 /** The upload of one file. */
 export class S3Upload {
   /**
    * The service's checksums are not those of the data. Existing parts are then matched by size, because the copy is
-   * read back anyway.
+   * read back if possible.
    */
   private isOpaque = false;
 
@@ -90,7 +110,7 @@ export class S3Upload {
     const reportBytes = (done: number): void =>
       progress({ phase: `Copying to ${this.where}`, done, total: file.bytes, unit: 'bytes' });
     if (file.bytes <= size) {
-      let uploaded: UploadResult = { isVerified: false, version: undefined };
+      let uploaded: UploadResult = { confirmed: undefined, version: undefined };
       for await (const chunk of readVerifiedChunks(file, size, { signal })) {
         uploaded = await this.putWhole(chunk, signal);
       }
@@ -103,6 +123,7 @@ export class S3Upload {
     const inFlight = new Set<Promise<void>>();
     let done = 0;
     let failure: unknown;
+    const unconfirmedParts: number[] = [];
     const send = async (PartNumber: number, Body: Buffer): Promise<void> => {
       const checksum = this.checksums.compute(Body);
       partChecksums[PartNumber - 1] = checksum;
@@ -120,7 +141,7 @@ export class S3Upload {
           this.client.send(new UploadPartCommand(sent), { abortSignal: signal }),
         );
         this.isOpaque ||= !this.checksums.matches(part, checksum);
-      }
+      } else if (!this.checksums.matches(part, checksum)) unconfirmedParts.push(PartNumber);
       const { ETag } = part;
       const checksumField = this.checksums.algorithm && {
         ChecksumSHA256: checksum.toString('base64'),
@@ -153,7 +174,8 @@ export class S3Upload {
     );
     const checksum = this.checksums.compute(Buffer.concat(partChecksums));
     const isVerified = !this.isOpaque && this.checksums.matches(response, checksum, parts.length);
-    return { isVerified, version: response.VersionId };
+    const fallback = unconfirmedParts.length === 0 ? 'requests' : undefined;
+    return { confirmed: isVerified ? 'checksum' : fallback, version: response.VersionId };
   }
 
   private async putWhole(Body: Buffer, signal: AbortSignal): Promise<UploadResult> {
@@ -162,7 +184,8 @@ export class S3Upload {
     const response = await this.requests.transfer('s3:PutObject', signal, () =>
       this.client.send(new PutObjectCommand(put), { abortSignal: signal }),
     );
-    return { isVerified: this.checksums.matches(response, checksum), version: response.VersionId };
+    const confirmed = this.checksums.matches(response, checksum) ? 'checksum' : 'requests';
+    return { confirmed, version: response.VersionId };
   }
 
   /** Resumes an interrupted upload with its existing parts, or starts a new one. */

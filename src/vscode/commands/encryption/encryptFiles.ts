@@ -43,8 +43,7 @@ export async function encryptFiles(
   // The cluster is not contacted, so its token is not needed.
   const withoutTokens = { ...definition, secretFields: [] };
   const cluster = await resolveCluster(config, withoutTokens, secrets.storedOrPrompt);
-  const locations = policy?.copies?.map(({ to }) => to) ?? [];
-  const params = { cluster, locations, knownPassphrase };
+  const params = { cluster, targets: policy?.copies ?? [], knownPassphrase };
   const askedFor = new Set<string | undefined>();
   for (;;) {
     const testing = `Testing the encryption of the backups of ${name}`;

@@ -1,0 +1,125 @@
+import assert from 'node:assert/strict';
+import { createHash, randomBytes } from 'node:crypto';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import {
+  CreateBucketCommand,
+  CreateMultipartUploadCommand,
+  DeleteObjectCommand,
+  GetObjectRetentionCommand,
+  HeadObjectCommand,
+} from '@aws-sdk/client-s3';
+import { openCopies } from '../../../src/backupFolder/copies/openCopies';
+import { lockFrom } from '../../../src/core/copies/copyLock';
+import type { LockSetting } from '../../../src/core/copies/copyLock';
+import type { CopyStore } from '../../../src/core/ports';
+import { temporaryFolder } from '../../programs/folders';
+import { startMinio } from '../../programs/storage/minio';
+import type { RunningS3 } from '../../programs/storage/s3Server';
+import { startSeaweed } from '../../programs/storage/seaweed';
+
+const DAY_MS = 86_400_000;
+const GOVERNANCE: LockSetting = { for: '30d' };
+const COMPLIANCE: LockSetting = {
+  for: '30d',
+  mode: 'compliance',
+  confirm: 'nobody can delete copies for 30d',
+};
+
+for (const [title, start] of [
+  ['MinIO', startMinio],
+  ['SeaweedFS', startSeaweed],
+] as const) {
+  describe(`Object Lock on ${title}`, function () {
+    this.timeout(240_000);
+    const Bucket = 'locked';
+    const { signal } = new AbortController();
+    const stores: CopyStore[] = [];
+    let s3: RunningS3;
+    let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+
+    before(async () => {
+      [s3, folder] = await Promise.all([start(), temporaryFolder('object-lock')]);
+      Object.assign(process.env, s3.env);
+      await s3.client.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
+    });
+    after(async () => {
+      for (const store of stores) store.close();
+      for (const name of Object.keys(s3.env)) Reflect.deleteProperty(process.env, name);
+      await Promise.all([s3.stop(), folder.remove()]);
+    });
+
+    const open = async (lock: LockSetting | undefined, bucket = Bucket) => {
+      const store = await openCopies(`s3://${bucket}?endpoint=${s3.endpoint}`, undefined, lock);
+      stores.push(store);
+      return store;
+    };
+    const put = async (store: CopyStore, name: string, bytes = 100) => {
+      const [path, data] = [join(folder.path, 'file'), randomBytes(bytes)];
+      await writeFile(path, data);
+      const sha256 = createHash('sha256').update(data).digest('hex');
+      await store.put(name, { path, bytes, sha256 }, { signal, progress: () => undefined });
+    };
+    const ensure = async (store: CopyStore, name: string, setting: LockSetting) => {
+      const wanted = lockFrom(setting, new Date());
+      assert.ok(wanted !== undefined);
+      return store.ensureLock?.(name, wanted, signal);
+    };
+    /** Returns the mode and the remaining days, as the server reports them. */
+    const lockOf = async (Key: string) => {
+      const { Retention } = await s3.client.send(new GetObjectRetentionCommand({ Bucket, Key }));
+      const days = (Number(Retention?.RetainUntilDate) - Date.now()) / DAY_MS;
+      return `${Retention?.Mode} ${Math.round(days)}`;
+    };
+
+    for (const [mode, setting] of Object.entries({ GOVERNANCE, COMPLIANCE })) {
+      it(`locks small, large, rewritten and moved files: ${mode}`, async () => {
+        const store = await open(setting);
+        await put(store, `${mode}/small`);
+        await put(store, `${mode}/large`, 9 << 20);
+        await store.write(`${mode}/manifest`, '1', signal);
+        await store.write(`${mode}/manifest`, '2', signal);
+        await put(await open(undefined), `${mode}/old`);
+        await store.move?.(`${mode}/old`, `${mode}/moved`, signal);
+        for (const Key of ['small', 'large', 'manifest', 'moved'].map((one) => `${mode}/${one}`)) {
+          assert.equal(await lockOf(Key), `${mode} 30`, Key);
+          assert.equal((await ensure(store, Key, setting))?.mode, mode.toLowerCase());
+          const { VersionId } = await s3.client.send(new HeadObjectCommand({ Bucket, Key }));
+          await assert.rejects(s3.client.send(new DeleteObjectCommand({ Bucket, Key, VersionId })));
+        }
+      });
+    }
+
+    it('locks a file whose upload was started without a lock', async () => {
+      await s3.client.send(new CreateMultipartUploadCommand({ Bucket, Key: 'resumed' }));
+      const store = await open(GOVERNANCE);
+      await put(store, 'resumed', 9 << 20);
+      await ensure(store, 'resumed', GOVERNANCE);
+      assert.equal(await lockOf('resumed'), 'GOVERNANCE 30');
+    });
+
+    it('extends a lock in its mode, never shortens one, and needs a confirmation to extend compliance mode', async () => {
+      const store = await open({ for: '2d' });
+      await put(store, 'short');
+      assert.equal((await ensure(store, 'short', COMPLIANCE))?.mode, 'governance');
+      await ensure(store, 'short', { for: '1d' });
+      assert.equal(await lockOf('short'), 'GOVERNANCE 30');
+      await put(await open(COMPLIANCE), 'strict');
+      await ensure(store, 'strict', { for: '1y', mode: 'compliance' });
+      assert.equal(await lockOf('strict'), 'COMPLIANCE 30');
+    });
+
+    it('stores a file in a bucket without Object Lock, and says that it is not locked', async () => {
+      const store = await open(GOVERNANCE, s3.bucket);
+      await put(store, 'small');
+      await put(store, 'large', 9 << 20);
+      for (const name of ['small', 'large']) {
+        await assert.rejects(ensure(store, name, GOVERNANCE), {
+          code: 'copies.notLocked',
+          message: /has no Object Lock/,
+        });
+      }
+      assert.equal((await store.list('', signal)).length, 2);
+    });
+  });
+}
