@@ -24,6 +24,7 @@ import { createContentsOperations } from './operations/contentsOperations';
 import { createIndexOperations } from './operations/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
 import { readSource } from './reading/readSource';
+import { createVerifyCopiesOperation } from './reading/verifyCopiesOperation';
 import { createVerifyOperation } from './operations/verifyOperation';
 import { createCopyOperations } from './operations/copyOperations';
 import { inspectOperations } from './operations/inspectOperations';
@@ -129,6 +130,7 @@ export function createOperations(options: OperationsOptions) {
     ),
 
     verify: createVerifyOperation(runtime),
+    verifyCopies: createVerifyCopiesOperation(runtime),
 
     /** Plans the restore of a backup in the backup folder, of a file, or of a backup on the platform. */
     async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {

@@ -7,7 +7,7 @@ import { lockedSince } from './locks/clusterLock';
 import { parseManifest } from './manifestFile';
 import { removeDeadOwnerFile, ownerFileState } from './locks/ownerFile';
 import {
-  CHECK_LOCK_HOLDER,
+  CHECK_LOCK,
   COPY_LOCK,
   DEAD_SUFFIX,
   DELETING_SUFFIX,
@@ -67,13 +67,7 @@ async function cleanUpDeletions(context: CleanupContext, names: string[]): Promi
 }
 
 /** Files that belong to the folder and not to a backup. They are written again when needed. */
-const FOLDER_FILE_PREFIXES = [
-  LOCK_HOLDER,
-  CHECK_LOCK_HOLDER,
-  COPY_LOCK,
-  LAST_SCHEDULED_FILE,
-  INDEX_FILE,
-];
+const FOLDER_FILE_PREFIXES = [LOCK_HOLDER, CHECK_LOCK, COPY_LOCK, LAST_SCHEDULED_FILE, INDEX_FILE];
 
 /**
  * Renames new manifests that lacked only that step, and deletes other temporary ones. Then deletes dead owner files.

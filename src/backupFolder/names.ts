@@ -22,7 +22,6 @@ export const LOCK = '.lock';
 export const LOCK_HOLDER = '.lock.json';
 /** A separate lock for verification, so that a slow one blocks no other work. */
 export const CHECK_LOCK = '.verify.lock';
-export const CHECK_LOCK_HOLDER = '.verify.lock.json';
 /** The prefix of the locks for copying. Each target location has its own. */
 export const COPY_LOCK = '.copy.lock';
 

@@ -1,4 +1,6 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
+import { locationText } from '../core/copies/copyAddress';
+import type { CopyResult } from '../core/operations/verify/verifyCopies';
 import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import { missingObjectsText, readLiveText } from '../core/model';
@@ -118,6 +120,22 @@ export function verificationSheet(
       ? { tone: 'good', badge, title: `${name} is intact` }
       : { tone: 'bad', badge: badBadge, title: badTitle, text: message, code };
   return { title: name, verdict };
+}
+
+const COPY_BADGES = {
+  ok: 'OK',
+  damaged: 'DAMAGED',
+  missing: 'MISSING',
+  notVerified: 'NOT VERIFIED',
+};
+
+/** Builds the result for a copy whose checksum was compared. */
+export function copyResultSheet(to: string, { file, result, error }: CopyResult): Sheet {
+  const title = `${file} at ${locationText(to)}`;
+  const badge = COPY_BADGES[result];
+  if (error === undefined) return { title, verdict: { tone: 'good', badge, title } };
+  const text = `${error.message} ${error.next}`;
+  return { title, verdict: { tone: 'bad', badge, title, text, code: error.code } };
 }
 
 /**

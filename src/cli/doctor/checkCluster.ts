@@ -7,6 +7,7 @@ import { rehearsalState } from '../../core/policy/rehearsalDue';
 import { ageText, spanText } from '../../text/figures';
 import { checkBackups, checkDamagedBackups, checkVerdict } from './checkBackups';
 import { checkCopies } from './checkCopies';
+import { checkCopyVerification } from './checkCopyVerification';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
 import { scheduleBackupsOf } from '../../core/backups/backupList';
 import { dependsOnPlatform } from '../../app/verdictSources';
@@ -61,6 +62,7 @@ export async function checkCluster(
   if (stored !== undefined || !dependsOnPlatform(cluster, definition))
     await addCheck('restore', () => checkRestore(cli, cluster, stored));
   await addCheck('copies', () => checkCopies(cli, cluster, judged));
+  await addCheck('copies', () => checkCopyVerification(cli, cluster));
   await addCheck('rehearsal', () => checkRehearsals(cluster, definition, list, now));
   if (policy?.schedules !== undefined)
     await addCheck('schedules', () =>

@@ -13,6 +13,18 @@ export const interval = z.string().superRefine((text, context) => {
   if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
 });
 
+const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
+const SIZE = /^(\d+(?:\.\d+)?) ?(B|kB|MB|GB|TB)$|^0$/;
+
+/** `500MB`, `1.5TB`, `0`. */
+export const size = z.string().regex(SIZE, 'Write a size like "500MB" or "20GB", or "0"');
+
+/** Returns the bytes of a valid `size`. */
+export function bytesOfSize(text: string): number {
+  const [, number = '0', unit = 'B'] = SIZE.exec(text) ?? [];
+  return Math.round(Number(number) * 1000 ** SIZE_UNITS.indexOf(unit));
+}
+
 const hookSchema = z
   .union(
     [
@@ -113,15 +125,20 @@ export const policySchema = z
       ),
     verify: z
       .strictObject({
-        every: interval.describe('Verify each backup at least this often.'),
+        every: interval.describe('Verify each backup and each copy at least this often.'),
         rate: z
           .number()
           .positive()
           .optional()
           .describe('Maximum read speed in megabytes per second. Default: 50.'),
+        downloadLimit: size
+          .optional()
+          .describe(
+            'How much may be downloaded from each location in 30 days to verify the copies of a cluster. With "0", copies are not verified. Default: 5GB.',
+          ),
       })
       .optional()
-      .describe('Regular verification of the backups in the backup folder.'),
+      .describe('Regular verification of the backups in the backup folder, and of their copies.'),
     before: z
       .array(hookSchema)
       .optional()
@@ -224,5 +241,7 @@ export interface CopyTarget {
   to: string;
   /** Default: the retention of the backup folder. */
   keep?: FolderRetention | undefined;
+  /** Default: that of the policy's `verify`. */
+  downloadLimit?: string | undefined;
   lock?: LockSetting | undefined;
 }

@@ -6,7 +6,7 @@ import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
 import { backupFolderFields, refuseTwoBackupFolders } from './backupFolderField';
 import { folderProblem } from './folderProblem';
-import { interval, policySchema } from './policy';
+import { interval, policySchema, size } from './policy';
 import { secretReferenceSchema } from './secrets';
 
 /** How backups of a cluster are encrypted before they reach the disk. */
@@ -86,6 +86,11 @@ export const copiesSchema = z
         z
           .strictObject({
             to: address,
+            downloadLimit: size
+              .optional()
+              .describe(
+                'Replaces "downloadLimit" of the policy’s "verify" for this location. With "0", its copies are not verified.',
+              ),
             keep: policySchema
               .pick({ schedules: true, manualCount: true, maxBackups: true, timeZone: true })
               .optional()

@@ -3,7 +3,9 @@ import type { PolicyBackup } from '../policy/policyBackup';
 import { addInterval, parseInterval } from '../retention/interval';
 import type { Interval } from '../retention/interval';
 
-const DUE_FRACTION = 3 / 4;
+export const DUE_FRACTION = 3 / 4;
+/** The read rate if the policy sets none. */
+export const DEFAULT_MB_PER_SECOND = 50;
 
 export type VerifySchedule = NonNullable<PolicyConfig['verify']>;
 

@@ -103,7 +103,7 @@ export function validateDraft(draft: PolicyDraft, subject: PolicySubject): Draft
   }
   if (lines.rate && !lines.every)
     fieldProblems['every'] = 'First set how often backups are verified.';
-  const edited = draftToPolicy(draft);
+  const edited = draftToPolicy(draft, subject);
   const combinedProblems = policyProblems(retentionPolicyOf({ ...inherited, ...edited }), storage);
   for (const { severity, field, text } of combinedProblems) {
     if (severity === 'blocker') fieldProblems[field] ??= text;
@@ -113,7 +113,12 @@ export function validateDraft(draft: PolicyDraft, subject: PolicySubject): Draft
   return { problems, warnings: combinedProblems.map(({ text }) => text), edited };
 }
 
-function draftToPolicy({ rows, lines }: PolicyDraft): EditedPolicy {
+function draftToPolicy(
+  { rows, lines }: PolicyDraft,
+  { own, inherited }: PolicySubject,
+): EditedPolicy {
+  // The form has no field for it, and a cluster's own `verify` replaces that of the file.
+  const { downloadLimit } = own?.verify ?? inherited?.verify ?? {};
   const text = (line: PolicyField) => (lines[line] === '' ? undefined : lines[line]);
   const number = (line: PolicyField) => (lines[line] ? Number(lines[line]) : undefined);
   return defined({
@@ -126,7 +131,9 @@ function draftToPolicy({ rows, lines }: PolicyDraft): EditedPolicy {
     mode: text('mode'),
     retries: number('retries'),
     smallerBy: number('smallerBy'),
-    verify: lines.every ? { every: lines.every, ...defined({ rate: number('rate') }) } : undefined,
+    verify: lines.every
+      ? { every: lines.every, ...defined({ rate: number('rate'), downloadLimit }) }
+      : undefined,
   });
 }
 

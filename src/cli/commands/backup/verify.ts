@@ -9,7 +9,7 @@ import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { toPolicyBackup } from '../../../core/policy/policyBackup';
 import { isUnwritable } from '../../../core/operations/optionalWrite';
-import { nextToVerify } from '../../../core/schedule/verificationDue';
+import { DEFAULT_MB_PER_SECOND, nextToVerify } from '../../../core/schedule/verificationDue';
 import type { VerifySchedule } from '../../../core/schedule/verificationDue';
 import type { Verification } from '../../../core/model';
 import type { Cli, WithCli } from '../../cli';
@@ -27,9 +27,11 @@ import {
 import type { DecryptionOptions } from '../../lookup/source';
 import { verificationSheet, verifyResultSheet } from '../../../sheets/result';
 import { warningsOf } from '../../../sheets/row';
+import { failureOfCopies, verifyAllCopies, verifyCopiesOf } from './verifyCopies';
 
 interface Options extends DecryptionOptions {
   due?: boolean;
+  copies?: boolean;
   all?: boolean;
 }
 
@@ -40,17 +42,25 @@ export function verifyCommand(program: Command, withCli: WithCli): void {
       .description('verify a backup: read all of it, and check checksums and records')
       .argument(
         '[source]',
-        `${SOURCE_HELP.replace('newest restorable', 'newest')}; with --due, the name of a cluster`,
+        `${SOURCE_HELP.replace('newest restorable', 'newest')}; with --due or --copies, the name of a cluster`,
       )
-      .option('--due', 'verify the backups that are due according to the policy')
-      .option('--all', 'with --due: for all clusters that have a policy'),
+      .option('--due', 'verify the backups and copies that are due according to the policy')
+      .option('--copies', 'download all copies now, and compare their checksums; no limit applies')
+      .option('--all', 'with --due or --copies: for all clusters that have a policy'),
   ).action(
     withCli<Options>(async (cli, [text], options) => {
-      const { due, all } = options;
+      const { due, copies, all } = options;
+      if (due && copies) {
+        throw cliErrors.usage({
+          message: 'Use either --due or --copies, not both.',
+          next: '--due also verifies the copies that are due.',
+        });
+      }
+      if (copies) return verifyAllCopies(cli, text, all === true);
       if (due) return verifyDueBackups(cli, text, all === true);
       if (text === undefined || all) {
         throw cliErrors.usage({
-          message: all ? '--all can only be used with --due.' : 'No backup was named.',
+          message: all ? '--all can only be used with --due or --copies.' : 'No backup was named.',
           next: 'Name a backup or a file, or add --due and a cluster.',
         });
       }
@@ -87,11 +97,8 @@ interface VerifiedBackup {
   verification: Verification;
 }
 
-/** The read rate if the policy sets none. */
-const DEFAULT_MB_PER_SECOND = 50;
-
 /**
- * Verifies what the agent would: all backups that are due according to the policy, least recently verified first.
+ * Verifies what the agent would: all backups and copies that are due according to the policy, least recently verified first.
  *
  * @throws the first damage found, after all backups have been read
  */
@@ -116,10 +123,12 @@ async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean
       if (one.verification.result !== 'ok') damage ??= toDamageError(one);
     }
   }
-  cli.out.document({ checked });
+  const copies = await verifyCopiesOf(cli, clusters, 'due');
+  cli.out.document({ checked, copies });
   if (checked.length === 0) cli.out.note('No backups are due for verification.');
   else cli.out.note(`${counted(checked.length, 'backup')} verified.`);
-  if (damage !== undefined) throw fromErrorInfo(damage);
+  const failure = damage ?? failureOfCopies(copies, 'due');
+  if (failure !== undefined) throw fromErrorInfo(failure);
 }
 
 async function* verifyDueOfCluster(

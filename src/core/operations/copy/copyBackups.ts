@@ -50,7 +50,11 @@ async function copyToLocation(
 }
 
 /** Combines the progress of several locations by adding up their bytes. */
-export function sharedProgress(count: number, progress: Progress): () => Progress {
+export function sharedProgress(
+  count: number,
+  progress: Progress,
+  doing = 'Copying to',
+): () => Progress {
   if (count === 1) return () => progress;
   const latest: ProgressUpdate[] = [];
   const sum = (of: 'done' | 'total') => latest.reduce((all, one) => all + (one[of] ?? 0), 0);
@@ -59,7 +63,7 @@ export function sharedProgress(count: number, progress: Progress): () => Progres
     return (update) => {
       latest[at] = update;
       const bytes = { done: sum('done'), total: sum('total'), unit: 'bytes' } as const;
-      progress({ phase: `Copying to ${count} locations`, ...(bytes.total > 0 && bytes) });
+      progress({ phase: `${doing} ${count} locations`, ...(bytes.total > 0 && bytes) });
     };
   };
 }

@@ -1,0 +1,81 @@
+import { asCopyAt, backupsOf, filesInFolder, isUsableFile } from '../../backups/backup';
+import { copyFileText } from '../../copies/copyCheckText';
+import { copyName } from '../../copies/copyNames';
+import type { BackupFile } from '../../model';
+import type { BackupFolderProblem } from '../../ports';
+import type { KnownCopy } from '../../schedule/copyVerificationDue';
+import { defined } from '../../util/defined';
+
+/** A copy at a location, with what the backup folder has of its backup. */
+export interface ListedCopy {
+  /** With the size and checksum from the backup folder if possible: an intruder can also rewrite a copy's manifest. */
+  file: BackupFile;
+  /** The file whose manifest records the copy. */
+  inFolder: BackupFile | undefined;
+  canBeMadeAgain: boolean;
+}
+
+/**
+ * Matches the copies at a location to the backups in the backup folder.
+ *
+ * @returns the copies by address, and the files whose recorded copy is gone
+ */
+export function matchCopies(
+  to: string,
+  inFolder: readonly BackupFile[],
+  { files, problems }: { files: readonly BackupFile[]; problems: readonly BackupFolderProblem[] },
+): { copies: Map<string, ListedCopy>; missing: BackupFile[] } {
+  const present = files.filter(({ state }) => state === 'present');
+  const unreadable = new Set(problems.map(({ path }) => copyFileText(path)));
+  const copies = new Map<string, ListedCopy>();
+  const missing: BackupFile[] = [];
+  for (const backup of backupsOf([...inFolder, ...present.map((f) => asCopyAt(to, f, inFolder))])) {
+    const own = filesInFolder(backup);
+    const atLocation = backup.files.filter(({ location }) => location !== undefined);
+    for (const copy of atLocation) {
+      const original = own.find(({ manifest }) => manifest.id === copy.manifest.id);
+      const { bytes, sha256 } = (original ?? copy).manifest;
+      copies.set(copy.path, {
+        file: { ...copy, manifest: { ...copy.manifest, bytes, sha256 } },
+        inFolder: original ?? own[0],
+        canBeMadeAgain: own.some(isUsableFile),
+      });
+    }
+    const recorded = own.find((file) => recordOf(file, to) !== undefined);
+    if (recorded && atLocation.length === 0 && !unreadable.has(copyName(recorded.manifest)))
+      missing.push(recorded);
+  }
+  return { copies, missing };
+}
+
+/** Returns what is known of a copy, from earlier verifications and from the backup folder. */
+export function knownCopyOf(
+  to: string,
+  { file: { path, manifest }, inFolder }: ListedCopy,
+  earlier: KnownCopy | undefined,
+): KnownCopy {
+  const { id, bytes } = manifest;
+  const before = earlier?.id === id ? earlier : undefined;
+  const record = inFolder && recordOf(inFolder, to);
+  // The record is deleted with the backup. The copy was verified when it was made, which was not before this time.
+  const recorded =
+    record === undefined ? manifest.finished : (record.checked ?? (record.verified && record.made));
+  const times = [before?.verified, recorded && Date.parse(recorded)];
+  const verified = Math.max(...times.map((time) => (typeof time === 'number' ? time : -Infinity)));
+  // A copy that was made again, or verified by its address, starts anew.
+  const renewed = record ? Date.parse(record.checked ?? record.made) : -Infinity;
+  const current = (finding: KnownCopy['damage']) =>
+    finding !== undefined && finding.at >= renewed ? finding : undefined;
+  return {
+    path,
+    id,
+    bytes,
+    created: Date.parse(manifest.created),
+    ...(verified !== -Infinity && { verified }),
+    ...defined({ damage: current(before?.damage), problem: current(before?.problem) }),
+  };
+}
+
+function recordOf({ manifest }: BackupFile, to: string) {
+  return manifest.copies?.find(({ at }) => at === to);
+}
