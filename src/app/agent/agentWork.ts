@@ -178,7 +178,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       );
     },
 
-    async copy(cluster, to, signal, reportProgress) {
+    async copy(cluster, to, signal, reportProgress, onReport) {
       const { backupFolder, name, policy } = configOf(cluster);
       listings.assertResponsive(backupFolder);
       const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
@@ -190,6 +190,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       // Another process or backup folder is copying to this location. That is no failure: the copy is tried again
       // later.
       if (reports === undefined || error?.code === 'vault.locked') return false;
+      for (const report of reports) onReport?.(report);
       if (error !== undefined) throw fromErrorInfo(error);
       return true;
     },

@@ -2,6 +2,7 @@ import { createAgentConfiguration, findMissingSecrets } from '../../app/agent/ag
 import type { AgentConfiguration } from '../../app/agent/agentConfiguration';
 import { createAgentWork } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
+import { openAgentMemory } from '../../app/state/agentMemory';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { untilCancelled } from '../../core/util/untilCancelled';
@@ -30,7 +31,7 @@ export interface PreparedAgent {
  */
 export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   const { file } = await cli.configuration();
-  const { backupFolder: defaultBackupFolder } = await cli.services.folders();
+  const { backupFolder: defaultBackupFolder, state } = await cli.services.folders();
   const { signal } = cli.context;
   const log = createAgentLog(cli.out, systemClock);
   const lookup = createSecretLookup(cli, false);
@@ -66,6 +67,7 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
     deps: (runner) => ({
       work: createAgentWork({ ...options, runner }),
       hooks,
+      memory: openAgentMemory(state),
       clock: systemClock,
       log,
       random: Math.random,

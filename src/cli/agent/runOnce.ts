@@ -1,24 +1,18 @@
 import { createAgent } from '../../core/agent/agent';
 import { agentErrors } from '../../core/agent/clusterProblem';
-import type { AgentEvent, AgentState } from '../../core/agent/ports';
+import type { AgentState } from '../../core/agent/ports';
+import { verdictText } from '../../core/backups/verdictReport';
 import { throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';
 import type { PreparedAgent } from './prepareAgent';
 
-/** The events that do not mean that a run failed. */
-const NON_FAILURE_EVENTS: ReadonlySet<AgentEvent['kind']> = new Set([
-  'before',
-  'done',
-  'missed',
-  'incomplete',
-  'verdictWorse',
-  'recovered',
-]);
+/** The problems that do not mean that work has failed. */
+const WARNINGS: ReadonlySet<string> = new Set(['missed', 'incomplete', 'verdictWorse']);
 
 /**
- * Does the work that is due and returns, for external schedulers such as cron. If the worst result is an incomplete
- * backup, the command exits with `EXIT.incomplete`.
+ * Does the work that is due and returns, for external schedulers such as cron. A problem is notified once, but
+ * shown for as long as it lasts. If the worst is an incomplete backup, the command exits with `EXIT.incomplete`.
  *
  * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup, or if backups have
  *   vanished; `agent.noClusters`; `core.cancelled`
@@ -28,34 +22,33 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
   if (clusters.length === 0 && invalid.length === 0)
     throw agentErrors.noClusters({ message: `${file} has no cluster, so no backups are made.` });
   const deps = prepared.deps('once');
-  const { hooks, log } = deps;
-  const events: AgentEvent[] = [];
-  const agent = createAgent({
-    ...deps,
-    hooks: {
-      before: (cluster, event, signal) => hooks.before(cluster, event, signal),
-      after: (cluster, event, signal, notify) => hooks.after(cluster, event, signal, notify),
-      notice(cluster, event) {
-        events.push(event);
-        return hooks.notice(cluster, event);
-      },
-    },
-  });
+  const { log } = deps;
+  const agent = createAgent(deps);
   const { signal } = cli.context;
   await prepared.warnOfMissingSecrets();
   await agent.runOnce(signal);
   throwIfCancelled(signal);
-  const { noClusters } = agent.state();
-  if (noClusters !== undefined) log.warn(noClusters.message);
-  const failed = events.filter(({ kind }) => !NON_FAILURE_EVENTS.has(kind)).map(({ text }) => text);
-  const problems = [...failed, ...skippedWorkMessages(agent.state())];
+  const state = agent.state();
+  if (state.noClusters !== undefined) log.warn(state.noClusters.message);
+  const open = state.clusters.flatMap(({ openProblems = [], verdict }) =>
+    openProblems.map(({ kind, text }) => ({
+      kind,
+      text:
+        kind === 'verdictWorse' || kind === 'vanished'
+          ? `${text} Verdict: ${verdictText(verdict)}`
+          : text,
+    })),
+  );
+  for (const { kind, text } of open) if (WARNINGS.has(kind)) log.warn(text);
+  const failed = open.filter(({ kind }) => !WARNINGS.has(kind)).map(({ text }) => text);
+  const problems = [...failed, ...skippedWorkMessages(state)];
   if (problems.length > 0) {
     throw agentErrors.runsFailed({
       message: ['Some of the due tasks failed.', ...problems].join(' '),
     });
   }
-  if (events.some(({ kind }) => kind === 'incomplete')) cli.outcome.exit = EXIT.incomplete;
-  else log.info('All due tasks are done.');
+  if (open.some(({ kind }) => kind === 'incomplete')) cli.outcome.exit = EXIT.incomplete;
+  else if (open.length === 0) log.info('All due tasks are done.');
 }
 
 /**

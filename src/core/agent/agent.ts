@@ -19,6 +19,8 @@ const DAY = 24 * 60 * MINUTE;
 const DUE_SOON_MS = 1_000;
 /** How long the start waits for the cleanup after a crash. */
 const CLEANUP_WAIT_MS = 5_000;
+/** After this time, the hooks have stored a notification that they could not deliver yet. */
+const HANDOVER_MS = 10_000;
 
 export interface AgentOptions {
   /** How many clusters are backed up or pruned at the same time. Default: 4. */
@@ -53,6 +55,7 @@ class AgentLoop implements Agent {
   /** Running work that is awaited before the agent exits. */
   private readonly active = new Set<Promise<void>>();
   private readonly notices = new Set<Promise<void>>();
+  private rememberedKeys = '';
   private lastTurn: number | undefined;
   private error: Failure | undefined;
   private sleepController: AbortController | undefined;
@@ -80,11 +83,11 @@ class AgentLoop implements Agent {
       deps,
       {
         describe: (cluster) => `The restore rehearsal of "${cluster}"`,
-        isDue: (run) => run.backupToRehearse !== undefined,
-        work: (cluster, signal, heard) => {
-          const id = this.runs.get(cluster.key)?.backupToRehearse?.id;
+        dueAt: (run, now) => (run.backupToRehearse === undefined ? Infinity : now),
+        work: ({ cluster, backupToRehearse }, signal, heard) => {
+          const id = backupToRehearse?.id;
           return id === undefined
-            ? Promise.resolve(true)
+            ? Promise.resolve(false)
             : deps.work.rehearse(cluster, id, signal, heard);
         },
         failed: (run, error) => run.notices.rehearsalFailed(error),
@@ -204,35 +207,62 @@ class AgentLoop implements Agent {
       const isBusy = run.isBusy || this.queues.some(({ current }) => current?.key === key);
       if (!keys.has(key) && !isBusy) this.runs.delete(key);
     }
+    const added: ClusterRunner[] = [];
     for (const cluster of clusters) {
       const known = this.runs.get(cluster.key);
       if (known !== undefined) known.cluster = cluster;
-      else this.runs.set(cluster.key, this.createRunner(cluster, signal));
+      else added.push(this.createRunner(cluster, signal));
     }
+    for (const run of added) this.runs.set(run.cluster.key, run);
+    await Promise.all(added.map(({ memory }) => memory.refresh()));
+    this.forgetRemoved(clusters);
     this.copies.update([...this.runs.values()].map((run) => run.cluster));
     const configured = clusters.flatMap(({ key }) => this.runs.get(key) ?? []);
     this.emptyConfiguration.update(configured, this.now());
+  }
+
+  /** A cluster that comes back later starts afresh, so that its problems are notified. */
+  private forgetRemoved(clusters: readonly AgentCluster[]): void {
+    const keys = JSON.stringify(clusters.map(({ key }) => key));
+    // The backup folder of an invalid entry, and so its key, may be wrong.
+    if (keys === this.rememberedKeys || clusters.some(({ problem }) => problem)) return;
+    this.rememberedKeys = keys;
+    const { memory, log } = this.deps;
+    if (memory === undefined) return;
+    this.waitFor(
+      memory.keepOnly(clusters).catch((e: unknown) => log.debug(toErrorInfo(e).message)),
+    );
   }
 
   private createRunner(cluster: AgentCluster, signal: AbortSignal): ClusterRunner {
     return new ClusterRunner(cluster, this.deps, {
       slots: this.slots,
       notify: (to, event) => this.notify(to, event),
+      waitFor: (work) => this.waitFor(work),
       track: (work) => this.track(work(signal)),
       isOnce: this.isOnce,
       stallTimeoutMs: this.stallTimeoutMs,
     });
   }
 
-  /** Sends a notification in the background. Only the shutdown waits for it. */
-  private notify(cluster: AgentCluster, event: AgentEvent): void {
-    const { hooks, log } = this.deps;
+  /** Sends a notification in the background. Resolves when the hooks have delivered it, or had time to store it. */
+  private async notify(cluster: AgentCluster, event: AgentEvent): Promise<void> {
+    const { hooks, log, clock } = this.deps;
     log[event.kind === 'recovered' ? 'info' : 'warn'](event.text);
-    const sending = hooks
-      .notice(cluster, event)
-      .catch((error: unknown) => log.warn(`A notification failed: ${toErrorInfo(error).message}`))
-      .finally(() => this.notices.delete(sending));
-    this.notices.add(sending);
+    const sent = new AbortController();
+    this.waitFor(
+      hooks
+        .notice(cluster, event)
+        .catch((error: unknown) => log.warn(`A notification failed: ${toErrorInfo(error).message}`))
+        .finally(() => sent.abort()),
+    );
+    await clock.sleepUntil(new Date(this.now() + HANDOVER_MS), sent.signal);
+  }
+
+  /** Only the shutdown waits for this work. */
+  private waitFor(work: Promise<void>): void {
+    const followed = work.finally(() => this.notices.delete(followed));
+    this.notices.add(followed);
   }
 
   private track(work: Promise<void>): void {
@@ -286,8 +316,8 @@ class AgentLoop implements Agent {
 
   /** Work that ends may start a listing for its notification. */
   private async allWorkEnded(): Promise<void> {
-    while (this.active.size > 0) await Promise.allSettled([...this.active]);
-    await Promise.allSettled([...this.notices]);
+    while (this.active.size + this.notices.size > 0)
+      await Promise.allSettled([...this.active, ...this.notices]);
   }
 
   private now(): number {

@@ -1,15 +1,16 @@
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
 import type { ClusterRunner } from './clusterRunner';
 import type { Failure } from './clusterNotifier';
-import type { AgentCluster, AgentDependencies } from './ports';
+import type { AgentDependencies } from './ports';
 import { failureOf } from './runs';
 import { StallGuard } from './stallGuard';
 
 /** Work that runs in parallel with the backups and never delays them. */
 export interface BackgroundJob {
-  isDue(run: ClusterRunner): boolean;
+  /** Returns milliseconds since 1970. */
+  dueAt(run: ClusterRunner, now: number): number;
   /** @returns false if another process is already doing the work */
-  work(cluster: AgentCluster, signal: AbortSignal, reportProgress: () => void): Promise<boolean>;
+  work(run: ClusterRunner, signal: AbortSignal, reportProgress: () => void): Promise<boolean>;
   /** Returns the subject for messages: `Copying the backups of "prod"`. */
   describe(cluster: string): string;
   failed(run: ClusterRunner, error: Failure): void;
@@ -46,29 +47,29 @@ export class BackgroundQueue {
    */
   start(runs: readonly ClusterRunner[], signal: AbortSignal): Promise<void> | undefined {
     if (this.current !== undefined || signal.aborted) return undefined;
+    const now = this.now();
     // The cluster that has waited longest comes first, so that one that keeps failing does not block the others.
     const [run] = runs
-      .filter((one) => this.mayStart(one) && this.job.isDue(one))
+      .filter((one) => this.mayStart(one) && this.job.dueAt(one, now) <= now)
       .sort((a, b) => this.lastStartOf(a) - this.lastStartOf(b));
     if (run === undefined) return undefined;
     this.current = { key: run.cluster.key };
     return this.run(run, signal).finally(() => (this.current = undefined));
   }
 
-  /** Returns the time of the next retry, in milliseconds since 1970. */
+  /** Returns when the job is next due, or retried, in milliseconds since 1970. */
   wakeAt(runs: readonly ClusterRunner[]): number {
+    if (this.isOnce) return Infinity;
     const now = this.now();
-    const waiting = runs.filter((run) => !this.mayStart(run) && this.job.isDue(run));
-    const ends = waiting.map(
-      ({ cluster }) => this.states.get(cluster.key)?.pause.until ?? Infinity,
+    const times = runs.map((run) =>
+      Math.max(this.job.dueAt(run, now), this.states.get(run.cluster.key)?.pause.until ?? now),
     );
-    return this.isOnce ? Infinity : Math.min(...ends.filter((end) => end > now), Infinity);
+    return Math.min(...times.filter((time) => time > now));
   }
 
-  /** Returns the error of the last attempt, as long as the job is still due. */
+  /** Returns the error of the last attempt. */
   problemOf(run: ClusterRunner): Failure | undefined {
-    const error = this.states.get(run.cluster.key)?.error;
-    return error !== undefined && this.job.isDue(run) ? error : undefined;
+    return this.states.get(run.cluster.key)?.error;
   }
 
   private async run(run: ClusterRunner, signal: AbortSignal): Promise<void> {
@@ -88,16 +89,18 @@ export class BackgroundQueue {
       const isDone = await state.stallGuard.run(
         subject,
         signal,
-        ({ signal: own, reportProgress }) => job.work(run.cluster, own, reportProgress),
+        ({ signal: own, reportProgress }) => job.work(run, own, reportProgress),
       );
+      await run.memory.refresh();
       state.failures = 0;
-      state.error = undefined;
+      if (isDone) state.error = undefined;
       // Pause after a success too, so that a job that still looks due does not run in a loop.
       state.pause.begin(this.now(), firstRetryDelay(Infinity));
       run.verdict.markOutdated();
       if (isDone) job.done(run);
     } catch (thrown) {
       if (signal.aborted) return;
+      await run.memory.refresh();
       const error = failureOf(thrown);
       log.warn(`${subject} failed: ${error.message} [${error.code}]`);
       state.failures += 1;

@@ -2,263 +2,276 @@ import { defined } from '../util/defined';
 import type { BackupList } from '../backups/backupList';
 import { isMissingFromFolder } from '../backups/verdict';
 import type { Verdict, VerdictReason } from '../backups/verdict';
+import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
+import { defectTexts } from '../copies/copyText';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
+import type { CopyDefect, CopyReport } from '../operations/copy/copyTypes';
+import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
+import type { ClusterMemory } from './clusterMemory';
+import type { OpenProblems } from './openProblems';
 import type { AgentEvent } from './ports';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
-/** An event without its cluster and time. */
-export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
-
 const VERDICT_RANKS = { restorable: 0, atRisk: 1, unknown: 2, notRestorable: 3 };
 
-/**
- * Sends the notifications of one cluster, each only once: for the first failure and for the last retry, for a missed
- * backup until a backup succeeds, for each damaged or vanished backup, for a worse verdict, and when a problem is solved.
- */
+/** Turns the results of a cluster's work into problems that open and are solved. */
 export class ClusterNotifier {
-  private failures = 0;
-  private isLastRetryReported = false;
-  private isMissedReported = false;
-  private isPruneReported = false;
-  private isBlockedReported = false;
-  private isRehearsalReported = false;
-  /** The missing objects of the last incomplete backup that was reported. */
-  private reportedIncomplete = '';
-  private isVerdictReported = false;
-  /** The verdict that the recipients can assume. The first one is no change, so it is not reported. */
-  private knownVerdict: Verdict['state'] | undefined;
-  private reportedLost = new Set<string>();
-  private readonly reportedDamaged = new Set<string>();
-  private readonly reportedUnverified = new Set<string>();
-  /** Addresses of locations that backups could not be copied to. */
-  private readonly reportedLocations = new Set<string>();
-
-  /** @param notify must not throw */
+  /** @param isOnce the process makes no second attempt */
   constructor(
     private readonly name: string,
-    private readonly notify: (notice: ClusterNotice) => void,
+    private readonly problems: OpenProblems,
+    private readonly memory: ClusterMemory,
+    private readonly isOnce: boolean,
   ) {}
+
+  /** Forgets the problems of work that the policy no longer asks for, and that so can never succeed. */
+  policyRead(policy: PolicyConfig): void {
+    const { schedules = [], after = [], copies = [], verify, drill } = policy;
+    const unwanted = [
+      ...(schedules.length === 0 ? ['backup', 'missed', 'incomplete', 'hook'] : []),
+      ...(after.length === 0 ? ['hook'] : []),
+      ...(hasRetentionLimits(policy) ? [] : ['prune']),
+      ...(verify === undefined ? ['verification'] : []),
+      ...(drill === undefined ? ['rehearsal'] : []),
+    ];
+    for (const key of [...this.memory.all.keys()]) {
+      const to = /^copy\w* (.*)/s.exec(key)?.[1];
+      const isWanted = to === undefined ? !unwanted.includes(key) : copies.some((c) => c.to === to);
+      if (!isWanted) this.problems.forget(key);
+    }
+  }
 
   /** @param isUsedUp there is no retry before the next scheduled time */
   runFailed(schedule: string, error: Failure, isUsedUp: boolean): void {
-    this.failures += 1;
-    const isFirst = this.failures === 1;
-    if (!isFirst && (this.isLastRetryReported || !isUsedUp)) return;
-    this.isLastRetryReported ||= isUsedUp;
-    const times = this.failures === 1 ? '' : ` ${this.failures} times`;
-    const then = isUsedUp
-      ? 'The next attempt is the next scheduled backup.'
-      : 'The agent will try again.';
-    const text = `The scheduled backup of "${this.name}" failed${times}: ${error.message} ${then}`;
-    this.notify({ kind: 'failed', text, schedule, error });
+    const then =
+      isUsedUp && !this.isOnce ? 'The next attempt is the next scheduled backup.' : this.retryText;
+    const text = `The scheduled backup of "${this.name}" failed: ${error.message} ${then}`;
+    this.problems.open('backup', { kind: 'failed', text, schedule, error });
   }
 
   missed(schedule: string, since: Date): void {
-    if (this.isMissedReported) return;
-    this.isMissedReported = true;
     const text = `The backup of "${this.name}" scheduled for ${since.toISOString()} was not made.`;
-    this.notify({ kind: 'missed', text, schedule });
+    this.problems.open('missed', { kind: 'missed', text, schedule });
   }
 
   /** Called when the last scheduled time has a backup. */
   backedUp(schedule: string, backupId?: string): void {
-    const wasReported = this.failures > 0 || this.isMissedReported;
-    this.failures = 0;
-    this.isLastRetryReported = false;
-    this.isMissedReported = false;
-    if (!wasReported) return;
     const text = `Backups of "${this.name}" work again.`;
-    this.recovered(text, { schedule, ...defined({ backupId }) });
+    this.problems.solve(['backup', 'missed'], text, { schedule, ...defined({ backupId }) });
   }
 
-  /** @param backups all backups of the cluster */
+  /** @param backups all backups of the cluster, with the results that any process has recorded */
   backupsListed(backups: readonly PolicyBackup[]): void {
-    const bad = backups.filter(({ check, missing }) => check === 'damaged' && !missing);
-    const unreported = bad.filter(({ id }) => !this.reportedDamaged.has(id));
-    for (const { id } of unreported) this.reportedDamaged.add(id);
-    const [newest] = unreported.sort((a, b) => b.created - a.created);
+    this.damageListed(backups.filter(({ check, missing }) => check === 'damaged' && !missing));
+    const unverified = this.problems.get('verification');
+    for (const id of unverified?.items ?? []) {
+      const backup = backups.find((one) => one.id === id);
+      const gone = `The backups of "${this.name}" that could not be verified no longer exist.`;
+      if (backup === undefined || backup.missing) this.verified(id, gone);
+      else if ((backup.checked ?? -Infinity) > (unverified?.at ?? Infinity)) this.verified(id);
+    }
+    const failedAt = this.problems.get('rehearsal')?.at ?? Infinity;
+    if (backups.some(({ rehearsed }) => rehearsed?.isGood === true && rehearsed.at > failedAt))
+      this.rehearsed();
+  }
+
+  private damageListed(damaged: PolicyBackup[]): void {
+    const items = damaged.sort((a, b) => b.created - a.created).map(({ id }) => id);
+    const unreported = new Set(this.problems.unreported('damaged', items));
+    const news = damaged.filter(({ id }) => unreported.has(id));
+    const textOf = ({ created }: PolicyBackup, count: number) => {
+      const made = new Date(created).toISOString();
+      return count === 1
+        ? `The backup of "${this.name}" made ${made} is damaged.`
+        : `${count} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
+    };
+    const [newest] = damaged;
     if (newest !== undefined) {
-      const made = new Date(newest.created).toISOString();
-      const text =
-        unreported.length === 1
-          ? `The backup of "${this.name}" made ${made} is damaged.`
-          : `${unreported.length} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
-      this.notify({ kind: 'damaged', text, backupId: newest.id });
+      const [named = newest] = news;
+      this.problems.open(
+        'damaged',
+        { kind: 'damaged', text: textOf(named, news.length), backupId: named.id },
+        { items, isNews: news.length > 0, text: textOf(newest, damaged.length) },
+      );
     }
-    const isBad = new Set(bad.map(({ id }) => id));
-    const reportedCount = this.reportedDamaged.size;
-    for (const id of this.reportedDamaged) if (!isBad.has(id)) this.reportedDamaged.delete(id);
     // A damaged file that has vanished is no good news.
-    if (reportedCount > 0 && this.reportedDamaged.size === 0 && this.reportedLost.size === 0) {
-      this.recovered(`"${this.name}" has no damaged backups any more.`);
-    }
-    if (this.reportedUnverified.size === 0) return;
-    const existingIds = new Set(backups.map(({ id }) => id));
-    for (const id of this.reportedUnverified) {
-      if (!existingIds.has(id)) this.reportedUnverified.delete(id);
-    }
-    if (this.reportedUnverified.size > 0) return;
-    this.recovered(`The backups of "${this.name}" that could not be verified no longer exist.`);
+    else if (this.problems.get('vanished') !== undefined) this.problems.forget('damaged');
+    else this.problems.solve(['damaged'], `"${this.name}" has no damaged backups any more.`);
   }
 
   /** Reports backups that were deleted from the backup folder by something else, or whose file was. */
   lossesListed({ backups, vanished }: BackupList<PolicyBackup>): void {
-    const lost = [...vanished, ...backups.filter(isMissingFromFolder)].map(({ id }) => id);
-    const before = this.reportedLost;
-    this.reportedLost = new Set(lost);
-    const backupId = lost.find((id) => !before.has(id));
-    if (backupId !== undefined) {
-      this.notify({ kind: 'vanished', text: `Backups of "${this.name}" have vanished.`, backupId });
-    } else if (lost.length === 0 && before.size > 0) {
-      this.recovered(
-        `The vanished backups of "${this.name}" are back, or their loss was acknowledged.`,
-      );
+    const items = [...vanished, ...backups.filter(isMissingFromFolder)].map(({ id }) => id);
+    if (items.length === 0) {
+      const text = `The vanished backups of "${this.name}" are back, or their loss was acknowledged.`;
+      this.problems.solve(['vanished'], text);
+      return;
     }
+    const [backupId] = this.problems.unreported('vanished', items);
+    const text = `Backups of "${this.name}" have vanished.`;
+    this.problems.open(
+      'vanished',
+      { kind: 'vanished', text, ...defined({ backupId }) },
+      { items, isNews: backupId !== undefined },
+    );
   }
 
-  /** Called with the verdict that a notification carried. */
+  /** Called with the verdict that a notification carries. */
   verdictSent(state: Verdict['state']): void {
-    this.knownVerdict = state;
+    this.memory.set('knownVerdict', { type: 'verdict', state });
   }
 
-  /** Reports a verdict that got worse, unless other notifications have reported its reasons. */
+  /** Reports a verdict that got worse, unless other notifications have reported its reasons. The first is no change. */
   verdictFound({ state, reasons }: Verdict): void {
-    const known = this.knownVerdict ?? state;
-    this.knownVerdict = state;
-    if (state === 'restorable' && this.isVerdictReported) {
-      this.isVerdictReported = false;
-      if (known !== state) this.recovered(`"${this.name}" is restorable again.`);
+    const entry = this.memory.all.get('knownVerdict');
+    const known = entry?.type === 'verdict' ? entry.state : state;
+    const isUnsure = this.problems.get('verdict')?.isUnsure === true;
+    const isUnreported = state === 'notRestorable' || !reasons.every((r) => this.hasReported(r));
+    if (state === 'restorable') {
+      if (known === state && !isUnsure) this.problems.forget('verdict');
+      else this.problems.solve(['verdict'], `"${this.name}" is restorable again.`);
+    } else if (isUnsure || (VERDICT_RANKS[state] > VERDICT_RANKS[known] && isUnreported)) {
+      const text = `The verdict of "${this.name}" got worse.`;
+      this.problems.open('verdict', { kind: 'verdictWorse', text }, { isNews: true });
     }
-    if (VERDICT_RANKS[state] <= VERDICT_RANKS[known]) return;
-    if (state !== 'notRestorable' && reasons.every((reason) => this.hasReported(reason))) return;
-    this.isVerdictReported = true;
-    this.notify({ kind: 'verdictWorse', text: `The verdict of "${this.name}" got worse.` });
+    this.verdictSent(state);
   }
 
   private hasReported({ code }: VerdictReason): boolean {
-    if (code === 'overdue') return this.failures > 0 || this.isMissedReported;
-    if (code === 'notCopied') return this.reportedLocations.size > 0;
-    return code === 'unreadable' && this.isBlockedReported;
+    const open = this.problems.all.map(([key]) => key);
+    if (code === 'overdue') return open.includes('backup') || open.includes('missed');
+    if (code === 'notCopied') return open.some((key) => key.startsWith('copy '));
+    return code === 'unreadable' && open.includes('blocked');
   }
 
-  /** Reports a problem that blocks the agent, once for as long as it lasts. */
-  blocked(error: Failure): void {
-    if (this.isBlockedReported) return;
-    this.isBlockedReported = true;
+  /** Reports a problem that blocks the agent. */
+  blocked(error: Failure, key: 'blocked' | 'noClusters' = 'blocked'): void {
     const text = `The agent has a problem with "${this.name}": ${error.message}`;
-    this.notify({ kind: 'failed', text, error });
+    this.problems.open(key, { kind: 'failed', text, error });
   }
 
   unblocked(): void {
-    if (!this.isBlockedReported) return;
-    this.isBlockedReported = false;
-    this.recovered(`The agent's problem with "${this.name}" is solved.`);
+    this.problems.solve(['blocked'], `The agent's problem with "${this.name}" is solved.`);
   }
 
-  configuredAgain(): void {
-    this.recovered(`The configuration has a cluster with a policy again: "${this.name}".`);
+  /** @param wasEmpty this process has reported an empty configuration, perhaps through another cluster */
+  configured(wasEmpty: boolean): void {
+    const text = `The configuration has a cluster with a policy again: "${this.name}".`;
+    if (this.problems.get('noClusters') !== undefined) this.problems.solve(['noClusters'], text);
+    else if (wasEmpty) this.problems.tell({ kind: 'recovered', text });
   }
 
-  /** Reports an incomplete backup, unless the previous one was missing the same objects. */
+  /** Reports an incomplete backup, unless the previous one was missing these objects too. */
   incomplete(schedule: string, backupId: string, incomplete: readonly string[]): void {
-    const lacks = JSON.stringify(incomplete);
-    if (lacks === this.reportedIncomplete) return;
-    this.reportedIncomplete = lacks;
     const text = `A backup of "${this.name}" was made, but it is incomplete. ${missingObjectsText(incomplete)}`;
-    this.notify({ kind: 'incomplete', text, schedule, backupId, incomplete });
+    this.problems.open(
+      'incomplete',
+      { kind: 'incomplete', text, schedule, backupId, incomplete },
+      { items: incomplete, isNews: this.problems.unreported('incomplete', incomplete).length > 0 },
+    );
   }
 
   complete(schedule: string, backupId: string): void {
-    if (this.reportedIncomplete === '') return;
-    this.reportedIncomplete = '';
-    this.recovered(`Backups of "${this.name}" are complete again.`, { schedule, backupId });
+    const text = `Backups of "${this.name}" are complete again.`;
+    this.problems.solve(['incomplete'], text, { schedule, backupId });
+  }
+
+  /** @param failures of the hooks that ran after a backup */
+  hooksRan({ kind }: AgentEvent, failures: readonly AgentEvent[]): void {
+    const [first] = failures;
+    if (first !== undefined) {
+      const { cluster: _, at: __, ...notice } = first;
+      const text = failures.map((failure) => failure.text).join(' ');
+      this.problems.open('hook', { ...notice, text }, { items: [kind] });
+      return;
+    }
+    const failedAfter = this.problems.get('hook')?.items ?? [];
+    // After a failed backup, other hooks may run than after a successful one.
+    if (kind !== 'done' && !failedAfter.includes(kind)) return;
+    this.problems.solve(['hook'], `The hooks after a backup of "${this.name}" have succeeded.`);
   }
 
   pruneFailed(error: Failure): void {
-    if (this.isPruneReported) return;
-    this.isPruneReported = true;
     const text = `Pruning the backups of "${this.name}" failed: ${error.message}`;
-    this.notify({ kind: 'pruneFailed', text, error });
+    this.problems.open('prune', { kind: 'pruneFailed', text, error });
   }
 
   pruned(): void {
-    if (this.isPruneReported) this.recovered(`Pruning the backups of "${this.name}" works again.`);
-    this.isPruneReported = false;
+    this.problems.solve(['prune'], `Pruning the backups of "${this.name}" works again.`);
   }
 
-  /**
-   * Reports only the first failure until all failed backups are verified or deleted, because they usually share a
-   * cause.
-   */
+  /** Backups that can't be verified are one problem, because they usually share a cause. */
   verificationFailed(id: string, error: Failure): void {
-    const isFirst = this.reportedUnverified.size === 0;
-    this.reportedUnverified.add(id);
-    if (!isFirst) return;
+    const items = [...new Set([...(this.problems.get('verification')?.items ?? []), id])];
     const text = `A backup of "${this.name}" could not be verified: ${error.message}`;
-    this.notify({ kind: 'checkFailed', text, backupId: id, error });
+    this.problems.open(
+      'verification',
+      { kind: 'checkFailed', text, backupId: id, error },
+      { items },
+    );
   }
 
   /** Called when a backup was verified, with any result. */
-  verified(id: string): void {
-    if (!this.reportedUnverified.delete(id) || this.reportedUnverified.size > 0) return;
-    this.recovered(`Backups of "${this.name}" can be verified again.`);
+  verified(id: string, text = `Backups of "${this.name}" can be verified again.`): void {
+    const open = this.problems.get('verification');
+    if (open?.items.includes(id) !== true) return;
+    const items = open.items.filter((other) => other !== id);
+    if (items.length === 0) this.problems.solve(['verification'], text);
+    else this.memory.set('verification', { ...open, items });
   }
 
-  /** Reports a failed copy once for each location, until copying to it works again. */
   copyFailed(to: string, error: Failure): void {
-    if (this.reportedLocations.has(to)) return;
-    this.reportedLocations.add(to);
-    const text = `Copying the backups of "${this.name}" to ${locationText(to)} failed: ${error.message} The agent will try again.`;
-    this.notify({ kind: 'copyFailed', text, error });
+    const text = `Copying the backups of "${this.name}" to ${locationText(to)} failed: ${error.message} ${this.retryText}`;
+    this.problems.open(`copy ${to}`, { kind: 'copyFailed', text, error });
   }
 
+  /** Called when a whole run at a location has succeeded. */
   copied(to: string): void {
-    if (!this.reportedLocations.delete(to)) return;
-    this.recovered(`Copying the backups of "${this.name}" to ${locationText(to)} works again.`);
+    const text = `Copying the backups of "${this.name}" to ${locationText(to)} works again.`;
+    this.problems.solve([`copy ${to}`], text);
   }
 
-  /**
-   * Clears the failure of a location that another process has copied to, and forgets locations that are no longer
-   * configured.
-   *
-   * @param locations all configured locations, and whether each lacks the newest backup
-   */
-  copiesListed(locations: readonly { to: string; isMissing: boolean }[]): void {
-    for (const to of [...this.reportedLocations]) {
-      const location = locations.find((one) => one.to === to);
-      if (location === undefined) this.reportedLocations.delete(to);
-      else if (!location.isMissing) this.copied(to);
+  /** Reports each copy that a run has found lost or damaged once. Those that were not made again stay a problem. */
+  copiesCompared({ to, defects = [], error }: Pick<CopyReport, 'to' | 'defects' | 'error'>): void {
+    const key = `copyLost ${to}`;
+    const itemOf = ({ id, cause }: CopyDefect) => `${id} ${cause}`;
+    const textOf = (some: CopyDefect[]) =>
+      [`Copies of "${this.name}" were lost.`, ...defectTexts({ to, defects: some })].join(' ');
+    const unreported = new Set(this.problems.unreported(key, defects.map(itemOf)));
+    const news = defects.filter((defect) => unreported.has(itemOf(defect)));
+    const notice = {
+      kind: 'copyLost',
+      text: textOf(news),
+      ...defined({ backupId: news[0]?.id }),
+    } as const;
+    const lasting = defects.filter(({ repaired }) => !repaired);
+    // A run that has failed may not have seen every copy.
+    const unseen = error === undefined ? [] : (this.problems.get(key)?.items ?? []);
+    if (lasting.length > 0) {
+      const items = [...new Set([...unseen, ...lasting.map(itemOf)])];
+      this.problems.open(key, notice, { items, isNews: news.length > 0, text: textOf(lasting) });
+      return;
     }
+    if (news.length > 0) this.problems.tell(notice);
+    if (error !== undefined) return;
+    const text = `The lost copies of "${this.name}" at ${locationText(to)} were made again, or are no longer kept.`;
+    this.problems.solve([key], text);
   }
 
   rehearsalFailed(error: Failure): void {
-    if (this.isRehearsalReported) return;
-    this.isRehearsalReported = true;
     const text = `The restore rehearsal of "${this.name}" failed: ${error.message}`;
-    this.notify({ kind: 'rehearsalFailed', text, error });
+    this.problems.open('rehearsal', { kind: 'rehearsalFailed', text, error });
   }
 
   rehearsed(): void {
-    if (!this.isRehearsalReported) return;
-    this.isRehearsalReported = false;
-    this.recovered(`The restore rehearsal of "${this.name}" succeeded.`);
+    this.problems.solve(['rehearsal'], `The restore rehearsal of "${this.name}" succeeded.`);
   }
 
-  private recovered(text: string, more: Partial<ClusterNotice> = {}): void {
-    const openProblems = [
-      this.isBlockedReported ? 'the agent has a problem' : '',
-      this.failures > 0 || this.isMissedReported ? 'a backup is missing' : '',
-      this.reportedDamaged.size > 0 ? `${this.reportedDamaged.size} damaged` : '',
-      this.reportedLost.size > 0 ? `${this.reportedLost.size} vanished` : '',
-      this.reportedUnverified.size > 0 ? `${this.reportedUnverified.size} not verified` : '',
-      this.reportedLocations.size > 0 ? 'copies are missing' : '',
-      this.isRehearsalReported ? 'a restore rehearsal failed' : '',
-    ].filter((problem) => problem !== '');
-    const still = openProblems.length === 0 ? '' : ` Still open: ${openProblems.join(', ')}.`;
-    this.notify({ kind: 'recovered', text: text + still, ...more });
+  private get retryText(): string {
+    return this.isOnce ? 'A later run of "agent --once" tries again.' : 'The agent will try again.';
   }
 }

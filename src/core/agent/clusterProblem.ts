@@ -9,6 +9,8 @@ export const EDIT_GRACE_MS = 30_000;
 export class ClusterProblem {
   /** Why the last listing of the backups failed. */
   listError: Failure | undefined;
+  /** Until the first listing has ended, a problem of an earlier process may still exist. */
+  wasListed = false;
   /** Since when the entry has been unreadable, in milliseconds since 1970. */
   private unreadSince: number | undefined;
 
@@ -28,9 +30,11 @@ export class ClusterProblem {
     else this.unreadSince = Math.min(this.unreadSince ?? now, now);
     const problem = this.of(cluster);
     const isStorageDown = (cluster.unreachable ?? this.listError) !== undefined;
-    if (problem === undefined) this.notices.unblocked();
-    else if (this.isOnce || isStorageDown || this.dueAt(now) === Infinity)
+    if (problem === undefined) {
+      if (this.wasListed) this.notices.unblocked();
+    } else if (this.isOnce || isStorageDown || this.dueAt(now) === Infinity) {
       this.notices.blocked(problem);
+    }
   }
 
   /**

@@ -5,7 +5,6 @@ import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
 import type { Verification } from '../model';
-import { locationsWithoutNewest } from '../policy/copyDue';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { rehearsalState } from '../policy/rehearsalDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
@@ -14,7 +13,12 @@ import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistor
 import { backupMetricsOf } from './clusterMetrics';
 import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
-import type { ClusterNotice } from './clusterNotifier';
+import { ClusterMemory } from './clusterMemory';
+import type { Announcement } from './clusterMemory';
+import { CopySchedule } from './copySchedule';
+import type { CopyFacts } from './copySchedule';
+import { OpenProblems } from './openProblems';
+import type { ClusterNotice } from './openProblems';
 import type { RunSlot, RunSlots } from './runSlots';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } from './ports';
 import { ClusterProblem } from './clusterProblem';
@@ -33,7 +37,10 @@ export interface StopSignals {
 /** What the agent provides to each runner. */
 export interface RunnerDependencies {
   slots: RunSlots;
-  notify: (cluster: AgentCluster, event: AgentEvent) => void;
+  /** Resolves when the hooks have taken the notification. Never rejects. */
+  notify: (cluster: AgentCluster, event: AgentEvent) => Promise<void>;
+  /** Makes only the shutdown wait. */
+  waitFor: (work: Promise<void>) => void;
   /** Runs work in the background, until the agent stops. */
   track: (work: (signal: AbortSignal) => Promise<void>) => void;
   /** Only one backup is attempted, even if another becomes due. */
@@ -55,7 +62,10 @@ export class ClusterRunner {
   /** Those where the schedules make them: in the backup folder, or on the platform. */
   backups: readonly PolicyBackup[] = [];
   readonly verdict: VerdictTracker;
+  readonly memory: ClusterMemory;
   readonly notices: ClusterNotifier;
+  readonly copies: CopySchedule;
+  private readonly openProblems: OpenProblems;
   private readonly next: NextBackup;
   private readonly prunes: PruneScheduler;
   private readonly stallGuard: StallGuard;
@@ -71,7 +81,12 @@ export class ClusterRunner {
   ) {
     this.next = new NextBackup(agent.isOnce);
     this.verdict = new VerdictTracker(() => this.cluster, deps, agent.track);
-    this.notices = new ClusterNotifier(cluster.name, (notice) => this.notify(this.eventOf(notice)));
+    this.memory = new ClusterMemory(() => this.cluster, deps, agent.waitFor);
+    this.openProblems = new OpenProblems(this.memory, deps.clock, (one) =>
+      this.announcementOf(one),
+    );
+    this.notices = new ClusterNotifier(cluster.name, this.openProblems, this.memory, agent.isOnce);
+    this.copies = new CopySchedule(this.memory, () => this.copyFacts(), agent.isOnce);
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
     this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
     this.verifyStallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
@@ -93,7 +108,9 @@ export class ClusterRunner {
       if (due?.missedSince !== undefined && !this.isDueNow())
         this.notices.missed(due.schedule, due.missedSince);
       // The next backup may improve the verdict, and another process that has the lock is making one.
-      if (!this.isDueNow() && this.record.state().locked === undefined)
+      const mayImprove = this.isDueNow() || this.record.state().locked !== undefined;
+      // A copy may take hours, so only a process that is about to end waits for it.
+      if (!mayImprove && !(this.agent.isOnce && this.copies.hasWaitingCopy(this.now())))
         this.verdict.whenCurrent(() => this.notices.verdictFound(this.verdict.current));
     } catch (error) {
       this.deps.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
@@ -107,13 +124,6 @@ export class ClusterRunner {
   /** How often the backups are verified; undefined means never. */
   get verifySchedule(): VerifySchedule | undefined {
     return this.canWork ? this.cluster.policy.verify : undefined;
-  }
-
-  /** Whether the newest backup is missing at a location that it should be copied to. */
-  lacksCopyAt(to: string): boolean {
-    const target = this.cluster.policy.copies?.filter((copy) => copy.to === to);
-    const now = this.deps.clock.now();
-    return this.canWork && locationsWithoutNewest(target, this.backups, now).length > 0;
   }
 
   /** The backup whose restore is due for a rehearsal. */
@@ -164,6 +174,7 @@ export class ClusterRunner {
       ...this.record.state(),
       ...defined({ next }),
       pruned: this.prunes.removed,
+      openProblems: this.openProblems.all.map(([, { kind, text }]) => ({ kind, text })),
       verdict: this.verdict.report,
       ...backupMetricsOf(this.cluster, this.backups, this.deps.clock.now(), {
         running,
@@ -177,6 +188,9 @@ export class ClusterRunner {
     this.isListing = true;
     let list: BackupList<PolicyBackup> | undefined;
     try {
+      // First, so that a problem that another process has just found is not solved by an older list.
+      await this.memory.refresh();
+      if (this.cluster.problem === undefined) this.notices.policyRead(this.cluster.policy);
       list = await this.deps.work.backups(this.cluster);
       this.verdict.listed(list);
       this.backups = scheduleBackupsOf(list, this.cluster.schedulesMake === 'platformBackups');
@@ -192,17 +206,14 @@ export class ClusterRunner {
       return;
     } finally {
       this.isListing = false;
+      this.problem.wasListed = true;
     }
     if (before !== undefined) {
       this.deps.log.info(`${this.cluster.name}: its backups can be read again.`);
     }
     this.notices.lossesListed(list);
     this.notices.backupsListed(this.backups);
-    const { copies = [] } = this.cluster.policy;
-    // Without any backup, no location lacks one, but that does not show that copying works.
-    const isMissing = (to: string) =>
-      this.lacksCopyAt(to) || !this.backups.some((backup) => backup.copies?.includes(to));
-    this.notices.copiesListed(copies.map(({ to }) => ({ to, isMissing: isMissing(to) })));
+    this.copies.backupsListed(this.now());
     this.detectOtherBackup();
   }
 
@@ -215,8 +226,8 @@ export class ClusterRunner {
     }
     const since = this.record.failedSince ?? (due.missedSince ?? due.since).getTime();
     const now = this.now();
-    const isStartedSince = ({ scheduled, created }: PolicyBackup) =>
-      scheduled && created >= since && created <= now;
+    const isStartedSince = ({ scheduled, failed, created }: PolicyBackup) =>
+      scheduled && !failed && created >= since && created <= now;
     if (this.backups.some(isStartedSince)) this.recordSuccess(due.schedule);
   }
 
@@ -244,6 +255,7 @@ export class ClusterRunner {
     });
     this.isBackingUp = false;
     this.record.backupEnded(this.now());
+    await this.memory.refresh();
     if (error === undefined) this.verdict.markOutdated();
     if (error !== undefined) this.recordFailure(due, error);
     else if (!soft.aborted || id !== undefined) {
@@ -253,8 +265,9 @@ export class ClusterRunner {
     if (error === undefined) await this.listBackups();
     const afterEvent = id === undefined ? after : this.recordBackup(due.schedule, id, after);
     if (afterEvent !== undefined) {
-      const notify = (event: AgentEvent) => this.notify(event);
-      await slot.keepDuring(runHooksAfter(this.deps, cluster, eventOf(afterEvent), notify, hard));
+      await slot.keepDuring(
+        runHooksAfter(this.deps, cluster, eventOf(afterEvent), this.notices, hard),
+      );
     }
   }
 
@@ -337,12 +350,22 @@ export class ClusterRunner {
     return this.deps.clock.now().getTime();
   }
 
-  private notify(event: AgentEvent): void {
-    this.verdict.whenCurrent(() => {
-      const { report } = this.verdict;
-      this.notices.verdictSent(report.state);
-      this.agent.notify(this.cluster, withVerdict(event, report));
-    });
+  private copyFacts(): CopyFacts {
+    const { policy, unreachable } = this.cluster;
+    const isAtRest = !this.isBusy && (unreachable ?? this.problem.listError) === undefined;
+    return { policy: this.canWork ? policy : {}, backups: this.backups, isAtRest };
+  }
+
+  private announcementOf(notice: ClusterNotice): Announcement {
+    const event = this.eventOf(notice);
+    return (ready) =>
+      new Promise((resolve) => {
+        this.verdict.whenCurrent(() => {
+          const { report } = this.verdict;
+          this.notices.verdictSent(report.state);
+          resolve(ready.then(() => this.agent.notify(this.cluster, withVerdict(event, report))));
+        });
+      });
   }
 
   private eventOf(notice: ClusterNotice): AgentEvent {

@@ -47,15 +47,29 @@ export class CopyQueues {
       this.deps,
       {
         describe: (cluster) => `Copying the backups of "${cluster}" to ${locationText(to)}`,
-        isDue: (run) => run.lacksCopyAt(to),
-        work: (cluster, signal, reportProgress) =>
-          this.deps.work.copy(cluster, to, signal, reportProgress),
-        failed: (run, error) => run.notices.copyFailed(to, error),
-        done: (run) => run.notices.copied(to),
+        dueAt: (run, now) => run.copies.dueAt(to, now),
+        work: (run, signal, reportProgress) => {
+          run.copies.began(to, this.now());
+          return this.deps.work.copy(run.cluster, to, signal, reportProgress, (report) =>
+            run.notices.copiesCompared(report),
+          );
+        },
+        failed: (run, error) => {
+          run.copies.ended(to, this.now(), 'failed');
+          run.notices.copyFailed(to, error);
+        },
+        done: (run) => {
+          run.copies.ended(to, this.now(), 'done');
+          run.notices.copied(to);
+        },
       },
       this.stallTimeoutMs,
     );
     queue.isOnce = this.isOnce;
     return queue;
+  }
+
+  private now(): number {
+    return this.deps.clock.now().getTime();
   }
 }

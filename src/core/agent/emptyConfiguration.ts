@@ -17,7 +17,7 @@ export class EmptyConfiguration {
   /** @param runs those of the clusters that are in the configuration now */
   update(runs: readonly ClusterRunner[], now: number): void {
     if (runs.length > 0) {
-      if (this.isReported) for (const run of runs) run.notices.configuredAgain();
+      for (const run of runs) run.notices.configured(this.isReported);
       this.problem = undefined;
       this.dueAt = Infinity;
       this.lastRuns = runs;
@@ -35,6 +35,6 @@ export class EmptyConfiguration {
     if (now < this.dueAt) return;
     this.dueAt = Infinity;
     this.isReported = true;
-    for (const run of this.lastRuns) run.notices.blocked(this.problem);
+    for (const run of this.lastRuns) run.notices.blocked(this.problem, 'noClusters');
   }
 }

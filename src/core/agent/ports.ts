@@ -3,11 +3,13 @@ import type { VerdictReport } from '../backups/verdictReport';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
+import type { CopyReport } from '../operations/copy/copyTypes';
 import type { PruneResult } from '../operations/prune/prune';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RetentionStop } from '../retention/guards';
 import type { PolicyStatus } from '../policy/policyStatus';
 import type { Clock, Log } from '../ports';
+import type { MemoryStore, OpenProblem } from './clusterMemory';
 
 /** A cluster that the agent manages. */
 export interface AgentCluster {
@@ -82,9 +84,10 @@ export interface AgentWork {
     reportProgress?: () => void,
   ): Promise<Verification | undefined>;
   /**
-   * Copies the backups that a location lacks according to the policy.
+   * Compares a location with the backup folder, and updates its copies according to the policy.
    *
    * @param to the address of the location
+   * @param onReport called before a failure is thrown, too
    * @returns false if another process is already copying
    */
   copy(
@@ -92,6 +95,7 @@ export interface AgentWork {
     to: string,
     signal: AbortSignal,
     reportProgress?: () => void,
+    onReport?: (report: CopyReport) => void,
   ): Promise<boolean>;
   /**
    * Rehearses the restore of a backup.
@@ -121,6 +125,7 @@ export interface AgentEvent {
     | 'verdictWorse'
     | 'checkFailed'
     | 'copyFailed'
+    | 'copyLost'
     | 'rehearsalFailed'
     | 'pruneFailed'
     | 'hookFailed'
@@ -171,6 +176,8 @@ export interface AgentClock extends Clock {
 export interface AgentDependencies {
   work: AgentWork;
   hooks: AgentHooks;
+  /** Without it, each process notifies its problems again. */
+  memory?: MemoryStore;
   clock: AgentClock;
   log: Log;
   /** Returns at least 0 and less than 1, for the back-off. */
@@ -195,6 +202,8 @@ export interface AgentClusterState {
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** Due work is still waiting, because another run had the cluster's lock. */
   locked?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+  /** The problems that were notified, by this process or an earlier one, and are not solved. */
+  openProblems?: Pick<OpenProblem, 'kind' | 'text'>[];
   /** The runs since the agent started. An incomplete backup does not count as done. */
   runs: { done: number; incomplete: number; failed: number };
   failuresInARow: number;

@@ -2,10 +2,12 @@ import type { PolicyConfig } from '../config/policy';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { withLinkedSignal } from '../util/linkedSignal';
+import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { RetentionStop } from '../retention/guards';
 import type { BackupDue } from '../schedule/backupDue';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
-import type { Failure, ClusterNotice, ClusterNotifier } from './clusterNotifier';
+import type { Failure, ClusterNotifier } from './clusterNotifier';
+import type { ClusterNotice } from './openProblems';
 import type { RunSlot } from './runSlots';
 import type { AgentCluster, AgentClusterState, AgentEvent, AgentDependencies } from './ports';
 import type { RunProgress, StallGuard } from './stallGuard';
@@ -57,16 +59,20 @@ export async function runBackupWithHooks(
   }
 }
 
-/** Runs the `after` hooks. Errors are logged, and failed hooks are passed to `notify`. Never throws. */
+/** Runs the `after` hooks. Errors are logged, and the result is passed to `notices`. Never throws. */
 export async function runHooksAfter(
   { hooks, log }: AgentDependencies,
   cluster: AgentCluster,
   after: AgentEvent,
-  notify: (event: AgentEvent) => void,
+  notices: ClusterNotifier,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await withLinkedSignal(signal, (own) => hooks.after(cluster, after, own, notify));
+    const failures: AgentEvent[] = [];
+    await withLinkedSignal(signal, (own) =>
+      hooks.after(cluster, after, own, (failure) => failures.push(failure)),
+    );
+    if (failures.length > 0 || !signal.aborted) notices.hooksRan(after, failures);
   } catch (error) {
     log.warn(`${cluster.name}: ${toErrorInfo(error).message}`);
   }
@@ -131,7 +137,8 @@ export class PruneScheduler {
       this.isRequested = false;
       this.failures = 0;
       this.pause.end();
-      this.notices.pruned();
+      // A prune that a guard has stopped does not show that deleting works.
+      if (stopped === undefined) this.notices.pruned();
       return removed.length > 0;
     } catch (thrown) {
       if (signal.aborted) return false;
@@ -155,10 +162,6 @@ export class PruneScheduler {
 export function failureOf(error: unknown): Failure {
   const { code, message, next } = toErrorInfo(error);
   return { code, message, next };
-}
-
-function hasRetentionLimits({ schedules = [], manualCount, maxBackups }: PolicyConfig): boolean {
-  return schedules.length > 0 || manualCount !== undefined || maxBackups !== undefined;
 }
 
 type LastRunState = Pick<

@@ -40,3 +40,12 @@ export function prunableNow(
 export function policyKey({ backupFolder, name }: { backupFolder: string; name: string }): string {
   return JSON.stringify([backupFolder, name]);
 }
+
+/** Whether a policy ever deletes backups. */
+export function hasRetentionLimits({
+  schedules = [],
+  manualCount,
+  maxBackups,
+}: FolderRetention): boolean {
+  return schedules.length > 0 || manualCount !== undefined || maxBackups !== undefined;
+}

@@ -44,6 +44,10 @@ export interface PolicyBackup {
   rehearsed?: { at: number; isGood: boolean };
   /** The addresses of the locations that have a copy which is not known to be damaged. */
   copies?: readonly string[];
+  /** The addresses of the locations whose copy was found damaged, and can be made again from this file. */
+  damagedCopies?: readonly string[];
+  /** As `damagedCopies`, and those whose copy has not received a change of the pin. */
+  outdatedCopies?: readonly string[];
   /** The address of the first listed location that has an intact copy. */
   intactCopy?: string;
   /** The backup has no file in the backup folder, because that was deleted by a user or a policy, or has vanished (acknowledged or not). */

@@ -7,6 +7,7 @@ import { createAgentWork } from '../../app/agent/agentWork';
 import type { AgentOperations } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
 import { systemClock } from '../../app/agent/systemClock';
+import { openAgentMemory } from '../../app/state/agentMemory';
 import { createAgent } from '../../core/agent/agent';
 import type { Agent } from '../../core/agent/ports';
 import type { SecretNeed } from '../../core/config/secrets';
@@ -43,7 +44,8 @@ export function createEditorAgent(
     log,
   });
   const hooks = createHooks({ configuration, lookup, env: process.env, log, signal });
-  const agent = createAgent({ work, hooks, clock: systemClock, log, random: Math.random });
+  const memory = openAgentMemory(store.folders.state);
+  const agent = createAgent({ work, hooks, memory, clock: systemClock, log, random: Math.random });
   const reported = new Set<string>();
   const reportMissingSecrets = async () => {
     for (const { config } of store.entries) {

@@ -23,14 +23,14 @@ describe('the agent’s copies', () => {
   const problems = () =>
     world.state().copies?.map(({ to, problem }) => [to, problem?.code] as const);
 
-  it('are made if the newest backup has no copy', async () => {
+  it('are compared at the start, if the backup folder has a backup', async () => {
     world.add('a', COPIED, [madeAt('2026-11-12')]);
     world.add('b', COPIED, [{ ...madeAt('2026-11-12'), copies: [BUCKET] }]);
     world.add('c', HOURLY, [madeAt('2026-11-12')]);
     world.add('d', COPIED, [{ ...madeAt('2026-11-12'), hosted: true }]);
     await world.start();
     await world.clock.advance(10 * MINUTE);
-    assert.deepEqual(copies(), [`09:30:00 copy a to ${BUCKET}`]);
+    assert.deepEqual(copies(), [`09:30:00 copy a to ${BUCKET}`, `09:30:00 copy b to ${BUCKET}`]);
   });
 
   it('are retried with growing delays after a failure, which is reported once', async () => {
@@ -47,7 +47,7 @@ describe('the agent’s copies', () => {
     assert.deepEqual(kinds(), ['copyFailed', 'recovered']);
   });
 
-  it('count as recovered if someone else made them, but not if their location was removed', async () => {
+  it('recover only after a run has succeeded, not if someone else made them or their location was removed', async () => {
     world.add('a', COPIED, [madeAt('2026-11-12')]);
     world.add('b', COPIED, [madeAt('2026-11-12')]);
     world.locations.set(BUCKET, () => Promise.reject(failure('copies.denied')));
@@ -55,6 +55,11 @@ describe('the agent’s copies', () => {
     assert.deepEqual(kinds(), ['copyFailed', 'copyFailed']);
     world.backups.set('a', [{ ...madeAt('2026-11-12'), copies: [BUCKET] }]);
     world.clusters[1] = { key: 'vault/b', name: 'b', policy: { manualCount: 5 } };
+    await world.clock.advance(HOUR);
+    assert.deepEqual(kinds(), ['copyFailed', 'copyFailed']);
+    assert.deepEqual(problems(), [[BUCKET, 'copies.denied']]);
+    assert.deepEqual(world.state('b').openProblems, []);
+    world.locations.clear();
     await world.clock.advance(HOUR);
     assert.deepEqual(kinds(), ['copyFailed', 'copyFailed', 'recovered']);
     assert.match(

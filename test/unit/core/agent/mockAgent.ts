@@ -7,6 +7,7 @@ import type {
   AgentEvent,
   AgentWork,
 } from '../../../../src/core/agent/ports';
+import type { MemoryEntry, MemoryStore } from '../../../../src/core/agent/clusterMemory';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { ClusterBackupError } from '../../../../src/core/errors';
 import type { ErrorCategory } from '../../../../src/core/errors';
@@ -69,6 +70,24 @@ export class MockAgentWorld {
   readonly damaged = new Set<string>();
   /** Notifications are delivered once this resolves. */
   noticesTake: Promise<void> = Promise.resolve();
+  /** What outlasts a restart, by the key of the cluster and of the entry. */
+  readonly stored = new Map<string, Map<string, MemoryEntry>>();
+  readonly memory: MemoryStore = {
+    read: ({ key }) => Promise.resolve(new Map(this.stored.get(key))),
+    write: (cluster, key, entry) => {
+      const entries = this.stored.get(cluster.key) ?? new Map<string, MemoryEntry>();
+      if (entry === undefined) entries.delete(key);
+      else entries.set(key, structuredClone(entry));
+      return Promise.resolve(void this.stored.set(cluster.key, entries));
+    },
+    keepOnly: (clusters) => {
+      for (const key of this.stored.keys())
+        if (!clusters.some((cluster) => cluster.key === key)) this.stored.delete(key);
+      return Promise.resolve();
+    },
+  };
+  /** Reported by the hooks after each backup. */
+  afterHookFails = false;
   agent: Agent;
   stop = new AbortController();
   ended: Promise<void> = Promise.resolve();
@@ -129,6 +148,7 @@ export class MockAgentWorld {
     return createAgent(
       {
         work: this.work,
+        memory: this.memory,
         clock: this.clock,
         log,
         random: () => 0,
@@ -139,7 +159,8 @@ export class MockAgentWorld {
             if (this.hookTakes > 0) await this.clock.wait(this.hookTakes, signal);
             return this.throwNext('before');
           },
-          after: (_, event, signal) => {
+          after: (_, event, signal, report) => {
+            if (this.afterHookFails) report({ ...event, kind: 'hookFailed', text: 'It failed.' });
             this.afterHook(signal);
             this.hooks.push(event);
             this.record(`after ${event.cluster}: ${event.kind}`);

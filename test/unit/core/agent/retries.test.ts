@@ -20,7 +20,7 @@ describe('the agent after a failed backup', () => {
     await world.ended;
   });
 
-  it('retries with growing delays, reports the first and last failure, and then starts afresh', async () => {
+  it('retries with growing delays, reports the failure once, and then starts afresh', async () => {
     world = new MockAgentWorld(START);
     world.add('one', { ...HOURLY, retries: 3 });
     world.backups.set('one', [madeAt('2026-11-22T09:00:00Z')]);
@@ -36,7 +36,6 @@ describe('the agent after a failed backup', () => {
       world.notices.map(({ kind, error }) => [kind, error?.code]),
       [
         ['failed', 'test.broken'],
-        ['failed', 'test.broken'],
         ['missed', undefined],
       ],
     );
@@ -45,8 +44,8 @@ describe('the agent after a failed backup', () => {
     assert.equal(world.state().standing.state, 'bad');
     world.failsAlways = undefined;
     await world.clock.advance(MINUTE);
-    assert.equal(world.notices.length, 4);
-    assert.equal(world.notices[3]?.kind, 'recovered');
+    assert.equal(world.notices.length, 3);
+    assert.equal(world.notices[2]?.kind, 'recovered');
     assert.equal(world.state().standing.state, 'good');
     assert.equal(world.state().lastError, undefined);
   });
