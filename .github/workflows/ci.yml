@@ -23,6 +23,10 @@ jobs:
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
+      # For MinIO and SeaweedFS.
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
       - run: bash .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { basename } from 'node:path/posix';
-import { listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../backupFolder/copies/listCopies';
 import { copyErrors } from '../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../backupFolder/copies/timeouts';
 import { idsOf } from '../core/backups/backup';
@@ -80,9 +80,13 @@ async function withImpatientStore<T>(
   const store = withCopyTimeouts(await openCopyLocation(address), locationText(address));
   return withLinkedSignal(outer, async (signal, controller) => {
     const timer = setTimeout(() => controller.abort(), seconds * 1000);
+    const listVersions = store.listVersions?.bind(store);
     const watched: CopyStore = {
       ...store,
       list: (...args) => store.list(...args).finally(() => timer.refresh()),
+      ...(listVersions && {
+        listVersions: (...args) => listVersions(...args).finally(() => timer.refresh()),
+      }),
       read: (...args) => store.read(...args).finally(() => timer.refresh()),
     };
     try {

@@ -1,11 +1,12 @@
-import { isUsableFile } from '../core/backups/backup';
 import type { LockSetting } from '../core/copies/copyLock';
 import { copyFolders } from '../core/copies/copyNames';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile } from '../core/model';
+import { isVisibleCopy } from '../core/operations/copy/copyFiles';
 import { isRemote, locationText } from '../core/copies/copyAddress';
 import type { CopyStore, Log, BackupFolder } from '../core/ports';
-import { openCopiesAsBackupFolder, listCopies } from '../backupFolder/copies/copiesAsBackupFolder';
+import { openCopiesAsBackupFolder } from '../backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../backupFolder/copies/listCopies';
 import { openCopies } from '../backupFolder/copies/openCopies';
 import { openBackupFolder } from '../backupFolder/backupFolder';
 import { openKnownBackupFolders } from './state/knownBackupFolders';
@@ -46,7 +47,7 @@ export async function copyStatusAt(
     const { id, file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
     const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    if (copies.some((copy) => copy.backup.manifest.id === id && isUsableFile(copy.backup)))
+    if (copies.some((copy) => copy.backup.manifest.id === id && isVisibleCopy(copy)))
       return 'present';
     return unreadable[0]?.error ?? 'missing';
   } finally {

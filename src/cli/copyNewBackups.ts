@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
 import { locationText } from '../core/copies/copyAddress';
+import { defectTexts } from '../core/copies/copyText';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
@@ -57,12 +58,13 @@ async function printCopyResult(
     return;
   }
   const { copied, error } = report;
+  for (const text of defectTexts(report)) out.alert(text);
   if (error === undefined) {
     out.note(`${backup} was copied to ${location}.`);
     return;
   }
   const result = copied.includes(id)
-    ? `${backup} was copied to ${location}, but older ones were not.`
+    ? `${backup} was copied to ${location}, but other work at this location failed.`
     : `${backup} was not copied to ${location}.`;
   const command = `run "cluster-backup copy ${config.name}"`;
   const retryHint = (await hasActiveAgent(cli, config))

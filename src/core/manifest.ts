@@ -117,6 +117,8 @@ export const manifestSchema = z.object({
         verified: z.enum(['checksum', 'readBack', 'requests']).optional().catch(undefined),
         /** The lock of the copy and its manifest, as the location has reported it. */
         locked: copyLockSchema.optional().catch(undefined),
+        /** The backup's pin was sent to the copy. */
+        pin: z.boolean().optional(),
         /** Since when and why the copy can't be read. It exists, but may or may not be intact. */
         unreadable: z.object({ at: isoTime, code: z.string(), message: z.string() }).optional(),
         /** A reader found the copy with this ID damaged. It stays until the copy is made again or passes verification. */

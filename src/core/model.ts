@@ -19,6 +19,10 @@ export interface BackupFile {
   state: 'present' | 'missing';
   /** The address of the location, if the file was listed as a copy. */
   location?: string;
+  /** Since when a bucket has the copy only as hidden versions. `at` is in ISO 8601. */
+  hidden?: { how: 'deleted' | 'overwritten'; at: string };
+  /** The IDs of the versions in a bucket that may contain the copy, unless only the current one may. */
+  versions?: string[];
 }
 
 /** Returns a sentence that lists what an incomplete backup lacks. Long lists are shortened. */

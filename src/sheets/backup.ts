@@ -150,6 +150,15 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     rehearsalFact(manifest, context),
     ['Restored', manifest.restored, { as: 'time' }],
     ['File', backup.path, { as: 'code' }],
+    backup.hidden && [
+      'Hidden since',
+      backup.hidden.at,
+      {
+        as: 'time',
+        detail: `someone has ${backup.hidden.how} this copy, and the bucket has kept a version of it`,
+        row: 'hidden version',
+      },
+    ],
     ...(manifest.copies ?? []).map((copy): Fact => {
       const address = context.fullAddresses ? copy.at : locationText(copy.at);
       return ['Copy', address, { detail: `made ${time(copy.made)}, ${copyStateText(copy, time)}` }];
@@ -209,6 +218,7 @@ export function backupsTable(
     const verified = applicableEntries([
       state === 'incomplete' && !manifest.verification && STATES.unverified.cell,
       stateTexts(backup).cell,
+      backup.hidden && 'hidden',
       policy?.checkOverdue && STATES[state].tone !== 'bad' && 'overdue',
     ]);
     const keptBy = policy && (policy.keep ? policy.holds.join(', ') : 'nothing');

@@ -5,18 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
 /**
- * Behaviors of storage services that the real S3 server of the tests can't simulate. Each is documented by a vendor.
+ * Behaviors of storage services that MinIO and SeaweedFS can't simulate. Each is documented by a vendor.
  */
 export interface Behaviour {
-  /**
-   * Refuses what needs these permissions. Without s3:ListBucket, a file that does not exist is refused as well.
-   * https://docs.aws.amazon.com/AmazonS3/latest/API/API_GetObject.html
-   */
-  denied?: string[];
   /** https://docs.aws.amazon.com/AmazonS3/latest/userguide/archived-objects.html */
   isArchived?: boolean;
-  /** https://docs.aws.amazon.com/AmazonS3/latest/userguide/versioning-workflows.html, and every bucket of Backblaze. */
-  isVersioned?: boolean;
   /** With SSE-KMS, an ETag is not an MD5. https://docs.aws.amazon.com/AmazonS3/latest/API/API_Object.html */
   hasOpaqueTags?: boolean;
   /** Knows no newer checksums: https://www.backblaze.com/docs/cloud-storage-s3-compatible-api */
@@ -35,15 +28,8 @@ export interface Behaviour {
   slowDown?: number;
   /** The number of requests that get no response. Their connections stay open. */
   silent?: number;
-  /** Refuses all access keys but this one. */
-  key?: string;
 }
 
-interface Version {
-  id: string;
-  /** Undefined for a delete marker. */
-  data: Buffer | undefined;
-}
 interface MultipartUpload {
   key: string;
   sha256: boolean;
@@ -58,8 +44,7 @@ export interface MockS3 {
   readonly requests: string[];
   /** The request targets as received: absolute URLs if this server was used as a proxy. */
   readonly urls: string[];
-  /** By key, the newest last. */
-  readonly files: Map<string, Version[]>;
+  readonly files: Map<string, Buffer>;
   close(): Promise<void>;
 }
 
@@ -99,20 +84,11 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
       behaviour.silent = (behaviour.silent ?? 0) - 1;
       return;
     }
-    const stored = files.get(key)?.at(-1)?.data;
+    const stored = files.get(key);
     try {
-      const keyId = /Credential=([^/]+)/.exec(headers.authorization ?? '')?.[1];
-      if (behaviour.key !== undefined && behaviour.key !== keyId) {
-        const message = 'The AWS Access Key Id you provided does not exist in our records.';
-        throw new Refused(403, 'InvalidAccessKeyId', message);
-      }
       if ((behaviour.slowDown ?? 0) > 0) {
         behaviour.slowDown = (behaviour.slowDown ?? 0) - 1;
         throw new Refused(503, 'SlowDown', 'Please reduce your request rate.');
-      }
-      const isHidden = permission === 's3:GetObject' && stored === undefined;
-      if (behaviour.denied?.includes(isHidden ? 's3:ListBucket' : permission) === true) {
-        throw new Refused(403, 'AccessDenied', 'Access Denied');
       }
       if (name !== bucket) throw new Refused(404, 'NoSuchBucket', 'The bucket does not exist');
       const sent = headers['x-amz-checksum-sha256'];
@@ -133,31 +109,15 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
         etag: tag(data),
         ...(sent === undefined ? {} : { 'x-amz-checksum-sha256': sent }),
       });
-      const store = (data: Buffer | undefined): Record<string, string> => {
-        const version = { id: behaviour.isVersioned === true ? `v${++count}` : 'null', data };
-        const before = behaviour.isVersioned === true ? (files.get(key) ?? []) : [];
-        files.set(key, [...before, version]);
-        return behaviour.isVersioned === true ? { 'x-amz-version-id': version.id } : {};
-      };
       const upload = uploads.get(query('uploadId') ?? '');
       switch (permission) {
         case 's3:ListBucket': {
           list(response, query, send);
           return;
         }
-        case 's3:ListBucketVersions': {
-          const versions = [...files].flatMap(([Key, all]) =>
-            all.map((version, at) => ({ ...version, Key, isLatest: at === all.length - 1 })),
-          );
-          const items = versions
-            .filter((version) => version.Key.startsWith(query('prefix') ?? ''))
-            .map(({ id, data, Key, isLatest }) => {
-              const kind = data === undefined ? 'DeleteMarker' : 'Version';
-              return `<${kind}><Key>${xml(Key)}</Key><VersionId>${id}</VersionId><IsLatest>${isLatest}</IsLatest></${kind}>`;
-            });
-          send(`<ListVersionsResult>${items.join('')}</ListVersionsResult>`);
-          return;
-        }
+        // Cloudflare R2 and Garage have no versions, but respond to an upload with the ID of one.
+        case 's3:ListBucketVersions':
+          throw new Refused(501, 'NotImplemented', 'Not implemented');
         case 's3:ListBucketMultipartUploads': {
           const items = [...uploads].map(
             ([id, { key: its, sha256 }]) =>
@@ -180,22 +140,11 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
             send('', 204);
             return;
           }
-        case 's3:DeleteObjectVersion': {
-          const left = (files.get(key) ?? []).filter(({ id }) => id !== query('versionId'));
-          if (left.length === 0) files.delete(key);
-          else files.set(key, left);
+        case 's3:DeleteObject':
+          // As Google Cloud Storage does.
+          if (!files.delete(key)) throw new Refused(404, 'NoSuchKey', 'The key does not exist.');
           send('', 204);
           return;
-        }
-        case 's3:DeleteObject': {
-          if (behaviour.isVersioned === true) {
-            send('', 204, { ...store(undefined), 'x-amz-delete-marker': 'true' });
-            return;
-          }
-          files.delete(key);
-          send('', 204);
-          return;
-        }
         case 's3:GetObject': {
           if (stored === undefined) throw new Refused(404, 'NoSuchKey', 'The key does not exist.');
           if (behaviour.isArchived === true) {
@@ -213,8 +162,10 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
           throw new Refused(405, 'MethodNotAllowed', message);
         }
       }
-      const keep = (data: Buffer) =>
-        behaviour.isCorrupting === true ? Buffer.from('other') : data;
+      const store = (data: Buffer) => {
+        files.set(key, behaviour.isCorrupting === true ? Buffer.from('other') : data);
+        return { 'x-amz-version-id': `v${++count}` };
+      };
       if (query('uploads') !== undefined) {
         const id = `u${++count}`;
         const sha256 = headers['x-amz-checksum-algorithm'] === 'SHA256';
@@ -225,7 +176,7 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
         return;
       }
       if (query('uploadId') === undefined) {
-        send('', 200, { ...store(keep(body)), ...sums(body) });
+        send('', 200, { ...store(body), ...sums(body) });
         return;
       }
       if (upload === undefined)
@@ -248,7 +199,7 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
       send(
         `<CompleteMultipartUploadResult><ETag>${xml(tag(all('md5'), `-${parts.length}`))}</ETag>${upload.sha256 ? `<ChecksumSHA256>${own}</ChecksumSHA256>` : ''}</CompleteMultipartUploadResult>`,
         200,
-        store(keep(Buffer.concat(parts))),
+        store(Buffer.concat(parts)),
       );
       return;
     } catch (error) {
@@ -264,13 +215,11 @@ export async function startMockS3(bucket = 'backups'): Promise<MockS3> {
     send: (text: string) => void,
   ): void => {
     const { list: how } = mock.behaviour;
-    const found = [...mock.files].flatMap(([key, versions]) => {
-      const { data } = versions.at(-1) ?? {};
-      const isFound = data !== undefined && key.startsWith(query('prefix') ?? '');
-      return isFound
-        ? `<Contents><Key>${xml(key)}</Key><Size>${data.length}</Size></Contents>`
-        : [];
-    });
+    const found = [...mock.files]
+      .filter(([key]) => key.startsWith(query('prefix') ?? ''))
+      .map(
+        ([key, { length }]) => `<Contents><Key>${xml(key)}</Key><Size>${length}</Size></Contents>`,
+      );
     if (how === 'endless' || how === 'dripping') {
       response.writeHead(200).write('<ListBucketResult>');
       const more = how === 'endless' ? ' '.repeat(1 << 20) : ' ';

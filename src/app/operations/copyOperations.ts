@@ -4,7 +4,7 @@ import { toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
 import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
-import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../backupFolder/copies/listCopies';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { listCopies } from '../../backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../backupFolder/copies/listCopies';
 import { openFolderStore } from '../../backupFolder/copies/folderStore';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { rm } from '../../backupFolder/fs/retryingFs';

@@ -1,11 +1,12 @@
 import type { Readable } from 'node:stream';
-import { readCopyContents } from '../../backupFolder/copies/timeouts';
+import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { asCopyAt, backupsOf, idsOf, isUsableFile } from '../../core/backups/backup';
 import { isRemote, joinAddress, locationText, nameInAddress } from '../../core/copies/copyAddress';
 import { copyName } from '../../core/copies/copyNames';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
+import { readCopy } from '../../core/operations/copy/copyFiles';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import { folderSource } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
@@ -170,14 +171,13 @@ async function listCopiesAt(
 }
 
 /** Opens the bytes of a listed copy. The connection is closed with the stream. */
-export async function openCopy(
-  location: string,
-  { path, manifest }: BackupFile,
-): Promise<Readable> {
-  const store = await openCopyLocation(location);
+export async function openCopy(location: string, backup: BackupFile): Promise<Readable> {
+  const store = withCopyTimeouts(await openCopyLocation(location), locationText(location));
   try {
-    const file = { name: nameInAddress(location, path), bytes: manifest.bytes };
-    return (await readCopyContents(store, file, path)).once('close', () => store.close());
+    const copy = { name: nameInAddress(location, backup.path), backup };
+    return (await readCopy(store, copy, new AbortController().signal)).once('close', () =>
+      store.close(),
+    );
   } catch (error) {
     store.close();
     throw error;

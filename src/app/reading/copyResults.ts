@@ -1,5 +1,5 @@
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { updateCopyManifest } from '../../backupFolder/copies/copiesAsBackupFolder';
+import { updateCopyManifest } from '../../backupFolder/copies/copyManifest';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { joinAddress, locationText, nameInAddress } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
@@ -34,7 +34,8 @@ export async function recordCopyResult(
     const update = withResult(backup, verification);
     await recordCopy(backupFolder, inFolder.manifest.id, location, update, context).catch(warn);
   }
-  if (changesResult(backup, verification))
+  // The current manifest of a hidden copy is not its own.
+  if (changesResult(backup, verification) && backup.hidden === undefined)
     await saveInOwnManifest(location, backup, verification, context.signal).catch(warn);
 }
 
@@ -82,7 +83,7 @@ function withResult(
   { at, result, code = '', message = '' }: Verification,
 ) {
   return (_: string, before: Partial<CopyRecord> = {}): Partial<CopyRecord> => {
-    const made = defined({ verified: before.verified });
+    const made = defined({ verified: before.verified, pin: before.pin, locked: before.locked });
     if (result === 'ok') return { ...made, checked: at };
     return { ...made, damaged: { id: manifest.id, at, code, message } };
   };

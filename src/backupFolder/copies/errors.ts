@@ -10,7 +10,7 @@ export const copyErrors = errorTable('copies', {
   /** The location does not respond. */
   unreachable: {
     category: 'failed',
-    next: 'Check the address and the network. The backup is safe in the backup folder. The next run of the agent or of "cluster-backup copy" copies it.',
+    next: 'Check the address and the network, then try again.',
   },
   /** The location rejects the credentials, or they lack a permission. */
   denied: {
@@ -70,6 +70,6 @@ export const copyErrors = errorTable('copies', {
   /** The location or rclone reports another error. */
   failed: {
     category: 'failed',
-    next: 'Fix the problem in the message. The backup is safe in the backup folder. The next run of the agent or of "cluster-backup copy" copies it.',
+    next: 'Fix the problem in the message, then try again.',
   },
 });

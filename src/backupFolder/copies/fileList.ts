@@ -13,15 +13,20 @@ export class FileList {
   /** @param where the location, for messages */
   constructor(private readonly where: string) {}
 
-  /** @throws `copies.incompleteList` above the limits */
-  add(name: string, bytes: number): void {
+  /**
+   * @returns the name as it is stored
+   * @throws `copies.incompleteList` above the limits
+   */
+  add(name: string, bytes: number): string {
     // The name is copied, because a substring keeps the whole response in memory.
     const copied = Buffer.from(name);
     this.nameBytes += copied.length;
     if (this.files.length === MAX_FILES) throw listTooLongError(this.where, `${MAX_FILES} files`);
     if (this.nameBytes > MAX_NAME_BYTES)
       throw listTooLongError(this.where, `${MAX_NAME_BYTES >> 20} MiB of file names`);
-    this.files.push({ name: copied.toString(), bytes });
+    const file = { name: copied.toString(), bytes };
+    this.files.push(file);
+    return file.name;
   }
 }
 

@@ -1,6 +1,6 @@
 import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
-import { throwIfCancelled } from '../../core/errors';
+import { hasCode, throwIfCancelled } from '../../core/errors';
 import type { CopyStore } from '../../core/ports';
 import { errnoOf, unlessMissing, backupFolderError, backupFolderErrors } from '../errors';
 import { FOLDER_MODE, openNewFile, renameSynced, syncFolder, writeNewFile } from '../fs/files';
@@ -99,20 +99,21 @@ export function openFolderStore(folder: string, known?: KnownBackupFolders): Cop
         return check;
       } catch (error) {
         await rm(partial, { force: true }).catch(() => undefined);
-        throw backupFolderError(error, 'Copying the backup', path, 'write');
+        throw writeError(error, 'Copying the backup', path);
       }
     },
 
     async write(name, text) {
       const path = pathOf(name);
+      // Named like a backup folder's temporary files, so that the same cleanup deletes it.
+      const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
       try {
         await createParentFolder(path);
-        // Named like a backup folder's temporary files, so that the same cleanup deletes it.
-        const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
         await writeNewFile(temp, text);
         await renameSynced(temp, path);
       } catch (error) {
-        throw backupFolderError(error, 'Copying the manifest', path, 'write');
+        await rm(temp, { force: true }).catch(() => undefined);
+        throw writeError(error, 'Copying the manifest', path);
       }
     },
 
@@ -149,4 +150,11 @@ export function openFolderStore(folder: string, known?: KnownBackupFolders): Cop
     close: () => undefined,
   };
   return store;
+}
+
+function writeError(error: unknown, action: string, path: string) {
+  const cause = backupFolderError(error, action, path, 'write');
+  return hasCode(cause, /^vault\.(diskFull|quota)$/)
+    ? copyErrors.full({ message: cause.message, cause })
+    : cause;
 }

@@ -130,11 +130,31 @@ const ERROR_PATTERNS = [
   ],
   [/unable to decrypt configuration/i, 'rclonePassword'],
   [/InvalidObjectState|restore first/i, 'archived'],
+  // Many services report these two as 403.
+  [
+    /no space left|quota|insufficient.?(storage|space)|storage.?(full|cap.exceeded)|\b507\b/i,
+    'full',
+  ],
+  [/WORM|ObjectLockedBy|protected by object lock|retentionPolicyNotMet|BlobImmutable/i, 'locked'],
+  [
+    /x509: certificate signed by unknown authority/,
+    'failed',
+    'The certificate is not trusted. If it is from your own CA, set RCLONE_CA_CERT to a PEM file with the certificate of this CA.',
+  ],
+  [
+    /AuthorizationHeaderMalformed|incorrect region/i,
+    'badAddress',
+    'Correct "region" of the remote with "rclone config".',
+  ],
+  [
+    /bad password|failed to authenticate decrypted block/i,
+    'denied',
+    'Correct the passwords of the encrypted remote. If they are right, the copy is damaged.',
+  ],
   [
     /(access|permission) ?denied|unauthori[sz]ed|forbidden|invalid ?(access|credentials)|unable to authenticate|\b40[13]\b/i,
     'denied',
   ],
-  [/no space left|quota|insufficient storage|\b507\b/i, 'full'],
   [
     /connection (refused|reset)|no such host|timeout|timed out|unreachable|no route/i,
     'unreachable',

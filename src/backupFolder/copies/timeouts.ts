@@ -50,6 +50,8 @@ export function withCopyTimeouts(
   const lock = store.lock?.bind(store);
   const rule = store.rule?.bind(store);
   const keptVersions = store.keptVersions?.bind(store);
+  const listVersions = store.listVersions?.bind(store);
+  const assertUnlocked = store.assertUnlocked?.bind(store);
   const move = store.move?.bind(store);
   return {
     ...store,
@@ -60,6 +62,14 @@ export function withCopyTimeouts(
     ...(keptVersions && {
       keptVersions: (folder, signal) =>
         request(signal, (requestSignal) => keptVersions(folder, requestSignal)),
+    }),
+    ...(listVersions && {
+      listVersions: (folder, signal) =>
+        request(signal, (requestSignal) => listVersions(folder, requestSignal)),
+    }),
+    ...(assertUnlocked && {
+      assertUnlocked: (name, signal) =>
+        request(signal, (requestSignal) => assertUnlocked(name, requestSignal)),
     }),
     ...(move && {
       move: (from, to, signal) =>
@@ -81,16 +91,18 @@ export function withCopyTimeouts(
         };
         return store.put(name, file, { ...context, signal, progress });
       }),
-    async read(name, signal, bytes) {
+    async read(name, signal, bytes, version) {
       if (bytes !== undefined) {
         const path = `${location}/${name}`;
         return addAbortSignal(
           signal,
-          await readCopyContents(store, { name, bytes }, path, timeouts),
+          await readCopyContents(store, { name, bytes, version }, path, timeouts),
         );
       }
       // The caller's signal is passed on, because it must also end the stream after this returns.
-      const stream = relayStream(await request(signal, () => store.read(name, signal)));
+      const stream = relayStream(
+        await request(signal, () => store.read(name, signal, undefined, version)),
+      );
       const timer = setTimeout(() => stream.destroy(noResponseError), timeouts.response);
       return stream.once('close', () => clearTimeout(timer));
     },
@@ -106,7 +118,7 @@ export function withCopyTimeouts(
  */
 export async function readCopyContents(
   store: CopyStore,
-  { name, bytes }: CopiedFile,
+  { name, bytes, version }: CopiedFile,
   path: string,
   { progress } = DEFAULT_TIMEOUTS,
 ): Promise<Readable> {
@@ -117,7 +129,7 @@ export async function readCopyContents(
   const stop = new AbortController();
   const source = await runWithTimeout(stop.signal, progress, tooSlowError, (requestSignal) => {
     requestSignal.addEventListener('abort', () => stop.abort());
-    return store.read(name, stop.signal);
+    return store.read(name, stop.signal, undefined, version);
   });
   const isFurther = createProgressDetector((MIN_BYTES_PER_SECOND * progress) / 1000);
   let done = 0;

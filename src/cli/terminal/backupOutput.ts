@@ -25,7 +25,13 @@ export interface BackupDocument {
   takenAt?: string;
   purpose: 'scheduled' | 'manual' | 'safety' | 'imported';
   /** Its files in the backup folder, and at the locations that were listed. */
-  files: { id: string; path: string; location?: string; state: FileState }[];
+  files: {
+    id: string;
+    path: string;
+    location?: string;
+    state: FileState;
+    hidden?: BackupFile['hidden'];
+  }[];
 }
 
 type FileState = 'intact' | 'damaged' | 'missing' | 'unknown';
@@ -49,7 +55,7 @@ export function backupDocument(
     files: stored.files.map((file) => ({
       id: file.manifest.id,
       path: file.path,
-      ...defined({ location: file.location }),
+      ...defined({ location: file.location, hidden: file.hidden }),
       state: fileStateOf(file),
     })),
   };

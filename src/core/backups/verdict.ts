@@ -1,6 +1,6 @@
 import { counted } from '../../text/figures';
 import type { PolicyConfig } from '../config/policy';
-import { locationText } from '../copies/copyAddress';
+import { locationsOf, locationText } from '../copies/copyAddress';
 import { missingObjectsText } from '../model';
 import { overdueCopies } from '../policy/copyDue';
 import type { PolicyBackup } from '../policy/policyBackup';
@@ -34,6 +34,7 @@ export interface VerdictReason {
     | 'partial'
     | 'undated'
     | 'overdue'
+    | 'copyDamaged'
     | 'notCopied';
   /** The backup whose file is damaged, missing or not verified. */
   id?: string;
@@ -250,12 +251,20 @@ function copyReasons(
   now: Date,
 ): VerdictReason[] {
   const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
-  return overdueCopies(policy?.copies, inFolder, now).map(({ text }) => ({
+  const next = `Run "cluster-backup copy ${name}", and fix the problem it reports.`;
+  const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
+    const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
+    if (backup === undefined) return [];
+    const text = `The copy of ${nameOf(backup)} at ${locationText(to)} is damaged.`;
+    return [{ code: 'copyDamaged', label: 'copy damaged', text, next }];
+  });
+  const missing = overdueCopies(policy?.copies, inFolder, now).map(({ text }): VerdictReason => ({
     code: 'notCopied',
     label: 'copy missing',
     text,
-    next: `Run "cluster-backup copy ${name}", and fix the problem it reports.`,
+    next,
   }));
+  return [...damaged, ...missing];
 }
 
 function nameOf({ id, created, undated }: PolicyBackup): string {

@@ -1,4 +1,5 @@
 import { counted, truncatedListText } from '../../text/figures';
+import type { BackupFile } from '../model';
 import { locationText } from './copyAddress';
 import type { CopyDefect, CopyReport, UnreadableCopy } from '../operations/copy/copyTypes';
 import type { CopyRecord } from '../operations/copy/copyRecords';
@@ -23,18 +24,34 @@ export function unreadableTexts(to: string, copies: readonly UnreadableCopy[]): 
 
 /** Returns the messages about a location other than what was copied, deleted or failed. */
 export function locationRemarks(report: CopyReport): string[] {
-  const { to, stored, rule, unreadable = [], notRemoved, notReplaced, error } = report;
+  const {
+    to,
+    stored,
+    rule,
+    unreadable = [],
+    notRemoved,
+    notReplaced,
+    notKept,
+    error,
+    moreErrors = [],
+  } = report;
   const count = notRemoved?.ids.length ?? 0;
   return [
+    ...moreErrors.map(({ message }) => `Also failed: ${message}`),
     ...defectTexts(report),
     ...(stored === 0 && error === undefined
       ? ['There is nothing to copy: the backup folder has no intact backup of this cluster.']
       : []),
+    ...(notKept === undefined
+      ? []
+      : [
+          `"keep" of this location leaves out ${counted(notKept, 'older backup')} of the backup folder.`,
+        ]),
     ...(rule === undefined ? [] : [rule]),
     ...(notRemoved === undefined
       ? []
       : [
-          `${count === 1 ? '1 expired copy was' : `${count} expired copies were`} not deleted. ${notRemoved.error.message}`,
+          `${count === 1 ? '1 expired copy was' : `${count} expired copies were`} not deleted${notRemoved.error.code === 'copies.locked' ? ' yet' : ''}. ${notRemoved.error.message}`,
         ]),
     ...(notReplaced === undefined
       ? []
@@ -66,6 +83,17 @@ function verificationText(
   if (verified === 'readBack') return 'verified while copying, by reading it back';
   if (verified === 'requests') return 'accepted with the checksum of each request, not read back';
   return verified === 'checksum' ? 'verified while copying, by checksum' : 'never verified';
+}
+
+/** Says that copies at a location exist only as hidden versions, if any do. */
+export function hiddenTexts(to: string, copies: readonly BackupFile[]): string[] {
+  const hidden = copies.flatMap((copy) => copy.hidden ?? []);
+  const [since] = hidden.map(({ at }) => at).sort();
+  if (since === undefined) return [];
+  const how = [...new Set(hidden.map((one) => one.how))].sort().join(' or ');
+  return [
+    `Someone has ${how} ${counted(hidden.length, 'copy', 'copies')} at ${locationText(to)}, beginning at ${since}. The bucket has kept hidden versions, which are used instead. If this was an attack, do not trust copies that were added since then.`,
+  ];
 }
 
 const DEFECT_TEXTS = {

@@ -88,7 +88,17 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
       rehearsed: { at: Date.parse(manifest.drill.at), isGood: manifest.drill.result === 'ok' },
     }),
     ...defined({ copies: manifest.copies?.flatMap(({ at, damaged }) => (damaged ? [] : at)) }),
+    ...(state === 'present' && verification?.result !== 'damaged' && copiesToUpdate(manifest)),
     alike: JSON.stringify([format, scope, encryption.kind, incomplete]),
+  };
+}
+
+function copiesToUpdate({ copies = [], pin = false }: BackupFile['manifest']) {
+  const outdated = copies.filter((one) => one.damaged !== undefined || (one.pin ?? false) !== pin);
+  if (outdated.length === 0) return undefined;
+  return {
+    damagedCopies: outdated.flatMap(({ at, damaged }) => (damaged ? at : [])),
+    outdatedCopies: outdated.map(({ at }) => at),
   };
 }
 

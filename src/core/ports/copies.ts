@@ -8,6 +8,19 @@ export interface CopiedFile {
   /** Relative to the location, with slashes: `prod/prod-20261220.snap`. */
   name: string;
   bytes: number;
+  /** The ID of a version. Default: the current one. */
+  version?: string | undefined;
+}
+
+/** One version of a file in a bucket. */
+export interface FileVersion {
+  name: string;
+  id: string;
+  isCurrent: boolean;
+  /** By the clock of the storage service, in milliseconds since 1970. */
+  written: number;
+  /** Absent for the marker of a deletion. Versions with the same tag have the same bytes. */
+  content?: { bytes: number; tag: string };
 }
 
 /** A local file to be copied. */
@@ -37,6 +50,13 @@ export interface CopyStore {
   /** Lists all files below a folder, or in the whole location. Empty if the folder does not exist yet. */
   list(folder: string, signal: AbortSignal): Promise<CopiedFile[]>;
   /**
+   * As `list`, with all versions. Those of one file are oldest first, apart from the markers of deletions. Empty if the
+   * service has no versions.
+   *
+   * @throws `copies.denied`
+   */
+  listVersions?(folder: string, signal: AbortSignal): Promise<FileVersion[]>;
+  /**
    * Uploads a file. It appears under its name only once it is complete and its checksum matches. An interrupted upload
    * is resumed if the location supports that.
    *
@@ -51,9 +71,15 @@ export interface CopyStore {
   /** Writes or replaces a small file. */
   write(name: string, text: string, signal: AbortSignal): Promise<void>;
   /** @param bytes the expected size of a backup's file, which may take longer to read than a manifest */
-  read(name: string, signal: AbortSignal, bytes?: number): Promise<Readable>;
-  /** A missing file is not an error. */
+  read(name: string, signal: AbortSignal, bytes?: number, version?: string): Promise<Readable>;
+  /**
+   * Deletes a file with all its versions. A missing file is not an error.
+   *
+   * @throws `copies.locked`
+   */
   remove(name: string, signal: AbortSignal): Promise<void>;
+  /** @throws `copies.locked` if the file is known to be locked */
+  assertUnlocked?(name: string, signal: AbortSignal): Promise<void>;
   /**
    * Renames a file without uploading it again. The old file is deleted last.
    *

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { newestRestorable } from '../../core/backups/restorable';
 import { isUsableFile } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';
+import { defectTexts } from '../../core/copies/copyText';
 import { judgedCluster, verdictSourcesOf } from '../../app/verdictSources';
 import { verdictOf } from '../../core/backups/verdict';
 import { describeCopyRemotes } from '../../app/copyRemotes';
@@ -152,7 +153,9 @@ export async function copyBackupsNow(
     cluster: name,
     policy,
     targets: copyTargets(entry),
-    onReport: ({ to, error }) => {
+    onReport: (report) => {
+      const { to, error } = report;
+      for (const text of defectTexts(report)) void services.ui.warn(text);
       if (error === undefined || error.code === 'vault.locked') return;
       const text = `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`;
       void offerToCopyAgain(services, entry, text);

@@ -18,6 +18,7 @@ function remedy(command: CommandId, title: string, verb: string): Remedy {
 
 export const BACK_UP = remedy(commands.createBackup, 'Back Up Now…', 'back up');
 const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
+const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
@@ -33,7 +34,8 @@ export const REMEDIES: Readonly<Record<string, Remedy>> = {
   partial: BACK_UP,
   undated: BACK_UP,
   overdue: BACK_UP,
-  notCopied: remedy(commands.copyBackups, 'Copy', 'copy'),
+  copyDamaged: COPY,
+  notCopied: COPY,
   failed: BACK_UP,
   missed: BACK_UP,
   checkOverdue: VERIFY,

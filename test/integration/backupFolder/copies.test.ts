@@ -12,8 +12,11 @@ import { listensOnPort } from '../../programs/listening';
 import { noLog } from '../../programs/log';
 import { plainEnvironment, run, startProcess } from '../../programs/processes';
 import type { RunningProcess } from '../../programs/processes';
-import { startMinio } from '../../programs/storage/minio';
+import { allowAllBut, MINIO_KMS_KEY, startMinio } from '../../programs/storage/minio';
 import type { RunningMinio } from '../../programs/storage/minio';
+import { ADMIN_KEYS, keysEnvironment } from '../../programs/storage/s3Server';
+import type { S3Keys } from '../../programs/storage/s3Server';
+import { expectError } from '../../support/expectError';
 import { waitFor } from '../../programs/wait';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import { openS3Store } from '../../../src/backupFolder/copies/s3/s3Store';
@@ -209,16 +212,87 @@ describe('a copy location', function () {
     store.close();
   });
 
-  it('reports the message of a full server, and the retention rule of a bucket', async () => {
-    const store = await openCopies(places()[0]?.[1] ?? '');
-    const file = await fileOf(join(folder, 'full'), Buffer.from('full'));
-    proxy.inject(xml(507, '<Error><Code>XMinioStorageFull</Code></Error>'), {
-      when: (method) => method === 'PUT',
+  /** Runs work with a bucket of MinIO, and keys that may do all but these actions. */
+  async function withKeys(
+    bucket: string,
+    denied: string[],
+    work: (store: CopyStore) => Promise<void>,
+  ) {
+    const keys = await s3.addKeys(allowAllBut(denied));
+    Object.assign(process.env, keysEnvironment(keys));
+    const store = await openCopies(`s3://${bucket}?endpoint=${s3.endpoint}`);
+    try {
+      await work(store);
+    } finally {
+      store.close();
+      Object.assign(process.env, s3.env);
+    }
+  }
+
+  it('keeps no version of a replaced or deleted file, or says which permission it lacks', async () => {
+    await s3.mc('mb', '--with-versioning', 'minio/versioned');
+    const store = await openCopies(`s3://versioned?endpoint=${s3.endpoint}`);
+    const file = await fileOf(join(folder, 'versioned'), Buffer.from('hello'));
+    for (const name of ['prod/a', 'prod/a', 'prod/b', 'prod/c'])
+      await store.put(name, file, context);
+    for (const name of ['prod/b', 'prod/none']) await store.remove(name, signal);
+    const versions = await store.listVersions?.('prod', signal);
+    assert.deepEqual(versions?.map(({ name }) => name).sort(), ['prod/a', 'prod/c']);
+    assert.equal(await store.rule?.(signal), undefined);
+    store.close();
+    await withKeys('versioned', ['s3:DeleteObjectVersion', 's3:GetObject'], async (narrow) => {
+      await narrow.remove('prod/a', signal);
+      assert.deepEqual(await narrow.list('prod', signal), [{ name: 'prod/c', bytes: 5 }]);
+      assert.match((await narrow.rule?.(signal)) ?? '', /old versions .* cost money/);
+      const { message } = await expectError(narrow.read('prod/c', signal), 'copies.denied');
+      assert.match(message, /s3:GetObject/);
     });
-    await assert.rejects(
-      store.put('prod/full.snap', file, context),
-      (error: unknown) => code('copies.full')(error) && /XMinioStorageFull/.test(String(error)),
+    await withKeys('versioned', ['s3:DeleteObject', 's3:ListBucket'], async (narrow) => {
+      await expectError(narrow.remove('prod/c', signal), 'copies.denied');
+      assert.match(
+        (await expectError(narrow.list('prod', signal), 'copies.denied')).message,
+        /s3:ListBucket/,
+      );
+    });
+  });
+
+  it('uses the keys that the file of a profile currently has', async () => {
+    const config = join(folder, 'aws-config');
+    const write = ({ id, secret }: S3Keys) =>
+      writeFile(
+        config,
+        `[profile own]\nendpoint_url = ${s3.endpoint}\naws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n`,
+      );
+    await write({ id: 'replaced', secret: 'long ago' });
+    process.env['AWS_CONFIG_FILE'] = config;
+    const store = await openCopies(`s3://${s3.bucket}/profile?profile=own`);
+    await expectError(store.list('', signal), 'copies.denied');
+    await write(ADMIN_KEYS);
+    assert.deepEqual(await store.list('', signal), []);
+    store.close();
+    Object.assign(process.env, s3.env);
+  });
+
+  it('reports a used-up quota and a wrong protocol, and reads back what the server encrypts', async () => {
+    const file = await fileOf(join(folder, 'full'), randomBytes(5000));
+    const put = async (address: string) => {
+      const store = await openCopies(address);
+      return store.put('prod/x.snap', file, context).finally(() => store.close());
+    };
+    await s3.mc('mb', 'minio/small');
+    await s3.mc('quota', 'set', 'minio/small', '--size', '1KB');
+    await expectError(put(`s3://small?endpoint=${s3.endpoint}`), 'copies.full');
+    const { next } = await expectError(
+      put(`s3://small?endpoint=${s3.endpoint.replace('http', 'https')}`),
+      'copies.badAddress',
     );
+    assert.match(next, /http:\/\/ and https:\/\//);
+    const kms = `encryption=aws:kms&kms-key=${MINIO_KMS_KEY}`;
+    assert.equal(await put(`s3://${s3.bucket}/kms?endpoint=${s3.endpoint}&${kms}`), 'readBack');
+  });
+
+  it('reports the retention rule of a bucket', async () => {
+    const store = await openCopies(places()[0]?.[1] ?? '');
     const rule = '<DefaultRetention><Mode>GOVERNANCE</Mode><Days>30</Days></DefaultRetention>';
     proxy.inject(
       xml(200, `<ObjectLockConfiguration><Rule>${rule}</Rule></ObjectLockConfiguration>`),

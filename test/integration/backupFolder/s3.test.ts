@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import dns from 'node:dns';
-import { rm, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import type { CopyStore, LocalFile, ProgressUpdate } from '../../../src/core/ports';
@@ -16,7 +16,7 @@ type Found = (error: null, ...found: unknown[]) => void;
 const MB = 1 << 20;
 const NAME = 'prod/x.snap';
 
-describe('a storage service', function () {
+describe('a mocked storage service', function () {
   this.timeout(30_000);
   const { signal } = new AbortController();
   const context = { signal, progress: () => undefined };
@@ -73,8 +73,6 @@ describe('a storage service', function () {
   });
   afterEach(async () => {
     await mock.close();
-    for (const name of ['config', 'credentials'])
-      await rm(join(folder.path, name), { force: true });
   });
   after(async () => {
     Object.assign(dns, { lookup });
@@ -87,9 +85,6 @@ describe('a storage service', function () {
   const list = (store: CopyStore) => store.list('prod', signal);
   const failures: [string, Behaviour, (store: CopyStore) => Promise<unknown>, string, RegExp][] = [
     ['archived a file', { isArchived: true }, read, 'archived', /storage class/],
-    ['lets nobody read', { denied: ['s3:GetObject'] }, read, 'denied', /s3:GetObject/],
-    ['lets nobody list', { denied: ['s3:ListBucket'] }, list, 'denied', /s3:ListBucket/],
-    ['does not know the key', { key: 'TWO' }, list, 'denied', /Access Key Id/],
     ['cuts a listing off', { list: 'cut' }, list, 'incompleteList', /no token/],
     ['repeats a page', { list: 'repeated' }, list, 'incompleteList', /same page/],
     ['sends a page without an end', { list: 'endless' }, list, 'failed', /more than 16 MB/],
@@ -105,14 +100,6 @@ describe('a storage service', function () {
       store.close();
     });
   }
-
-  it('that hides files from users who may not list is not treated as empty', async () => {
-    mock.behaviour = { denied: ['s3:ListBucket'] };
-    const store = await open();
-    const { message } = await expectError(store.read(NAME, signal), 'copies.denied');
-    assert.match(message, /s3:GetObject/);
-    store.close();
-  });
 
   it('that is briefly busy or silent gets the request again', async () => {
     mock.behaviour = { slowDown: 1, silent: 1 };
@@ -159,44 +146,13 @@ describe('a storage service', function () {
     store.close();
   });
 
-  it('with versioning keeps no version of a replaced or deleted copy', async () => {
-    mock.behaviour = { isVersioned: true };
+  it('without versions is not said to keep them, and may refuse to delete what is gone', async () => {
     const store = await open();
     await store.put(NAME, small, context);
-    await store.put(NAME, small, context);
-    await store.write(`${NAME}.manifest.json`, '{}', signal);
-    assert.equal(mock.files.get(NAME)?.length, 1);
+    assert.deepEqual(await store.listVersions?.('prod', signal), []);
     await store.remove(NAME, signal);
-    await store.remove('prod/none.snap', signal);
-    assert.deepEqual([...mock.files.keys()], [`${NAME}.manifest.json`]);
-    assert.equal(await store.rule?.(signal), undefined);
-
-    mock.behaviour.denied = ['s3:DeleteObjectVersion'];
-    await store.remove(`${NAME}.manifest.json`, signal);
-    assert.deepEqual(await list(store), []);
-    assert.match((await store.rule?.(signal)) ?? '', /old versions .* cost money/);
-    mock.behaviour.denied = ['s3:DeleteObjectVersion', 's3:DeleteObject'];
-    await expectError(store.remove(NAME, signal), 'copies.denied');
-    store.close();
-  });
-
-  it('from a profile is used with the keys that the file currently has', async () => {
-    const profile = (key: string) =>
-      `[profile own]\nendpoint_url = ${mock.address}\naws_access_key_id = ${key}\naws_secret_access_key = x\n`;
-    await writeFile(join(folder.path, 'config'), profile('TWO'));
-    const store = await openS3Store({
-      kind: 's3',
-      bucket: 'backups',
-      prefix: '',
-      options: { profile: 'own' },
-    });
-    for (const key of ['TWO', 'THREE']) {
-      await writeFile(join(folder.path, 'config'), profile(key));
-      mock.behaviour = { key };
-      await store.put(NAME, small, context);
-    }
-    mock.behaviour = { key: 'FOUR' };
-    await expectError(list(store), 'copies.denied');
+    await store.remove(NAME, signal);
+    assert.deepEqual([await list(store), await store.rule?.(signal)], [[], undefined]);
     store.close();
   });
 

@@ -10,10 +10,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rootCertificates } from 'node:tls';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { CopyStore, Log } from '../../../src/core/ports';
-import {
-  openCopiesAsBackupFolder,
-  listCopies,
-} from '../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { openCopiesAsBackupFolder } from '../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../src/backupFolder/copies/listCopies';
 import { withCopyTimeouts } from '../../../src/backupFolder/copies/timeouts';
 import { openCopies } from '../../../src/backupFolder/copies/openCopies';
 import { manifestFor } from '../../unit/backupFolder/fixtures';

@@ -55,3 +55,15 @@ export async function startMinio(): Promise<RunningMinio> {
   };
   return { ...server, mc, addKeys };
 }
+
+/** Returns a policy for `addKeys`. */
+export function allowAllBut(denied: readonly string[]): object {
+  const Resource = ['arn:aws:s3:::*'];
+  return {
+    Version: '2012-10-17',
+    Statement: [
+      { Effect: 'Allow', Action: ['s3:*'], Resource },
+      { Effect: 'Deny', Action: denied, Resource },
+    ],
+  };
+}

@@ -26,7 +26,7 @@ export async function startSeaweed(): Promise<RunningS3> {
         '-s3.port.iceberg=0',
         '-master.telemetry=false',
         '-master.electionTimeout=200ms',
-        // Each bucket takes several volumes.
+        // Each bucket takes a volume.
         '-master.volumeSizeLimitMB=64',
         '-volume.max=200',
         ...SERVICES.flatMap((service, at) => [
@@ -34,6 +34,7 @@ export async function startSeaweed(): Promise<RunningS3> {
           `-${service}.port.grpc=${ports[2 * at + 1]}`,
         ]),
       ],
+      env: { WEED_MASTER_VOLUME_GROWTH_COPY_1: '1' },
     };
   });
 }

@@ -31,6 +31,8 @@ const SILENT_LOGGER = {
 
 export interface AwsSettings extends Connection {
   client: S3ClientConfig;
+  /** The region and where it comes from, for messages. */
+  region: string;
   /** Whether the service compares SHA-256 checksums, and reports them. */
   hasSha256: boolean;
 }
@@ -58,13 +60,15 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
   }
   const profile: Section = { ...configFile[name], ...credentialsFile[name] };
   const endpoint = options.endpoint ?? configuredEndpoint(profile, configFile, env);
-  const region =
-    options.region ??
-    env['AWS_REGION'] ??
-    env['AWS_DEFAULT_REGION'] ??
-    profile['region'] ??
+  const regions = {
+    'from the address': options.region,
+    'from AWS_REGION': env['AWS_REGION'],
+    'from AWS_DEFAULT_REGION': env['AWS_DEFAULT_REGION'],
+    'from the profile': profile['region'],
     // Most services other than Amazon's have no region, but the signature needs one.
-    (endpoint === undefined ? undefined : 'us-east-1');
+    'because none is set': endpoint === undefined ? undefined : 'us-east-1',
+  };
+  const [source, region] = Object.entries(regions).find(([, one]) => one !== undefined) ?? [];
   const style = options['path-style'] ?? profile['s3.addressing_style'] ?? 'auto';
   const isPathStyle = style === 'auto' ? endpoint !== undefined : ['true', 'path'].includes(style);
   const checksums =
@@ -74,6 +78,7 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
   const address = endpoint ?? `https://s3.${region ?? 'us-east-1'}.amazonaws.com`;
   return {
     ...(await createConnection(address, env, env['AWS_CA_BUNDLE'] ?? profile['ca_bundle'])),
+    region: region === undefined ? 'none' : `${region}, ${source}`,
     hasSha256: checksums.toLowerCase() === 'when_supported',
     client: {
       ...(endpoint === undefined ? { followRegionRedirects: true } : { endpoint }),

@@ -11,11 +11,12 @@ const MAX_DOWNLOAD_ATTEMPTS = 5;
 export async function download(
   client: S3Client,
   requests: S3Requests,
-  file: { Bucket: string; Key: string },
+  file: { Bucket: string; Key: string; VersionId: string | undefined },
   signal: AbortSignal,
 ): Promise<Readable> {
+  const permission = file.VersionId === undefined ? 's3:GetObject' : 's3:GetObjectVersion';
   const get = (from: number, IfMatch?: string) =>
-    requests.transfer('s3:GetObject', signal, async () => {
+    requests.transfer(permission, signal, async () => {
       const Range = from === 0 ? undefined : `bytes=${from}-`;
       const input = { ...file, Range, IfMatch };
       const { Body, ETag, ContentLength } = await client.send(new GetObjectCommand(input), {
@@ -45,7 +46,7 @@ export async function download(
       throwIfCancelled(signal);
       if (reading.destroyed) return;
       if (done > before) attempts = 1;
-      if (attempts === MAX_DOWNLOAD_ATTEMPTS) throw requests.toCopyError(failure, 's3:GetObject');
+      if (attempts === MAX_DOWNLOAD_ATTEMPTS) throw requests.toCopyError(failure, permission);
       body = (await get(done, first.tag)).body;
     }
   }

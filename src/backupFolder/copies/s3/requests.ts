@@ -1,6 +1,7 @@
 import type { Readable } from 'node:stream';
 import { coreErrors, isCancellation, throwIfCancelled } from '../../../core/errors';
 import { copyErrors } from '../errors';
+import { CREDENTIAL_ERRORS, isUnreachable, refusalError } from './refusals';
 
 /** The limit for a response other than a download. A page of a listing has about 500 kB. */
 const MAX_RESPONSE_BYTES = 16 << 20;
@@ -8,14 +9,12 @@ const MAX_RESPONSE_BYTES = 16 << 20;
 /** Sends requests to a bucket. An error names the bucket, the service's own reason and the permission that is missing. */
 export class S3Requests {
   /**
-   * @param where the bucket, for messages
-   * @param proxy the proxy in use, for messages
+   * @param bucket its address, its region and the proxy in use, for messages
    * @param timeoutMs for a whole response, except for uploads and downloads
    * @param renew reads the credentials again
    */
   constructor(
-    private readonly where: string,
-    private readonly proxy: string | undefined,
+    private readonly bucket: { where: string; region: string; proxy: string | undefined },
     private readonly timeoutMs: number,
     private readonly renew: () => Promise<unknown>,
   ) {}
@@ -57,7 +56,16 @@ export class S3Requests {
   toCopyError(error: unknown, permission: string): Error {
     if (error instanceof Error && 'category' in error) return error;
     if (isCancellation(error)) return coreErrors.cancelled({ message: 'Cancelled.' });
-    const { name = '', message = '', code = '', $metadata } = (error ?? {}) as Partial<SdkError>;
+    const details = (error ?? {}) as Partial<SdkError>;
+    const {
+      name = '',
+      message = '',
+      code = '',
+      Region,
+      $metadata,
+      $response,
+      $responseBodyText = '',
+    } = details;
     const status = $metadata?.httpStatusCode;
     const codeText = `${name} ${code}`.trim();
     // The SDK adds lines for developers, and uses a placeholder if the service gave no reason.
@@ -67,52 +75,33 @@ export class S3Requests {
       : codeText;
     const hasNoMessage = ['', name, 'UnknownError'].includes(first);
     const reason = hasNoMessage ? fallbackReason : first.replace(/\.$/, '');
-    const details = { message: `${this.where}: ${reason}.`, cause: error };
-    const isUnreachable = NETWORK_ERRORS.test(codeText) || NETWORK_ERRORS.test(first);
-    if (this.proxy !== undefined && (isUnreachable || status === 407)) {
+    const { where, proxy, region } = this.bucket;
+    const named = Region ?? $response?.headers?.['x-amz-bucket-region'];
+    // The body of a response that is not XML may be the only hint.
+    const refusal = {
+      code: codeText,
+      message: `${first} ${$responseBodyText.slice(0, 500)}`,
+      status,
+      region: named,
+    };
+    if (proxy !== undefined && (isUnreachable(refusal) || status === 407)) {
       return copyErrors.unreachable({
-        message: `${this.where}, through the proxy ${this.proxy}: ${reason}.`,
+        message: `${where}, through the proxy ${proxy}: ${reason}.`,
         next: 'Check the proxy in HTTPS_PROXY or HTTP_PROXY, or add the host of the location to NO_PROXY.',
         cause: error,
       });
     }
-    if (name === 'InvalidObjectState') return copyErrors.archived(details);
-    if (CREDENTIAL_ERRORS.test(codeText)) return copyErrors.denied(details);
-    if (/AccessDenied|Forbidden/.test(codeText) || status === 403 || status === 401) {
-      return copyErrors.denied({
-        message: `${this.where}: ${reason}. This requires the permission ${permission}.`,
-        next: `Allow ${permission} for these credentials. docs/buckets.md lists all permissions.`,
-        cause: error,
-      });
-    }
-    if (/NoSuchBucket|PermanentRedirect/.test(codeText)) {
-      const next = 'Create the bucket, or correct its name, region or endpoint in "copies".';
-      return copyErrors.badAddress({ ...details, next });
-    }
-    if (/NoSuchKey|NotFound/.test(codeText)) return copyErrors.notThere(details);
-    if (STORAGE_FULL_ERRORS.test(codeText) || status === 507) return copyErrors.full(details);
-    if (/Region is missing/i.test(message)) {
-      return copyErrors.badAddress({
-        ...details,
-        next: 'Set AWS_REGION, or add "?region=…" to the address.',
-      });
-    }
-    if (/SELF_SIGNED_CERT|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)/.test(codeText)) {
-      const next =
-        'If the certificate is from your own CA, set AWS_CA_BUNDLE to a PEM file with the certificate of this CA.';
-      return copyErrors.failed({ ...details, next });
-    }
-    if (isUnreachable) return copyErrors.unreachable(details);
-    return copyErrors.failed(details);
+    return refusalError(refusal, { permission, region }, `${where}: ${reason}.`, error);
   }
 }
 
-type SdkError = Error & { code: string; $metadata: { httpStatusCode?: number } };
-
-const CREDENTIAL_ERRORS =
-  /InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|InvalidToken|Credentials|AccountProblem/;
-const STORAGE_FULL_ERRORS = /QuotaExceeded|StorageFull|EntityTooLarge|InsufficientStorage/;
-const NETWORK_ERRORS = /ECONN|ENOTFOUND|EAI_AGAIN|EHOST|ENETUNREACH|ETIMEDOUT|EPIPE|Timeout/i;
+interface SdkError extends Error {
+  code: string;
+  Region: string;
+  $metadata: { httpStatusCode?: number };
+  $response: { headers?: Partial<Record<string, string>> };
+  $responseBodyText: string;
+}
 
 /** Whether the service refused a request, so that a fallback makes sense. Other errors may be temporary. */
 export function isRefusedByService(error: unknown): boolean {

@@ -19,7 +19,7 @@ import { collectResponse, S3Requests } from './requests';
 import { download } from './download';
 import { ObjectLocks, writeLocked } from './objectLock';
 import { S3Checksums, S3Upload, verifyUpload } from './upload';
-import { VersionDeleter } from './versions';
+import { lockedError, S3Versions } from './versions';
 
 type Bucket = Extract<CopyAddress, { kind: 's3' }>;
 
@@ -51,7 +51,7 @@ export async function openS3Store(
 ): Promise<CopyStore> {
   // The SDK's warning about an old Node version is not useful to our users.
   process.env['AWS_SDK_JS_NODE_VERSION_SUPPORT_WARNING_DISABLED'] ??= 'true';
-  const { client: settings, agents, proxy, hasSha256 } = await readAwsSettings(options);
+  const { client: settings, agents, proxy, region, hasSha256 } = await readAwsSettings(options);
   const client = new S3Client({
     ...settings,
     maxAttempts: 5,
@@ -77,9 +77,9 @@ export async function openS3Store(
     ...(storageClass !== undefined && { StorageClass: storageClass as 'STANDARD_IA' }),
   };
   const renew = () => client.config.credentials({ forceRefresh: true });
-  const requests = new S3Requests(where, proxy, longest, renew);
+  const requests = new S3Requests({ where, proxy, region }, longest, renew);
   const checksums = new S3Checksums(hasSha256);
-  const versions = new VersionDeleter(client, requests, bucket);
+  const versions = new S3Versions(client, requests, bucket, where);
   const locks = new ObjectLocks(client, requests, bucket, where);
 
   const store: CopyStore = {
@@ -102,6 +102,13 @@ export async function openS3Store(
         return found.files;
       }),
 
+    async listVersions(folder, signal) {
+      const top = keyOf('');
+      const found = await versions.list(folder === '' ? top : `${keyOf(folder)}/`, signal);
+      for (const version of found) version.name = version.name.slice(top.length);
+      return found;
+    },
+
     async put(name, file, context) {
       const { signal } = context;
       const target = { Bucket: bucket, Key: keyOf(name) };
@@ -112,7 +119,7 @@ export async function openS3Store(
         ),
       );
       const check = await verifyUpload(store, { name, file, confirmed }, where, context);
-      await versions.removeOld(version, target.Key, signal);
+      await versions.removeReplaced(version, target.Key, signal);
       return check;
     },
 
@@ -127,7 +134,7 @@ export async function openS3Store(
           client.send(new PutObjectCommand({ ...put, ...locked }), sendOptions),
         ),
       );
-      await versions.removeOld(VersionId, file.Key, signal);
+      await versions.removeReplaced(VersionId, file.Key, signal);
     },
 
     ensureLock: (name, wanted, signal) => locks.ensure(keyOf(name), wanted, signal),
@@ -147,10 +154,15 @@ export async function openS3Store(
       await versions.remove(keyOf(from), signal);
     },
 
-    read: (name, signal) =>
-      download(client, requests, { Bucket: bucket, Key: keyOf(name) }, signal),
+    read: (name, signal, _, VersionId) =>
+      download(client, requests, { Bucket: bucket, Key: keyOf(name), VersionId }, signal),
 
     remove: (name, signal) => versions.remove(keyOf(name), signal),
+
+    async assertUnlocked(name, signal) {
+      const until = await versions.lockedUntil(keyOf(name), signal);
+      if (until !== undefined) throw lockedError(where, name, until);
+    },
 
     keptVersions: async (folder, signal) =>
       (await versions.keptOfDeleted(`${keyOf(folder)}/`, signal)).map((key) =>

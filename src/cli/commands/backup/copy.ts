@@ -67,7 +67,7 @@ export function copyCommand(program: Command, withCli: WithCli): void {
         );
         if (failed.length > 0) {
           throw cliErrors.someFailed({
-            message: `Some backups were not copied: ${listText(failed)}.`,
+            message: `Copying was not completed: ${listText(failed)}.`,
           });
         }
         if (name === undefined) assertAllClustersValid(cli.out, configuration);
@@ -99,17 +99,20 @@ export function parseLocationOption(
 /** Removes the details of errors, which are only for the log. */
 function copyDocument({ cluster, copies }: { cluster: string; copies: CopyReport[] }) {
   const withoutDetail = ({ detail: _, ...error }: ErrorInfo) => error;
-  const reports = copies.map(({ error, unreadable, notRemoved, notReplaced, ...report }) => ({
-    ...report,
-    ...(unreadable && {
-      unreadable: unreadable.map((one) => ({ ...one, error: withoutDetail(one.error) })),
+  const reports = copies.map(
+    ({ error, moreErrors, unreadable, notRemoved, notReplaced, ...report }) => ({
+      ...report,
+      ...(unreadable && {
+        unreadable: unreadable.map((one) => ({ ...one, error: withoutDetail(one.error) })),
+      }),
+      ...(notRemoved && { notRemoved: { ...notRemoved, error: withoutDetail(notRemoved.error) } }),
+      ...(notReplaced && {
+        notReplaced: { ...notReplaced, error: withoutDetail(notReplaced.error) },
+      }),
+      ...(error && { error: withoutDetail(error) }),
+      ...(moreErrors && { moreErrors: moreErrors.map(withoutDetail) }),
     }),
-    ...(notRemoved && { notRemoved: { ...notRemoved, error: withoutDetail(notRemoved.error) } }),
-    ...(notReplaced && {
-      notReplaced: { ...notReplaced, error: withoutDetail(notReplaced.error) },
-    }),
-    ...(error && { error: withoutDetail(error) }),
-  }));
+  );
   return { cluster, copies: reports };
 }
 

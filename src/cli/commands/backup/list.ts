@@ -1,7 +1,8 @@
 import type { Command } from 'commander';
 import { backupOfFile, newerFirst } from '../../../core/backups/backup';
 import type { UnknownPart } from '../../../core/backups/backupList';
-import { locationText } from '../../../core/copies/copyAddress';
+import { locationsOf, locationText } from '../../../core/copies/copyAddress';
+import { hiddenTexts } from '../../../core/copies/copyText';
 import { fromErrorInfo } from '../../../core/errors';
 import { backupsTable } from '../../../sheets/backup';
 import { hostedTable } from '../../../sheets/hosted';
@@ -148,6 +149,13 @@ function warnAboutCluster({ out }: Cli, list: ClusterBackups, isFolderFilled: bo
         backups.flatMap(({ files }) => files[0].location ?? []),
       ),
     );
+  // With some keys, our own retention can only hide the copies of pruned backups.
+  const needed = backups.filter(({ copyOnly }) => copyOnly !== 'deleted' || !isFolderFilled);
+  for (const at of locationsOf(cluster)) {
+    const copies = needed.map(({ files }) => files.filter(({ location }) => location === at));
+    const hidden = copies.filter((files) => files.every((file) => file.hidden)).flat();
+    for (const text of hiddenTexts(at, hidden)) out.warn(text);
+  }
   // Without its configuration, a cluster's vanished backups can't be acknowledged.
   if (vanished.length === 0 || cluster.system === '') return;
   const ids = truncatedListText(vanished.map(({ id }) => id));

@@ -4,6 +4,7 @@ import type { Progress, ProgressUpdate, RunContext } from '../../ports';
 import { updateLocation } from './updateLocation';
 import type { CopyReport, CopyDependencies } from './copyTypes';
 import { withLockedLocation } from './lockedLocation';
+import { addFailure } from './runSteps';
 
 /**
  * Updates the copies of a cluster's backups. Missing backups are copied newest first, each with its manifest last.
@@ -38,13 +39,12 @@ async function copyToLocation(
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
     await withLockedLocation(deps, target.to, context, (location, locked) =>
-      updateLocation(location, target.keep ?? deps.policy, report, locked),
+      updateLocation(location, { policy: deps.policy, keep: target.keep }, report, locked),
     );
   } catch (error) {
-    report.error = toErrorInfo(error);
-    if (!context.signal.aborted) {
-      context.log.info(`${report.error.message} [${report.error.code}]`);
-    }
+    const { message, code } = toErrorInfo(error);
+    if (!context.signal.aborted) context.log.info(`${message} [${code}]`);
+    addFailure(report, error);
   }
   return report;
 }

@@ -1,8 +1,9 @@
 import type { Readable } from 'node:stream';
 import { isUsableFile } from '../../backups/backup';
 import { copyName } from '../../copies/copyNames';
+import { hasCode } from '../../errors';
 import type { BackupFile, Manifest } from '../../model';
-import type { CopyCheck, CopyStore, RunContext } from '../../ports';
+import type { BackupFolder, CopyCheck, CopyStore, RunContext } from '../../ports';
 import { defined } from '../../util/defined';
 import { sha256Of } from '../streams';
 import type { OpenLocation, StoredCopy } from './copyTypes';
@@ -10,6 +11,10 @@ import type { OpenLocation, StoredCopy } from './copyTypes';
 export const MANIFEST_SUFFIX = '.manifest.json';
 
 export const isIntactCopy = ({ backup }: StoredCopy): boolean => isUsableFile(backup);
+
+/** A hidden copy can be restored, but a lifecycle rule may delete it at any time. */
+export const isVisibleCopy = (copy: StoredCopy): boolean =>
+  isIntactCopy(copy) && copy.backup.hidden === undefined;
 
 /** A manifest without its file is left over from an interrupted deletion. */
 export const isManifestOnly = ({ backup }: StoredCopy): boolean => backup.state === 'missing';
@@ -23,22 +28,41 @@ export async function putCopy(
   { path, manifest }: Pick<BackupFile, 'path' | 'manifest'>,
   context: RunContext,
 ): Promise<{ copy: StoredCopy; verified: CopyCheck | undefined }> {
-  const file = copyName(manifest);
-  const name = `${cluster}/${file}`;
+  const name = `${cluster}/${copyName(manifest)}`;
   const local = { path, bytes: manifest.bytes, sha256: manifest.sha256.stored };
   const verified = await store.put(name, local, context);
-  const { copies: _, ...rest } = manifest;
-  const written = { ...rest, file, ...defined({ vault: await backupFolder.id?.() }) };
+  const written = await manifestOfCopy(backupFolder, manifest);
   await writeCopyManifest(store, name, written, context.signal);
   return { copy: { name, backup: { manifest: written, path: name, state: 'present' } }, verified };
 }
 
-export function readCopy(
+/** Returns the manifest that the copy of a file of the backup folder gets. */
+export async function manifestOfCopy(
+  backupFolder: Pick<BackupFolder, 'id'>,
+  manifest: Manifest,
+): Promise<Manifest> {
+  const { copies: _, ...rest } = manifest;
+  return { ...rest, file: copyName(manifest), ...defined({ vault: await backupFolder.id?.() }) };
+}
+
+/** If several versions may contain the copy, they are first read to find the one with its checksum. */
+export async function readCopy(
   store: CopyStore,
-  copy: StoredCopy,
+  { name, backup: { manifest, versions = [], hidden } }: StoredCopy,
   signal: AbortSignal,
 ): Promise<Readable> {
-  return store.read(copy.name, signal, copy.backup.manifest.bytes);
+  const read = (version?: string) => store.read(name, signal, manifest.bytes, version);
+  if (versions.length > 1) {
+    for (const version of versions) {
+      const sha256 = await read(version)
+        .then((stream) => sha256Of(stream, signal))
+        .catch((error: unknown) => {
+          if (!hasCode(error, /^copies\.(denied|notThere|archived)$/)) throw error;
+        });
+      if (sha256 === manifest.sha256.stored) return read(version);
+    }
+  }
+  return read(hidden && versions[0]);
 }
 
 /** Reads a copy to its end, and compares it with its manifest. */
@@ -65,7 +89,8 @@ export async function removeCopy(
   copy: StoredCopy,
   signal: AbortSignal,
 ): Promise<void> {
-  if (!isManifestOnly(copy)) await store.remove(copy.name, signal);
+  // A bucket may have versions and markers of a file that is missing.
+  if (!isManifestOnly(copy) || store.listVersions) await store.remove(copy.name, signal);
   await store.remove(copy.name + MANIFEST_SUFFIX, signal);
 }
 

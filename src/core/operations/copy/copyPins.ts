@@ -1,33 +1,43 @@
 import { locationText } from '../../copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../errors';
+import { toErrorInfo } from '../../errors';
+import type { Manifest } from '../../model';
 import type { RunContext } from '../../ports';
-import { isIntactCopy, isRefusal, writeCopyManifest } from './copyFiles';
+import { isRefusal, isVisibleCopy, manifestOfCopy, writeCopyManifest } from './copyFiles';
 import type { OpenLocation } from './copyTypes';
+import { recordOf } from './locationState';
 import type { LocatedBackup } from './locationState';
 
-/** Gives copies the pin of their backup in the backup folder, or removes it, so that it outlasts the backup folder. */
-export async function updatePins(
-  { store, cluster, to }: OpenLocation,
-  backups: readonly LocatedBackup[],
+/** Gives a backup's copies its pin in the backup folder, or removes it, so that it outlasts the backup folder. */
+export async function updatePin(
+  { store, backupFolder, cluster, to }: OpenLocation,
+  located: LocatedBackup,
   { signal, log }: RunContext,
 ): Promise<void> {
-  for (const { backup, copies } of backups.filter((one) => one.backup.copyOnly === undefined)) {
-    for (const copy of copies.filter(isIntactCopy)) {
-      const { pin = false, ...unpinned } = copy.backup.manifest;
-      if (pin === backup.pinned) continue;
-      const manifest = backup.pinned ? { ...unpinned, pin: true } : unpinned;
-      try {
-        await writeCopyManifest(store, copy.name, manifest, signal);
-        copy.backup.manifest = manifest;
-      } catch (error) {
-        throwIfCancelled(signal);
-        const info = toErrorInfo(error);
-        if (!isRefusal(info)) throw error;
-        log.warn(
-          `${cluster}: the pins of the copies at ${locationText(to)} were not updated: ${info.message}`,
-        );
-        return;
-      }
+  const { backup, copies, source, unreadable } = located;
+  const withPin = ({ pin: _, ...manifest }: Manifest) =>
+    backup.pinned ? { ...manifest, pin: true } : manifest;
+  try {
+    for (const copy of copies.filter(isVisibleCopy)) {
+      if ((copy.backup.manifest.pin ?? false) === backup.pinned) continue;
+      const manifest = withPin(copy.backup.manifest);
+      await writeCopyManifest(store, copy.name, manifest, signal);
+      copy.backup.manifest = manifest;
     }
+    // With keys that may not read, only the record says what the copy has.
+    if (
+      unreadable?.error.code !== 'copies.denied' ||
+      source === undefined ||
+      source.manifest.id !== unreadable.id
+    )
+      return;
+    if ((recordOf(located, to)?.pin ?? false) === backup.pinned) return;
+    const manifest = withPin(await manifestOfCopy(backupFolder, source.manifest));
+    await writeCopyManifest(store, unreadable.name, manifest, signal);
+  } catch (error) {
+    const info = toErrorInfo(error);
+    if (!isRefusal(info)) throw error;
+    log.warn(
+      `${cluster}: the pin of ${backup.id} did not reach ${locationText(to)}: ${info.message}`,
+    );
   }
 }

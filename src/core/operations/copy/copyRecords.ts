@@ -1,3 +1,5 @@
+import { filesInFolder } from '../../backups/backup';
+import type { StoredBackup } from '../../backups/backup';
 import { withPreviousIds } from '../../backups/reencrypted';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile, Manifest } from '../../model';
@@ -41,8 +43,18 @@ export async function recordCopy(
   );
 }
 
-/** Records that there is no copy at a location any more. */
-export async function forgetCopy(
+/** Records that a backup has no copy at a location any more. */
+export async function forgetCopies(
+  backupFolder: Pick<BackupFolder, 'update'>,
+  backup: StoredBackup,
+  to: string,
+  context: RecordContext,
+): Promise<void> {
+  for (const { manifest } of filesInFolder(backup))
+    await forgetCopy(backupFolder, manifest.id, to, context);
+}
+
+async function forgetCopy(
   backupFolder: Pick<BackupFolder, 'update'>,
   id: string,
   to: string,

@@ -8,23 +8,16 @@ import { recordCopy } from './copyRecords';
 import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
-/** As `copySource`, and adds the result to a report. A damaged file does not stop the other backups. */
+/** As `copySource`, and adds the result to a report. */
 export async function copyAndReport(
   location: OpenLocation,
   located: LocatedBackup,
   report: CopyReport,
   context: RunContext,
 ): Promise<StoredCopy | undefined> {
-  try {
-    const copy = await copySource(location, located, context);
-    if (copy !== undefined) report.copied.push(copy.backup.manifest.id);
-    return copy;
-  } catch (error) {
-    const info = toErrorInfo(error);
-    if (!isDamageCode(info.code)) throw error;
-    report.error ??= info;
-    return undefined;
-  }
+  const copy = await copySource(location, located, context);
+  if (copy !== undefined) report.copied.push(copy.backup.manifest.id);
+  return copy;
 }
 
 /**
@@ -51,7 +44,14 @@ export async function copySource(
   if (put === undefined) return undefined;
   const { copy, verified } = put;
   located.copies = [copy, ...located.copies.filter(({ name }) => name !== copy.name)];
-  await recordCopy(backupFolder, id, to, (made) => ({ made, ...defined({ verified }) }), context);
+  if (located.unreadable?.name === copy.name) located.unreadable = undefined;
+  await recordCopy(
+    backupFolder,
+    id,
+    to,
+    (made) => ({ made, ...defined({ verified, pin: file.manifest.pin || undefined }) }),
+    context,
+  );
   context.log.info(`${cluster}: copied ${file.manifest.file} to ${to}.`);
   return copy;
 }

@@ -44,8 +44,12 @@ export interface CopyReport {
   unreadable?: UnreadableCopy[];
   /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
   notRemoved?: { ids: string[]; error: ErrorInfo };
-  /** Why some or all backups were not copied. */
+  /** How many backups of the backup folder the location's own `keep` leaves out. */
+  notKept?: number;
+  /** The first failure. The other work was still done, unless the location stopped responding. */
   error?: ErrorInfo;
+  /** The later failures. */
+  moreErrors?: ErrorInfo[];
 }
 
 /** A copy at a location. */
@@ -63,6 +67,8 @@ export interface CopyListing {
   /** Newest first. */
   copies: StoredCopy[];
   unreadable: UnreadableCopy[];
+  /** Why hidden versions are not known. */
+  versionsError?: ErrorInfo;
 }
 
 export interface CopyDependencies {

@@ -2,8 +2,10 @@ import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../
 import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
-import type { BackupFile } from '../../model';
+import type { BackupFile, Manifest } from '../../model';
 import type { RunContext } from '../../ports';
+import { isIntactCopy } from './copyFiles';
+import type { CopyRecord } from './copyRecords';
 import type { OpenLocation, StoredCopy, UnreadableCopy } from './copyTypes';
 
 /** One backup, with its files in the backup folder and at one location. */
@@ -30,6 +32,13 @@ export interface LocationState {
   allUnreadable: UnreadableCopy[];
 }
 
+export const hasIntactCopy = ({ copies }: LocatedBackup): boolean => copies.some(isIntactCopy);
+
+/** Returns what the backup folder had recorded about a backup's copy when the location was listed. */
+export function recordOf({ source }: LocatedBackup, to: string): CopyRecord | undefined {
+  return source?.manifest.copies?.find(({ at }) => at === to);
+}
+
 /** Lists a location, and matches its copies to the cluster's backups. It changes nothing. */
 export async function readLocation(
   location: OpenLocation,
@@ -39,9 +48,10 @@ export async function readLocation(
   const inFolder = await backupFolder.list(cluster);
   const folders = copyFolders(cluster, inFolder);
   const listing = await location.list(store, { to, folders }, context);
+  const originals = new Map(inFolder.map(({ manifest }) => [manifest.id, manifest]));
   const listed = listing.copies.map(({ name, backup }) => ({
     name,
-    backup: asCopyAt(to, backup, inFolder),
+    backup: asCopyAt(to, comparedWith(originals.get(backup.manifest.id), backup), inFolder),
   }));
   const own = await ownCopies(location, listed, inFolder);
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
@@ -57,6 +67,15 @@ export async function readLocation(
   }));
   const foreign = listed.filter((one) => !own.has(one) && one.name.startsWith(`${cluster}/`));
   return { backups, foreign, unreadable, allUnreadable: listing.unreadable };
+}
+
+/** A copy that matches its own manifest is still damaged if both were replaced. */
+function comparedWith(original: Manifest | undefined, copy: BackupFile): BackupFile {
+  const { manifest } = copy;
+  if (original === undefined || original.sha256.stored === manifest.sha256.stored) return copy;
+  const message = 'The manifest of the copy has another checksum than the backup.';
+  const found = { at: manifest.finished, by: '', code: 'verify.storedHash', message };
+  return { ...copy, manifest: { ...manifest, verification: { ...found, result: 'damaged' } } };
 }
 
 /** Returns this cluster's copies, without those of other backup folders or other clusters. */

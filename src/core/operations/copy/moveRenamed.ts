@@ -4,6 +4,7 @@ import {
   MANIFEST_SUFFIX,
   isIntactCopy,
   isManifestOnly,
+  isVisibleCopy,
   manifestText,
   writeCopyManifest,
 } from './copyFiles';
@@ -20,7 +21,9 @@ export async function moveRenamed(
   unreadable: readonly UnreadableCopy[],
   { signal, progress, log }: RunContext,
 ): Promise<void> {
-  const old = copies.filter(({ name }) => !name.startsWith(`${cluster}/`));
+  const old = copies.filter(
+    ({ name, backup }) => !name.startsWith(`${cluster}/`) && !backup.hidden,
+  );
   if (store.move === undefined || old.length === 0) return;
   progress({ phase: `Moving copies at ${to}` });
   const folderIds = [undefined, await backupFolder.id?.()];
@@ -28,7 +31,7 @@ export async function moveRenamed(
   const others = (await backupFolder.list()).filter(({ manifest }) => manifest.cluster !== cluster);
   const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));
   const unreadableCopies = new Set(unreadable.map(({ name }) => name));
-  const intactNames = new Set(copies.flatMap((one) => (isIntactCopy(one) ? one.name : [])));
+  const intactNames = new Set(copies.flatMap((one) => (isVisibleCopy(one) ? one.name : [])));
   try {
     for (const copy of old) {
       const { manifest } = copy.backup;
@@ -39,6 +42,7 @@ export async function moveRenamed(
         unreadableCopies.has(name)
       )
         continue;
+      await store.assertUnlocked?.(copy.name, signal);
       const moved = { ...manifest, cluster };
       if (!intactNames.has(name)) {
         if (!isIntactCopy(copy)) continue;

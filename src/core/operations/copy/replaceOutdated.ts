@@ -9,7 +9,14 @@ import {
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
 import type { RunContext } from '../../ports';
-import { hasChecksum, isIntactCopy, isRefusal, removeCopy, writeCopyManifest } from './copyFiles';
+import {
+  hasChecksum,
+  isIntactCopy,
+  isRefusal,
+  isVisibleCopy,
+  removeCopy,
+  writeCopyManifest,
+} from './copyFiles';
 import { recordPreviousIds } from './copyRecords';
 import { copyAndReport } from './copySource';
 import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
@@ -28,12 +35,15 @@ export async function replaceOutdated(
   const { source, copies } = located;
   const latest = source ?? latestFile(copies.filter(isIntactCopy).map(({ backup }) => backup));
   if (latest === undefined || !isVerifiedFile(latest) || located.unreadable !== undefined) return;
-  const outdated = copies.filter(({ backup }) => isOutdated(backup, latest, located));
+  // Hidden versions are deleted when the backup expires.
+  const outdated = copies.filter(
+    ({ backup }) => !backup.hidden && isOutdated(backup, latest, located),
+  );
   if (outdated.length === 0) return;
   const { store } = location;
   const { signal } = context;
   const isLatest = ({ backup }: StoredCopy) => backup.manifest.id === latest.manifest.id;
-  const earlier = copies.filter(isIntactCopy).find(isLatest);
+  const earlier = copies.filter(isVisibleCopy).find(isLatest);
   const copyAgain = () => copyAndReport(location, located, report, context);
   let copy = earlier ?? (await copyAgain());
   const idsOfOutdated = (isLeft: boolean) =>
@@ -43,6 +53,7 @@ export async function replaceOutdated(
   try {
     if (earlier !== undefined) {
       // Test deleting first, so that a location that forbids it is not read in every run.
+      for (const { name } of outdated) await store.assertUnlocked?.(name, signal);
       await store.remove(`${earlier.name}.partial`, signal);
       if (!(await hasChecksum(store, earlier, signal))) copy = await copyAgain();
     }

@@ -1,143 +1,176 @@
-import { backupsOf, filesInFolder, isUsableFile } from '../../backups/backup';
-import type { FolderRetention } from '../../config/policy';
-import { throwIfCancelled, toErrorInfo } from '../../errors';
+import { hasCode } from '../../errors';
 import type { RunContext } from '../../ports';
-import { decideRetention } from '../../retention/decide';
-import { isIntactCopy, isManifestOnly, isRefusal, removeCopy } from './copyFiles';
-import { updatePins } from './copyPins';
-import { forgetCopy, recordCopy } from './copyRecords';
+import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
+import { updatePin } from './copyPins';
+import { forgetCopies, recordCopy } from './copyRecords';
+import { keptAtLocation } from './copyRetention';
+import type { CopyRetention } from './copyRetention';
 import { copyAndReport } from './copySource';
-import type { CopyReport, OpenLocation } from './copyTypes';
-import { readLocation } from './locationState';
+import type { CopyDefect, CopyReport, OpenLocation } from './copyTypes';
+import { hasIntactCopy, readLocation, recordOf } from './locationState';
 import type { LocatedBackup } from './locationState';
 import { moveRenamed } from './moveRenamed';
+import { deletableBackups, lastIntactBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
+import { forEachItem } from './runSteps';
 
-/** Updates the copies at one location. `report` is filled step by step, so that it is also valid after a failure. */
+/**
+ * Compares what should be at a location with what is there, and removes the differences. `report` is filled step by
+ * step, so that it is also valid after a failure.
+ */
 export async function updateLocation(
   location: OpenLocation,
-  policy: FolderRetention | undefined,
+  retention: CopyRetention,
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
   const { backups, unreadable, allUnreadable } = await readLocation(location, context);
-  if (unreadable.length > 0) report.unreadable = unreadable;
+  const { signal, clock } = context;
+  const forEach = <T>(items: Iterable<T>, work: (item: T) => Promise<unknown>) =>
+    forEachItem(items, report, signal, work);
   const inFolder = backups.filter(({ source }) => source !== undefined);
-  const keptOf = (candidates: LocatedBackup[]) => keptBy(policy, candidates, context.clock.now());
+  const keptOf = (candidates: LocatedBackup[]) =>
+    keptAtLocation(retention, candidates, clock.now());
+  const defects = new Map<LocatedBackup, CopyDefect['cause']>();
+  const withOldPin = new Set(backups.filter(({ backup }) => backup.copyOnly === undefined));
   try {
-    await updatePins(location, backups, context);
+    await forEach(withOldPin, (one) =>
+      updatePin(location, one, context).then(() => withOldPin.delete(one)),
+    );
     const wanted = keptOf(backups.filter((one) => one.source !== undefined || hasIntactCopy(one)));
-    for (const one of inFolder) {
-      if (mayHaveIntactCopy(one)) continue;
-      if (wanted.has(one)) await copyAndReport(location, one, report, context);
-      else if (one.copies.length === 0 && one.backup.copies?.includes(location.to) === true)
-        await forgetCopies(location, one, context);
+    const notKept = inFolder.filter((one) => !wanted.all.has(one)).length;
+    if (retention.keep !== undefined && notKept > 0) report.notKept = notKept;
+
+    for (const one of backups) {
+      const isExpected =
+        wanted.byPolicy.has(one) || (one.source === undefined && !hasIntactCopy(one));
+      const cause = isExpected ? defectOf(one, location.to) : undefined;
+      if (cause !== undefined) defects.set(one, cause);
     }
+    const makeRoom = once(async () => {
+      const last = lastIntactBackups(backups, retention, clock.now());
+      const expired = deletableBackups(backups).filter(
+        (one) => !wanted.all.has(one) && !last.includes(one),
+      );
+      await removeExpired(location, expired, report, context);
+      return expired.some(({ copies }) => copies.length === 0);
+    });
+    const lacking = inFolder.filter((one) => wanted.all.has(one) && !isStored(one));
+    await forEach(lacking, async (one) => {
+      const copy = () => copyAndReport(location, one, report, context);
+      await copy().catch(async (error: unknown) => {
+        if (!hasCode(error, 'copies.full') || !(await makeRoom())) throw error;
+        await copy();
+      });
+    });
+
     // An unreadable copy may be damaged, so no deletion relies on it.
-    const kept = keptOf(backups.filter(hasIntactCopy));
-    for (const one of kept) await replaceOutdated(location, one, report, context);
-    for (const one of inFolder.filter(mayHaveIntactCopy)) {
-      if (!report.copied.some((id) => one.backup.ids.includes(id)))
-        await recordReadability(location, one, context);
-    }
-    const expired = backups.filter((one) => !kept.has(one) && !one.hasVanished && isDeletable(one));
-    await removeExpired(location, expired.reverse(), report, context);
+    const kept = keptOf(backups.filter(hasIntactCopy)).all;
+    await forEach(kept, (one) => replaceOutdated(location, one, report, context));
+    const expired = deletableBackups(backups).filter(
+      (one) => !kept.has(one) && (hasIntactCopy(one) || !wanted.all.has(one)),
+    );
+    const untouched = inFolder.filter(
+      ({ backup }) => !backup.ids.some((id) => report.copied.includes(id)),
+    );
+    await forEach(untouched, (one) =>
+      updateRecord(
+        location,
+        one,
+        { isWanted: wanted.all.has(one), hasPin: !withOldPin.has(one) },
+        context,
+      ),
+    );
+    await removeExpired(location, expired, report, context);
     const staying = inFolder.filter((one) => kept.has(one)).flatMap(({ copies }) => copies);
-    await moveRenamed(location, staying, allUnreadable, context);
+    await forEach([staying], (copies) => moveRenamed(location, copies, allUnreadable, context));
   } finally {
-    report.stored = inFolder.filter(mayHaveIntactCopy).length;
+    report.stored = inFolder.filter((one) => isStored(one) || hasIntactCopy(one)).length;
+    const left = unreadable.filter(({ id = '' }) => !report.copied.includes(id));
+    if (left.length > 0) report.unreadable = left;
+    if (defects.size > 0)
+      report.defects = Array.from(defects, ([one, cause]) => ({
+        id: one.backup.id,
+        cause,
+        repaired: isStored(one),
+      }));
   }
   // Only a deletion shows whether the location keeps old versions.
-  const rule = await location.store.rule?.(context.signal);
+  const rule = await location.store.rule?.(signal);
   if (rule !== undefined) report.rule = rule;
 }
 
-const hasIntactCopy = ({ copies }: LocatedBackup): boolean => copies.some(isIntactCopy);
-
-/** An unreadable copy needs no replacement. */
-const mayHaveIntactCopy = (one: LocatedBackup): boolean =>
-  hasIntactCopy(one) || one.unreadable !== undefined;
-
-/** Damaged copies are kept until a user deletes them. */
-const isDeletable = (one: LocatedBackup): boolean =>
-  hasIntactCopy(one) || (one.copies.length > 0 && one.copies.every(isManifestOnly));
-
-/** Returns the backups that a location's policy keeps. Each is judged by its usable files. */
-function keptBy(
-  policy: FolderRetention | undefined,
-  backups: readonly LocatedBackup[],
-  now: Date,
-): Set<LocatedBackup> {
-  const judged = backups.map(({ backup }) => ({
-    ...(backupsOf(backup.files.filter(isUsableFile))[0] ?? backup),
-    pinned: backup.files.some(({ manifest }) => manifest.pin === true),
-  }));
-  const { decisions } = decideRetention(policy, judged, now);
-  return new Set(backups.filter((_, at) => decisions[at]?.keep));
+/** Whether a backup needs no new copy. One that can't be read needs none, unless its manifest is damaged. */
+function isStored({ copies, unreadable }: LocatedBackup): boolean {
+  return (
+    copies.some(isVisibleCopy) || (unreadable !== undefined && !hasDamagedManifest(unreadable))
+  );
 }
 
-/** Records in the backup folder that there is a copy and whether it can be read, if that has changed. */
-async function recordReadability(
+const hasDamagedManifest = ({ error }: NonNullable<LocatedBackup['unreadable']>): boolean =>
+  error.code === 'vault.damagedManifest';
+
+/** Returns what has happened to the copy of a backup, unless it is fine or was never made. */
+function defectOf(located: LocatedBackup, to: string): CopyDefect['cause'] | undefined {
+  if (isStored(located)) return undefined;
+  const { copies, unreadable } = located;
+  const hidden = copies.find(isIntactCopy)?.backup.hidden;
+  if (hidden !== undefined) return hidden.how;
+  if (unreadable !== undefined || !copies.every(isManifestOnly)) return 'damaged';
+  return recordOf(located, to) === undefined ? undefined : 'missing';
+}
+
+/**
+ * Corrects what the backup folder says about a copy that this run has not made.
+ *
+ * @param hasPin the backup's pin was sent to the location
+ */
+async function updateRecord(
   { backupFolder, to }: OpenLocation,
   located: LocatedBackup,
+  { isWanted, hasPin }: { isWanted: boolean; hasPin: boolean },
   context: RunContext,
 ): Promise<void> {
-  if (located.source === undefined) return;
-  const { id, copies } = located.source.manifest;
+  const { source, backup } = located;
+  if (source === undefined) return;
+  const before = recordOf(located, to);
+  if (!isStored(located) && !hasIntactCopy(located)) {
+    // Damage stays on record until the copy is made again, because the location may not show it.
+    const isKnownDamage = isWanted && before?.damaged !== undefined;
+    if (backup.copies?.includes(to) === true || (before !== undefined && !isKnownDamage))
+      await forgetCopies(backupFolder, backup, to, context);
+    return;
+  }
   const error = hasIntactCopy(located) ? undefined : located.unreadable?.error;
-  const before = copies?.find(({ at }) => at === to);
-  if (before !== undefined && !before.damaged && before.unreadable?.code === error?.code) return;
+  const pin = (hasPin ? source.manifest.pin : before?.pin) === true;
+  const isRight =
+    before !== undefined &&
+    !before.damaged &&
+    before.unreadable?.code === error?.code &&
+    (before.pin ?? false) === pin;
+  if (isRight) return;
   await recordCopy(
     backupFolder,
-    id,
+    source.manifest.id,
     to,
     (now, known) => {
-      const { unreadable: _, damaged: __, ...rest } = known ?? {};
-      if (error === undefined) return rest;
-      return { ...rest, unreadable: { at: now, code: error.code, message: error.message } };
+      const { unreadable: _, damaged: __, pin: ___, ...rest } = known ?? {};
+      return {
+        ...rest,
+        ...(pin && { pin }),
+        ...(error && { unreadable: { at: now, code: error.code, message: error.message } }),
+      };
     },
     context,
   );
 }
 
-async function forgetCopies(
-  { backupFolder, to }: OpenLocation,
-  { backup }: LocatedBackup,
-  context: RunContext,
-): Promise<void> {
-  for (const { manifest } of filesInFolder(backup))
-    await forgetCopy(backupFolder, manifest.id, to, context);
-}
-
-/** Deletes copies in the given order, until the location refuses. */
-async function removeExpired(
-  location: OpenLocation,
-  expired: readonly LocatedBackup[],
-  report: CopyReport,
-  context: RunContext,
-): Promise<void> {
-  const { store, cluster, to } = location;
-  const { signal, log } = context;
-  const manifestOf = ({ copies }: LocatedBackup) => copies.find(isIntactCopy)?.backup.manifest;
-  for (const one of expired) {
-    const manifest = manifestOf(one);
-    try {
-      for (const copy of one.copies) await removeCopy(store, copy, signal);
-    } catch (error) {
-      throwIfCancelled(signal);
-      const { detail: _, ...info } = toErrorInfo(error);
-      if (!isRefusal(info)) throw error;
-      report.notRemoved = {
-        ids: expired.flatMap((left) => manifestOf(left)?.id ?? []),
-        error: info,
-      };
-      log.info(`${cluster}: expired copies at ${to} were not deleted: ${info.message}`);
-      return;
-    }
-    one.copies = [];
-    if (manifest === undefined) continue;
-    report.removed.push(manifest.id);
-    log.info(`${cluster}: deleted the copy of ${manifest.file} at ${to}, according to the policy.`);
-    await forgetCopies(location, one, context);
-  }
+/** Returns a function that does the work at its first call, and returns false after that. */
+function once(work: () => Promise<boolean>): () => Promise<boolean> {
+  let isDone = false;
+  return async () => {
+    if (isDone) return false;
+    isDone = true;
+    return work();
+  };
 }

@@ -23,6 +23,7 @@ export const encryptErrors = errorTable('encrypt', {
 });
 
 const REASONS: Readonly<Record<string, LeftFile['reason']>> = {
+  'copies.locked': 'keptVersion',
   'core.needsPassphrase': 'needsPassphrase',
   'config.otherPassphrase': 'needsPassphrase',
   'core.needsKey': 'needsKey',

@@ -96,7 +96,9 @@ export async function surveyLocation(
   const state = await readLocation(location, context);
   const backups: SurveyedCopies[] = [];
   for (const located of state.backups) {
-    const names = new Map(located.copies.map(({ backup, name }) => [backup, name]));
+    // `keptVersions` reports the hidden ones.
+    const visible = located.copies.filter(({ backup }) => !backup.hidden);
+    const names = new Map(visible.map(({ backup, name }) => [backup, name]));
     const tested = await testFiles([...names.keys()], at, tester, (backup) =>
       readCopy(store, { backup, name: names.get(backup) ?? '' }, signal),
     );

@@ -3,13 +3,12 @@ import { copyFile, mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
-import { listCopies } from '../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
-import { startMockS3 } from '../../../mocks/s3';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
-import { startMinio } from '../../../programs/storage/minio';
+import { allowAllBut, startMinio } from '../../../programs/storage/minio';
 import type { RunningMinio } from '../../../programs/storage/minio';
 import { startFaultProxy } from '../../../support/faultProxy';
 import { startPrograms } from '../../gpg/programs';
@@ -159,17 +158,21 @@ describe('Re-encrypting on the command line', function () {
 
   it('names each file that is left, and does the rest', async () => {
     const { at, configure, create, encrypt } = workspace('left');
-    const [locked, refusing, silent] = [
-      await startMockS3(),
-      await startMockS3(),
-      await startFaultProxy(s3.endpoint),
-    ];
+    const silent = await startFaultProxy(s3.endpoint);
+    await s3.mc('mb', '--with-lock', 'minio/locked');
+    await s3.mc('retention', 'set', '--default', 'governance', '1d', 'minio/locked');
+    const { id, secret } = await s3.addKeys(allowAllBut(['s3:DeleteObject']));
+    at.env['AWS_CONFIG_FILE'] = join(folder.path, 'aws-config');
+    await writeFile(
+      at.env['AWS_CONFIG_FILE'],
+      `[profile adding]\naws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n`,
+    );
     try {
-      const copies = [locked, refusing, silent].map(
-        ({ address }) => `s3://backups/left?endpoint=${address}`,
-      );
-      locked.behaviour = { isVersioned: true, denied: ['s3:DeleteObjectVersion'] };
-      refusing.behaviour = { denied: ['s3:DeleteObject'] };
+      const copies = [
+        `s3://locked/left?endpoint=${s3.endpoint}`,
+        `s3://backups/refusing?endpoint=${s3.endpoint}&profile=adding`,
+        `s3://backups/left?endpoint=${silent.address}`,
+      ];
       await configure({ copies });
       const intact = await create();
       await configure({});
@@ -195,7 +198,7 @@ describe('Re-encrypting on the command line', function () {
       );
       assert.match(err, /not finished for 4 files and the copies at 1 location/);
     } finally {
-      await Promise.all([locked.close(), refusing.close(), silent.close()]);
+      await silent.close();
     }
   });
 });

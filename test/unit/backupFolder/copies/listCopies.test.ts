@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
 import type { CopyStore } from '../../../../src/core/ports';
-import { listCopies } from '../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 
 describe('The list of copies at a location', () => {
   it('ignores the attribute files of a Mac', async () => {

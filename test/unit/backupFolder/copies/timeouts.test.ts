@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { CopyStore, ProgressUpdate } from '../../../../src/core/ports';
-import { listCopies } from '../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 import { readCopyContents, withCopyTimeouts } from '../../../../src/backupFolder/copies/timeouts';
 import { withCode } from '../fixtures';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { ulid } from 'ulid';
-import { listCopies } from '../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 import { openCopyChecks } from '../../../../src/backupFolder/copies/copyChecksFile';
 import { copyErrors } from '../../../../src/backupFolder/copies/errors';
 import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolder';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { cp, readdir, rename, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ulid } from 'ulid';
+import { backupsOf } from '../../../../../src/core/backups/backup';
 import { copyBackups } from '../../../../../src/core/operations/copy/copyBackups';
 import type {
   CopyDependencies,
@@ -9,7 +10,7 @@ import type {
 } from '../../../../../src/core/operations/copy/copyTypes';
 import type { Manifest } from '../../../../../src/core/model';
 import { AS_STORED } from '../../../../../src/core/ports';
-import { listCopies } from '../../../../../src/backupFolder/copies/copiesAsBackupFolder';
+import { listCopies } from '../../../../../src/backupFolder/copies/listCopies';
 import { copyErrors } from '../../../../../src/backupFolder/copies/errors';
 import { openCopies } from '../../../../../src/backupFolder/copies/openCopies';
 import type { LocalBackupFolder } from '../../../../../src/backupFolder/backupFolder';
@@ -125,14 +126,114 @@ describe('copies of backups', () => {
     const id = await make(1);
     await copy();
     const [name = ''] = files();
-    for (const harm of [
-      () => stores.a.files.clear(),
-      () => stores.a.files.delete(name),
-      () => stores.a.files.delete(`${name}.manifest.json`),
-      () => stores.a.files.set(name, Buffer.from('x')),
-    ]) {
+    const manifest = `${name}.manifest.json`;
+    const forged = () =>
+      String(stores.a.files.get(manifest)).replaceAll(/\b[0-9a-f]{64}\b/g, '0'.repeat(64));
+    for (const [cause, harm] of [
+      ['missing', () => stores.a.files.clear()],
+      ['missing', () => stores.a.files.delete(name)],
+      ['missing', () => stores.a.files.delete(manifest)],
+      ['damaged', () => stores.a.files.set(name, Buffer.from('x'))],
+      ['damaged', () => stores.a.files.set(manifest, Buffer.from('{'))],
+      ['damaged', () => stores.a.files.set(manifest, Buffer.from(forged()))],
+    ] as const) {
       harm();
-      assert.deepEqual((await copy())[0]?.copied, [id]);
+      const { copied, defects, unreadable } = await copyToOne();
+      assert.deepEqual(
+        [copied, defects, unreadable],
+        [[id], [{ id, cause, repaired: true }], undefined],
+      );
+    }
+    stores.a.files.clear();
+    refuse('put');
+    assert.deepEqual((await copyToOne()).defects, [{ id, cause: 'missing', repaired: false }]);
+    assert.equal(await notes(id), undefined);
+  });
+
+  it('are made and deleted although the requests for one of them fail', async () => {
+    const [oldest, old] = [await make(5), await make(4)];
+    await copy();
+    const [failing, fine] = [await make(1), await make(2)];
+    const isOf = (name: string, id: string) => name.includes(id.slice(-6).toLowerCase());
+    stores.a.answer = (method, name) => {
+      if ((method === 'put' && isOf(name, failing)) || (method === 'remove' && isOf(name, oldest)))
+        throw copyErrors.failed({ message: `${method} failed.` });
+    };
+    const newest = await make(0);
+    const report = await copyToOne({ policy: { schedules: [{ interval: '1d', count: 3 }] } });
+    assert.deepEqual([report.copied, report.error?.message], [[newest, fine], 'put failed.']);
+    assert.deepEqual(
+      [report.removed, report.moreErrors?.map(({ message }) => message)],
+      [[], ['remove failed.']],
+    );
+    const later = await copyToOne({ policy: { schedules: [{ interval: '1d', count: 1 }] } });
+    assert.deepEqual(later.removed, [old, fine]);
+  });
+
+  it('are not all tried if each fails in the same way', async () => {
+    for (const day of [5, 4, 3, 2, 1]) await make(day);
+    let attempts = 0;
+    stores.a.answer = (method) => {
+      if (method === 'put' && ++attempts > 0) throw denied();
+    };
+    const { error, moreErrors } = await copyToOne();
+    assert.deepEqual([attempts, error?.code, moreErrors], [3, 'copies.denied', undefined]);
+  });
+
+  it('make room at a full location, but never with the last intact or a pinned one', async () => {
+    const [pinned, old, last] = [await make(4), await make(3), await make(2)];
+    await backupFolder.update(pinned, (manifest) => ({ ...manifest, pin: true }));
+    await copy();
+    const young = await make(1);
+    const policy = { schedules: [{ interval: '1d', count: 1 }] };
+    const fullAt = (count: number) => {
+      stores.a.answer = (method) => {
+        if (method === 'put' && files().length >= count)
+          throw copyErrors.full({ message: 'Full.' });
+      };
+    };
+    fullAt(2);
+    const first = await copyToOne({ policy });
+    assert.deepEqual([first.copied, first.removed, first.error?.code], [[], [old], 'copies.full']);
+    fullAt(3);
+    const second = await copyToOne({ policy });
+    assert.deepEqual([second.copied, second.removed, second.error], [[young], [last], undefined]);
+    const [extra, newest] = [await make(0.5), await make(0)];
+    const twoDays = { schedules: [{ interval: '1h', count: 2 }] };
+    await backupFolder.update(pinned, ({ pin: _, ...manifest }) => manifest);
+    fullAt(2);
+    const third = await copyToOne({ policy: twoDays });
+    assert.deepEqual([third.copied, third.removed], [[newest], [pinned]]);
+    assert.deepEqual((await copyToOne({ policy: twoDays })).copied, [extra]);
+  });
+
+  it('of recent backups are kept although "keep" has only longer intervals', async () => {
+    const ids = [await make(45), await make(44), await make(3), await make(2), await make(1)];
+    const policy = { schedules: [{ interval: '1d', count: 14 }] };
+    const keep = { schedules: [{ interval: '1M', count: 12 }] };
+    const { copied, notKept } = await copyToOne({ policy, targets: [{ to: 'a', keep }] });
+    assert.deepEqual([copied, notKept], [ids.slice(1).reverse(), 1]);
+    const limited = await copyToOne({
+      policy,
+      targets: [{ to: 'a', keep: { ...keep, maxBackups: 3 } }],
+    });
+    assert.deepEqual(limited.removed, [ids[2]]);
+  });
+
+  it('get a pin and lose it, also with keys that may not read', async () => {
+    const id = await make(1);
+    await copy();
+    const hasPin = () =>
+      String(stores.a.files.get(`${files().join()}.manifest.json`)).includes('"pin"');
+    const outdated = async () => backupsOf(await backupFolder.list('prod'))[0]?.outdatedCopies;
+    for (const refused of [[], ['read']]) {
+      refuse(...refused);
+      for (const pin of [true, false]) {
+        await backupFolder.update(id, (manifest) => ({ ...manifest, pin }));
+        assert.deepEqual(await outdated(), ['a']);
+        await copy();
+        assert.deepEqual([hasPin(), await outdated()], [pin, undefined]);
+      }
     }
   });
 
@@ -146,11 +247,11 @@ describe('copies of backups', () => {
     assert.equal(files().length, 1);
     const between = await make(2);
     const [only = ''] = files();
-    stores.a.files.set(`${only}.manifest.json`, Buffer.from('{'));
+    stores.a.files.set(`${only}.manifest.json`, Buffer.from('{"version": 2}'));
     const report = await copyToOne({ targets });
     assert.deepEqual(
       report.unreadable?.map(({ id, error }) => [id, error.code]),
-      [[young, 'vault.damagedManifest']],
+      [[young, 'vault.newerManifest']],
     );
     assert.deepEqual([report.copied, report.removed, files()], [[], [], [only]]);
     assert.deepEqual([await notes(old), await notes(between)], [undefined, undefined]);
