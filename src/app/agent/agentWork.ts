@@ -10,6 +10,7 @@ import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
 import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { DEFAULT_MB_PER_SECOND } from '../../core/schedule/verificationDue';
 import { defined } from '../../core/util/defined';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
@@ -30,6 +31,7 @@ export type AgentOperations = Pick<
   | 'prune'
   | 'scheduledCheck'
   | 'copyBackups'
+  | 'verifyCopies'
   | 'rehearse'
   | 'cleanUpBackupFolder'
   | 'verdictBackups'
@@ -50,9 +52,6 @@ export interface AgentWorkOptions {
 
 /** How long a notification waits for the locations that its verdict depends on. */
 const VERDICT_TIMEOUT_MS = 60_000;
-
-/** The default read rate for verification. */
-const DEFAULT_VERIFY_MB_PER_SECOND = 50;
 
 /** Implements the agent's work with the operations. Secrets are looked up for each run and not kept afterwards. */
 export function createAgentWork(options: AgentWorkOptions): AgentWork {
@@ -171,7 +170,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
           cluster: config.name,
           id,
           decryption: await decryptionOf(config),
-          rate: (config.policy?.verify?.rate ?? DEFAULT_VERIFY_MB_PER_SECOND) * 1e6,
+          rate: (config.policy?.verify?.rate ?? DEFAULT_MB_PER_SECOND) * 1e6,
           schedule: config.policy?.verify,
         },
         context(signal, reportProgress),
@@ -193,6 +192,15 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       for (const report of reports) onReport?.(report);
       if (error !== undefined) throw fromErrorInfo(error);
       return true;
+    },
+
+    async verifyCopies(cluster, request, signal, reportProgress) {
+      const { backupFolder, name } = configOf(cluster);
+      listings.assertResponsive(backupFolder);
+      return operations.verifyCopies(
+        { ...request, backupFolder, cluster: name, scheduled: true },
+        context(signal, reportProgress),
+      );
     },
 
     async rehearse(cluster, id, signal, reportProgress) {

@@ -134,6 +134,11 @@ export async function renderMetrics(state: ReportedState): Promise<{ type: strin
     '1 if the last attempt to copy backups of the cluster to the location failed.',
     ['cluster', 'location'],
   );
+  const oldestCopyCheck = gauge(
+    'oldest_copy_check_timestamp_seconds',
+    'Time of the last verification of the copy that has waited longest at the location. Absent if its copies are not verified on a schedule.',
+    ['cluster', 'location'],
+  );
   const stateGauge = gauge(
     'state',
     'Backup status of the cluster: 1 for the current state, 0 for the others.',
@@ -161,7 +166,9 @@ export async function renderMetrics(state: ReportedState): Promise<{ type: strin
     runs.inc({ ...labels, result: 'failed' }, cluster.runs.failed);
     pruned.inc(labels, cluster.pruned);
     const failedByLocation = new Map<string, boolean>();
-    for (const { to, problem } of cluster.copies ?? []) {
+    for (const { to, problem, oldestCheck } of cluster.copies ?? []) {
+      if (oldestCheck !== undefined)
+        oldestCopyCheck.set({ ...labels, location: locationText(to) }, oldestCheck / 1000);
       // Two addresses may differ only in their options.
       failedByLocation.set(
         locationText(to),

@@ -67,6 +67,11 @@ export class BackgroundQueue {
     return Math.min(...times.filter((time) => time > now));
   }
 
+  /** Gives a cluster another attempt, also with `isOnce`, unless its last one has failed. */
+  allowAgain({ cluster }: ClusterRunner): void {
+    if (this.states.get(cluster.key)?.failures === 0) this.states.delete(cluster.key);
+  }
+
   /** Returns the error of the last attempt. */
   problemOf(run: ClusterRunner): Failure | undefined {
     return this.states.get(run.cluster.key)?.error;

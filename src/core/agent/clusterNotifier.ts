@@ -10,6 +10,7 @@ import { missingObjectsText } from '../model';
 import type { CopyDefect, CopyReport } from '../operations/copy/copyTypes';
 import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
+import { copyScheduleOf } from '../schedule/copyVerificationDue';
 import type { ClusterMemory } from './clusterMemory';
 import type { OpenProblems } from './openProblems';
 import type { AgentEvent } from './ports';
@@ -42,6 +43,9 @@ export class ClusterNotifier {
       const to = /^copy\w* (.*)/s.exec(key)?.[1];
       const isWanted = to === undefined ? !unwanted.includes(key) : copies.some((c) => c.to === to);
       if (!isWanted) this.problems.forget(key);
+    }
+    for (const target of copies) {
+      if (!copyScheduleOf(policy, target)) this.problems.forget(`copyCheck ${target.to}`);
     }
   }
 
@@ -260,6 +264,18 @@ export class ClusterNotifier {
     if (error !== undefined) return;
     const text = `The lost copies of "${this.name}" at ${locationText(to)} were made again, or are no longer kept.`;
     this.problems.solve([key], text);
+  }
+
+  /** A location that can't be copied to either is one problem. */
+  copyCheckFailed(to: string, error: Failure): void {
+    if (this.problems.get(`copy ${to}`) !== undefined) return;
+    const text = `The copies of "${this.name}" at ${locationText(to)} could not be verified: ${error.message} ${this.retryText}`;
+    this.problems.open(`copyCheck ${to}`, { kind: 'checkFailed', text, error }, { items: [to] });
+  }
+
+  copiesChecked(to: string): void {
+    const text = `The copies of "${this.name}" at ${locationText(to)} can be verified again.`;
+    this.problems.solve([`copyCheck ${to}`], text);
   }
 
   rehearsalFailed(error: Failure): void {

@@ -2,13 +2,21 @@ import { defined } from '../util/defined';
 import { locationText } from '../copies/copyAddress';
 import { BackgroundQueue } from './backgroundQueue';
 import type { ClusterRunner } from './clusterRunner';
+import { CopyVerificationJob } from './copyVerificationJob';
 import type { AgentCluster, AgentClusterState, AgentDependencies } from './ports';
 
-/** One queue for each copy location, so that an unreachable location delays no other. */
+/** The work at one location. Verifying has its own queue, so that a long download delays no copy. */
+interface LocationQueues {
+  copying: BackgroundQueue;
+  verifying: BackgroundQueue;
+  verification: CopyVerificationJob;
+}
+
+/** Separate queues for each copy location, so that an unreachable location delays no other. */
 export class CopyQueues {
   /** Each cluster is copied once to each location. */
   isOnce = false;
-  private readonly queues = new Map<string, BackgroundQueue>();
+  private readonly queues = new Map<string, LocationQueues>();
 
   constructor(
     private readonly deps: AgentDependencies,
@@ -16,7 +24,7 @@ export class CopyQueues {
   ) {}
 
   get all(): BackgroundQueue[] {
-    return [...this.queues.values()];
+    return [...this.queues.values()].flatMap(({ copying, verifying }) => [copying, verifying]);
   }
 
   /** Adds and removes queues to match the configuration. */
@@ -24,10 +32,12 @@ export class CopyQueues {
     const locations = new Set(
       clusters.flatMap(({ policy }) => policy.copies?.map(({ to }) => to) ?? []),
     );
-    for (const [to, { current }] of this.queues) {
-      if (!locations.has(to) && current === undefined) this.queues.delete(to);
+    for (const [to, { copying, verifying }] of this.queues) {
+      if (!locations.has(to) && (copying.current ?? verifying.current) === undefined)
+        this.queues.delete(to);
     }
-    for (const to of locations) if (!this.queues.has(to)) this.queues.set(to, this.createQueue(to));
+    for (const to of locations)
+      if (!this.queues.has(to)) this.queues.set(to, this.createQueues(to));
   }
 
   /** Returns the state of each copy location of a cluster. */
@@ -36,14 +46,16 @@ export class CopyQueues {
     if (copies.length === 0) return {};
     return {
       copies: copies.map(({ to }) => {
-        const problem = this.queues.get(to)?.problemOf(run);
-        return { to, ...defined({ problem }) };
+        const queues = this.queues.get(to);
+        const problem = queues?.copying.problemOf(run);
+        const oldestCheck = queues?.verification.oldestCheckOf(run.cluster);
+        return { to, ...defined({ problem, oldestCheck }) };
       }),
     };
   }
 
-  private createQueue(to: string): BackgroundQueue {
-    const queue = new BackgroundQueue(
+  private createQueues(to: string): LocationQueues {
+    const copying = new BackgroundQueue(
       this.deps,
       {
         describe: (cluster) => `Copying the backups of "${cluster}" to ${locationText(to)}`,
@@ -65,8 +77,14 @@ export class CopyQueues {
       },
       this.stallTimeoutMs,
     );
-    queue.isOnce = this.isOnce;
-    return queue;
+    // The copy run makes a lost copy again, and notifies it.
+    const verification = new CopyVerificationJob(this.deps, to, (run) => {
+      run.copies.request(to);
+      copying.allowAgain(run);
+    });
+    const verifying = new BackgroundQueue(this.deps, verification, this.stallTimeoutMs);
+    copying.isOnce = verifying.isOnce = this.isOnce;
+    return { copying, verifying, verification };
   }
 
   private now(): number {

@@ -22,6 +22,8 @@ export interface CopyFacts {
 export class CopySchedule {
   /** The locations at which this process has finished a run. */
   private readonly visited = new Set<string>();
+  /** The locations at which a lost copy was found after their last run began. */
+  private readonly requested = new Set<string>();
   private readonly needsAtStart = new Map<string, string[]>();
 
   /** @param isOnce the process is started again and again, so its start is no reason for a run */
@@ -45,7 +47,7 @@ export class CopySchedule {
       const mustWait = this.isOnce && last.failures >= QUICK_ATTEMPTS && isUnchanged;
       return mustWait ? last.at + CRON_RETRY_MS : now;
     }
-    if (this.memory.all.has(`copy ${to}`)) return now;
+    if (this.requested.has(to) || this.memory.all.has(`copy ${to}`)) return now;
     if (backups.every(({ hosted }) => hosted)) return Infinity;
     if (last === undefined || (!this.isOnce && !this.visited.has(to))) return now;
     // What the last run could not put right waits for the next regular one.
@@ -61,7 +63,13 @@ export class CopySchedule {
     );
   }
 
+  /** Makes a location due. */
+  request(to: string): void {
+    this.requested.add(to);
+  }
+
   began(to: string, now: number): void {
+    this.requested.delete(to);
     this.needsAtStart.set(to, this.needsOf(to, now));
   }
 

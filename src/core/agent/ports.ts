@@ -5,6 +5,8 @@ import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
 import type { CopyReport } from '../operations/copy/copyTypes';
 import type { PruneResult } from '../operations/prune/prune';
+import type { CopyResult, CopyVerificationReport } from '../operations/verify/verifyCopies';
+import type { CopySchedule } from '../schedule/copyVerificationDue';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { RetentionStop } from '../retention/guards';
 import type { PolicyStatus } from '../policy/policyStatus';
@@ -97,6 +99,13 @@ export interface AgentWork {
     reportProgress?: () => void,
     onReport?: (report: CopyReport) => void,
   ): Promise<boolean>;
+  /** Verifies the copies that are due at a location. If none is, the location is not contacted. */
+  verifyCopies(
+    cluster: AgentCluster,
+    request: { to: string; schedule: CopySchedule; onResult: (result: CopyResult) => void },
+    signal: AbortSignal,
+    reportProgress?: () => void,
+  ): Promise<CopyVerificationReport>;
   /**
    * Rehearses the restore of a backup.
    *
@@ -223,8 +232,12 @@ export interface AgentClusterState {
   oldestCheck?: number;
   /** How many backups this agent has pruned since it started. */
   pruned: number;
-  /** The copy locations, each with the error of its last attempt. Absent if there are none. */
-  copies?: { to: string; problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'> }[];
+  /** The copy locations, each with the error of its last attempt and the oldest verification of a copy. Absent if there are none. */
+  copies?: {
+    to: string;
+    problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+    oldestCheck?: number;
+  }[];
 }
 
 export interface AgentState {

@@ -115,6 +115,8 @@ function createAgentOperations(services: AgentServices): AgentOperations {
       runAsActivity(c, (activityId, o) => client.call('prune', { ...p, activityId }, o)),
     scheduledCheck: (p, c) =>
       runAsActivity(c, (activityId, o) => client.call('scheduledCheck', { ...p, activityId }, o)),
+    verifyCopies: (p, c) =>
+      runAsActivity(c, (activityId, o) => client.call('verifyCopies', { ...p, activityId }, o)),
     rehearse: (p, c) =>
       runAsActivity(c, (activityId, o) => client.call('rehearse', { ...p, activityId }, o)),
     copyBackups: (p, c) =>

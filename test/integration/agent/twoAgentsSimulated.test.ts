@@ -136,6 +136,7 @@ class AgentGroup {
     return {
       clusters: () => counted(() => Promise.resolve([cluster])),
       copy: () => Promise.resolve(true),
+      verifyCopies: (_, { to }) => Promise.resolve({ to, results: [], remarks: [] }),
       rehearse: () => Promise.resolve(true),
       backups: () =>
         counted(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),

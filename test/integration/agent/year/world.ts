@@ -162,6 +162,7 @@ export class World {
     return {
       clusters: () => work(() => Promise.resolve([this.cluster])),
       copy: () => Promise.resolve(true),
+      verifyCopies: (_, { to }) => Promise.resolve({ to, results: [], remarks: [] }),
       rehearse: () => Promise.resolve(true),
       backups: () =>
         work(async () => listOf((await backupFolder.list(CLUSTER)).map(toPolicyBackup))),

@@ -221,6 +221,7 @@ export class MockAgentWorld {
         this.backups.set(name, copied);
         return true;
       },
+      verifyCopies: (_, { to }) => Promise.resolve({ to, results: [], remarks: [] }),
       rehearse: async ({ name }) => {
         this.record(`rehearse ${name}`);
         await this.throwNext('rehearse');
