@@ -61,7 +61,8 @@ export class FolderWriter implements BackupFolderWriter {
     step: StepHook,
     onCommitted: (file: BackupFile) => Promise<void>,
   ): Promise<FolderWriter> {
-    const [file, ending] = 'file' in name ? [name.file] : [backupFileName(name), name.ending];
+    const [file, ending] =
+      'finalName' in name ? [name.finalName] : [backupFileName(name), name.ending];
     const path = backupPath(root, { cluster: name.cluster, file });
     try {
       await makeClusterFolder(dirname(path));

@@ -87,8 +87,8 @@ export interface BackupFolder {
   /** Returns the backups whose loss was acknowledged, newest first. */
   acknowledged(cluster: string): Promise<VanishedBackup[]>;
   get(id: string): Promise<BackupFile | undefined>;
-  /** @param name `file` is the name that a backup had before it was lost */
-  create(name: BackupName | { cluster: string; file: string }): Promise<BackupFolderWriter>;
+  /** @param name `finalName` is the file name that a backup had before it was lost */
+  create(name: BackupName | { cluster: string; finalName: string }): Promise<BackupFolderWriter>;
   read(backup: BackupFile): Promise<Readable>;
   update(id: string, change: (manifest: Manifest) => Manifest): Promise<BackupFile>;
   /**

@@ -94,7 +94,10 @@ async function download(
   { signal, clock }: RunContext,
 ): Promise<void> {
   const manifest = manifestInFolder(deps.cluster, backup, copy, clock.now());
-  const writer = await deps.backupFolder.create({ cluster: deps.cluster, file: manifest.file });
+  const writer = await deps.backupFolder.create({
+    cluster: deps.cluster,
+    finalName: manifest.file,
+  });
   try {
     const hash = createHash('sha256');
     let bytes = 0;
