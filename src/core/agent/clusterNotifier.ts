@@ -12,7 +12,7 @@ import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { copyScheduleOf } from '../schedule/copyVerificationDue';
 import type { ClusterMemory } from './clusterMemory';
-import type { OpenProblems } from './openProblems';
+import type { ClusterNotice, OpenProblems } from './openProblems';
 import type { AgentEvent } from './ports';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
@@ -54,7 +54,7 @@ export class ClusterNotifier {
     const then =
       isUsedUp && !this.isOnce ? 'The next attempt is the next scheduled backup.' : this.retryText;
     const text = `The scheduled backup of "${this.name}" failed: ${error.message} ${then}`;
-    this.problems.open('backup', { kind: 'failed', text, schedule, error });
+    this.workFailed('backup', { kind: 'failed', text, schedule, error });
   }
 
   missed(schedule: string, since: Date): void {
@@ -155,7 +155,7 @@ export class ClusterNotifier {
   /** Reports a problem that blocks the agent. */
   blocked(error: Failure, key: 'blocked' | 'noClusters' = 'blocked'): void {
     const text = `The agent has a problem with "${this.name}": ${error.message}`;
-    this.problems.open(key, { kind: 'failed', text, error });
+    this.problems.open(key, { kind: 'failed', text, error }, { items: [error.code] });
   }
 
   unblocked(): void {
@@ -201,7 +201,7 @@ export class ClusterNotifier {
 
   pruneFailed(error: Failure): void {
     const text = `Pruning the backups of "${this.name}" failed: ${error.message}`;
-    this.problems.open('prune', { kind: 'pruneFailed', text, error });
+    this.workFailed('prune', { kind: 'pruneFailed', text, error });
   }
 
   pruned(): void {
@@ -230,7 +230,7 @@ export class ClusterNotifier {
 
   copyFailed(to: string, error: Failure): void {
     const text = `Copying the backups of "${this.name}" to ${locationText(to)} failed: ${error.message} ${this.retryText}`;
-    this.problems.open(`copy ${to}`, { kind: 'copyFailed', text, error });
+    this.workFailed(`copy ${to}`, { kind: 'copyFailed', text, error });
   }
 
   /** Called when a whole run at a location has succeeded. */
@@ -280,11 +280,17 @@ export class ClusterNotifier {
 
   rehearsalFailed(error: Failure): void {
     const text = `The restore rehearsal of "${this.name}" failed: ${error.message}`;
-    this.problems.open('rehearsal', { kind: 'rehearsalFailed', text, error });
+    this.workFailed('rehearsal', { kind: 'rehearsalFailed', text, error });
   }
 
   rehearsed(): void {
     this.problems.solve(['rehearsal'], `The restore rehearsal of "${this.name}" succeeded.`);
+  }
+
+  /** Work that fails for what blocks the agent, such as a backup folder that is not mounted, is no second problem. */
+  private workFailed(key: string, notice: ClusterNotice & { error: Failure }): void {
+    if (this.problems.get('blocked')?.items.includes(notice.error.code) !== true)
+      this.problems.open(key, notice);
   }
 
   private get retryText(): string {

@@ -6,6 +6,7 @@ import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { backupListSchema } from './support/backupListSchema';
+import { startWebhookReceiver } from './support/webhookReceiver';
 
 describe('The agent with --once', function () {
   this.timeout(400_000);
@@ -61,6 +62,32 @@ describe('The agent with --once', function () {
     assert.equal(code, 1);
     assert.match(err, /"agent\.hookFailed"|\[agent\.hookFailed\]/);
     assert.equal((await backups()).length, 1);
+  });
+
+  it('notifies a failure once and its end, and exits with 1 as long as it lasts', async () => {
+    const receiver = await startWebhookReceiver();
+    try {
+      const policy = {
+        schedules: [{ interval: '1y', count: 2 }],
+        before: [{ command: [process.execPath, '-e', 'process.exit(Number(process.env.CODE))'] }],
+        notices: [{ webhook: `${receiver.origin}/told` }],
+      };
+      await configure(policy);
+      const cron = (CODE: string) => at.run(['agent', '--once', '--quiet'], { CODE });
+      for (const { code, err } of [await cron('3'), await cron('3')]) {
+        assert.equal(code, 1);
+        assert.match(err, /Some of the due tasks failed\. The scheduled backup of "prod" failed/);
+        assert.doesNotMatch(err, /The agent will try again/);
+      }
+      const { code, out, err } = await cron('0');
+      assert.deepEqual([code, out, err], [0, '', '']);
+      assert.deepEqual(
+        receiver.received.map(({ body }) => body['event']),
+        ['failed', 'recovered'],
+      );
+    } finally {
+      await receiver.close();
+    }
   });
 
   it('exits with 1 if a cluster fails, after backing up the others', async () => {

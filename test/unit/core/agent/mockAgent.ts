@@ -82,7 +82,7 @@ export class MockAgentWorld {
     },
     keepOnly: (clusters) => {
       for (const key of this.stored.keys())
-        if (!clusters.some((cluster) => cluster.key === key)) this.stored.delete(key);
+        if (clusters.length > 0 && !clusters.some((cluster) => cluster.key === key)) this.stored.delete(key);
       return Promise.resolve();
     },
   };
@@ -160,8 +160,8 @@ export class MockAgentWorld {
             return this.throwNext('before');
           },
           after: (_, event, signal, report) => {
-            if (this.afterHookFails) report({ ...event, kind: 'hookFailed', text: 'It failed.' });
             this.afterHook(signal);
+            if (this.afterHookFails) report({ ...event, kind: 'hookFailed', text: 'It failed.' });
             this.hooks.push(event);
             this.record(`after ${event.cluster}: ${event.kind}`);
             return Promise.resolve();
