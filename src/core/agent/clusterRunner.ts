@@ -15,8 +15,8 @@ import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import { ClusterMemory } from './clusterMemory';
 import type { Announcement } from './clusterMemory';
-import { CopySchedule } from './copySchedule';
-import type { CopyFacts } from './copySchedule';
+import { NextCopy } from './nextCopy';
+import type { CopyFacts } from './nextCopy';
 import { OpenProblems } from './openProblems';
 import type { ClusterNotice } from './openProblems';
 import type { RunSlot, RunSlots } from './runSlots';
@@ -64,7 +64,7 @@ export class ClusterRunner {
   readonly verdict: VerdictTracker;
   readonly memory: ClusterMemory;
   readonly notices: ClusterNotifier;
-  readonly copies: CopySchedule;
+  readonly copies: NextCopy;
   private readonly openProblems: OpenProblems;
   private readonly next: NextBackup;
   private readonly prunes: PruneScheduler;
@@ -86,7 +86,7 @@ export class ClusterRunner {
       this.announcementOf(one),
     );
     this.notices = new ClusterNotifier(cluster.name, this.openProblems, this.memory, agent.isOnce);
-    this.copies = new CopySchedule(this.memory, () => this.copyFacts(), agent.isOnce);
+    this.copies = new NextCopy(this.memory, () => this.copyFacts(), agent.isOnce);
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
     this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
     this.verifyStallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);

@@ -82,7 +82,8 @@ export class MockAgentWorld {
     },
     keepOnly: (clusters) => {
       for (const key of this.stored.keys())
-        if (clusters.length > 0 && !clusters.some((cluster) => cluster.key === key)) this.stored.delete(key);
+        if (clusters.length > 0 && !clusters.some((cluster) => cluster.key === key))
+          this.stored.delete(key);
       return Promise.resolve();
     },
   };

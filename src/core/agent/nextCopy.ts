@@ -19,7 +19,7 @@ export interface CopyFacts {
 }
 
 /** Decides when the locations of one cluster are updated. Times are in milliseconds since 1970. */
-export class CopySchedule {
+export class NextCopy {
   /** The locations at which this process has finished a run. */
   private readonly visited = new Set<string>();
   /** The locations at which a lost copy was found after their last run began. */
