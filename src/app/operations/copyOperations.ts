@@ -5,6 +5,8 @@ import { copyBackups } from '../../core/operations/copy/copyBackups';
 import type { CopyDependencies } from '../../core/operations/copy/copyTypes';
 import type { RunContext } from '../../core/ports';
 import { listCopies } from '../../backupFolder/copies/listCopies';
+import { withKnownDamage } from '../../core/operations/verify/knownCopies';
+import { openCopyChecks } from '../../backupFolder/copies/copyChecksFile';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
@@ -30,6 +32,19 @@ export function assertNotBackupFolder(to: string, backupFolder: string): void {
   });
 }
 
+function listWithKnownDamage(folder: string, cluster: string): CopyDependencies['list'] {
+  return async (store, { to: address, folders }, { signal, log }) => {
+    const listing = await listCopies(store, { address, folders, signal });
+    // The verification reports a file that can't be read. That must not stop new copies.
+    const checks = await openCopyChecks(folder, cluster, address)
+      .read()
+      .catch(() => undefined);
+    if (checks?.copies.some(({ damage }) => damage) !== true) return listing;
+    const inFolder = await openBackupFolder(backupFolderOptions(folder, log)).list(cluster);
+    return { ...listing, copies: withKnownDamage(listing.copies, checks, inFolder) };
+  };
+}
+
 export function createCopyOperations({ record }: Runtime) {
   return {
     /** Runs the core's `copyBackups`. Returns undefined if another process is already copying. */
@@ -50,8 +65,7 @@ export function createCopyOperations({ record }: Runtime) {
                 const lock = parts.targets.find((target) => target.to === to)?.lock;
                 return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
               },
-              list: (store, { to: address, folders }, { signal }) =>
-                listCopies(store, { address, folders, signal }),
+              list: listWithKnownDamage(backupFolder, parts.cluster),
             },
             c,
           ),

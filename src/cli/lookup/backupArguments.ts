@@ -20,6 +20,7 @@ interface Options {
   all?: boolean;
   export?: boolean;
   due?: boolean;
+  copies?: boolean;
   cluster?: string;
   remove?: string;
   only?: string | string[] | ItemSelector[];
@@ -77,9 +78,9 @@ function pathsReadBy(
 
 /** Finds the clusters among the arguments of a command without `--at`. */
 async function placeNames(cli: Cli, command: Command): Promise<(string | NamedCluster)[]> {
-  const { all, due, cluster, remove } = command.opts<Options>();
+  const { all, due, copies, cluster, remove } = command.opts<Options>();
   const name = command.name();
-  const isForMany = name !== 'cat' && (all === true || due === true || cluster !== undefined);
+  const isForMany = name !== 'cat' && ([all, due, copies].includes(true) || cluster !== undefined);
   if (isForMany || remove !== undefined || isHostedCommand(command)) return command.args;
   // A file needs no configuration. If the command needs one, it reports the error itself.
   const names = await clusterNames(cli).catch(() => new Set<string>());

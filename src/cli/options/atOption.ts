@@ -4,8 +4,11 @@ import type { Command } from 'commander';
 /** The names of the arguments that take a backup. They come before a command's other arguments. */
 const BACKUP_ARGUMENTS = ['backup', 'source', 'before', 'after', 'from', 'to'];
 
-/** The option with which a command works on many backups instead of one. */
-const MANY_BACKUPS: Readonly<Record<string, string>> = { verify: 'due', find: 'all' };
+/** The options with which a command works on many backups instead of one. */
+const MANY_BACKUPS: Readonly<Record<string, string[]>> = {
+  verify: ['due', 'copies'],
+  find: ['all'],
+};
 
 /** The commands that were called with `--at`, and the names of the arguments that they require. */
 export const requiredArguments = new WeakMap<Command, string[]>();

@@ -148,6 +148,8 @@ export class ClusterNotifier {
   private hasReported({ code }: VerdictReason): boolean {
     const open = this.problems.all.map(([key]) => key);
     if (code === 'overdue') return open.includes('backup') || open.includes('missed');
+    // The copy run that the damage starts reports it.
+    if (code === 'copyDamaged') return true;
     if (code === 'notCopied') return open.some((key) => key.startsWith('copy '));
     return code === 'unreadable' && open.includes('blocked');
   }

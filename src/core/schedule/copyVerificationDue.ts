@@ -22,6 +22,7 @@ const knownCopySchema = z.object({
   path: z.string(),
   /** Absent if its manifest can't be read, so that there is no checksum to compare it with. */
   id: z.string().optional(),
+  /** How much its verification downloads at most. */
   bytes: z.number(),
   created: z.number(),
   /** When it was last found intact, also while it was copied. */

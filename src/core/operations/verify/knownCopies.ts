@@ -3,8 +3,10 @@ import { copyFileText } from '../../copies/copyCheckText';
 import { copyName } from '../../copies/copyNames';
 import type { BackupFile } from '../../model';
 import type { BackupFolderProblem } from '../../ports';
-import type { KnownCopy } from '../../schedule/copyVerificationDue';
+import type { CopyChecks, KnownCopy } from '../../schedule/copyVerificationDue';
 import { defined } from '../../util/defined';
+import type { StoredCopy } from '../copy/copyTypes';
+import { damagedVerification } from './verifySource';
 
 /** A copy at a location, with what the backup folder has of its backup. */
 export interface ListedCopy {
@@ -51,10 +53,12 @@ export function matchCopies(
 /** Returns what is known of a copy, from earlier verifications and from the backup folder. */
 export function knownCopyOf(
   to: string,
-  { file: { path, manifest }, inFolder }: ListedCopy,
+  { file: { path, manifest, versions = [] }, inFolder }: ListedCopy,
   earlier: KnownCopy | undefined,
 ): KnownCopy {
-  const { id, bytes } = manifest;
+  const { id } = manifest;
+  // Of several versions, each may be read to find the right one, which is then read again.
+  const bytes = manifest.bytes * (versions.length > 1 ? versions.length + 1 : 1);
   const before = earlier?.id === id ? earlier : undefined;
   const record = inFolder && recordOf(inFolder, to);
   // The record is deleted with the backup. The copy was verified when it was made, which was not before this time.
@@ -74,6 +78,23 @@ export function knownCopyOf(
     ...(verified !== -Infinity && { verified }),
     ...defined({ damage: current(before?.damage), problem: current(before?.problem) }),
   };
+}
+
+/** Marks the damaged copies of pruned backups. Neither the backup folder's manifests nor a locked bucket can record that. */
+export function withKnownDamage(
+  copies: readonly StoredCopy[],
+  checks: CopyChecks,
+  inFolder: readonly BackupFile[],
+): StoredCopy[] {
+  const ids = new Set(inFolder.map(({ manifest }) => manifest.id));
+  const known = new Map(checks.copies.map((copy) => [copy.path, copy]));
+  return copies.map((copy) => {
+    const { path, manifest } = copy.backup;
+    const { id, damage } = known.get(path) ?? {};
+    if (damage === undefined || id !== manifest.id || ids.has(id)) return copy;
+    const verification = damagedVerification(new Date(damage.at).toISOString(), damage);
+    return { ...copy, backup: { ...copy.backup, manifest: { ...manifest, verification } } };
+  });
 }
 
 function recordOf({ manifest }: BackupFile, to: string) {

@@ -214,7 +214,7 @@ class LocationRun {
       known.problem = { at: started.getTime(), ...failureOf(toErrorInfo(error)) };
       await this.addResultOf(known);
     } finally {
-      await count(read - known.bytes);
+      await count(read - copy.file.manifest.bytes);
     }
   }
 

@@ -215,7 +215,10 @@ export async function findStoredDamage(
 }
 
 /** Returns the manifest's entry for damage that `findStoredDamage` found. */
-export function damagedVerification(at: string, { code, message }: ErrorInfo): Verification {
+export function damagedVerification(
+  at: string,
+  { code, message }: Pick<ErrorInfo, 'code' | 'message'>,
+): Verification {
   return { at, by: VERSION, result: 'damaged', of: 'stored', code, message };
 }
 

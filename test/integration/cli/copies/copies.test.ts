@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { mkdir, readdir, readFile, rm, truncate } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { startConsul } from '../../../programs/consul/server';
@@ -178,6 +178,31 @@ describe('Copies on the command line', function () {
     assert.deepEqual(done.results[0]?.copies[0]?.copied, [made.out.trim()]);
     const idle = copied.parse(await at.json(['copy']));
     assert.deepEqual(idle.results[0]?.copies[0], { copied: [], removed: [] });
+  });
+
+  it('are verified by "agent --once", which notifies a damaged one and makes it again', async () => {
+    const to = `s3://${s3.bucket}/verified?endpoint=${s3.endpoint}`;
+    const events = join(folder.path, 'events');
+    const notices = [{ command: ['sh', '-c', `echo $CLUSTER_BACKUP_EVENT >> ${events}`] }];
+    const policy = { verify: { every: '30d' }, notices };
+    const at = await place('verified', { copies: [to], policy });
+    const { path, manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const object = `minio/${s3.bucket}/verified/prod/${manifest.file}`;
+    const [whole, flipped] = [await readFile(path), join(at.folder, 'flipped')];
+    await writeFile(flipped, whole.toReversed());
+    await s3.mc('cp', flipped, object);
+    // A copy that was never verified is due at once.
+    const text = await readFile(`${path}.manifest.json`, 'utf8');
+    await writeFile(`${path}.manifest.json`, text.replace(/,\s*"verified": "checksum"/, ''));
+
+    const once = await at.run(['agent', '--once']);
+    assert.equal(once.code, 0, once.err);
+    assert.equal(await readFile(events, 'utf8'), 'copyLost\n');
+    const verified = await at.run(['verify', '--copies', 'prod'], {
+      CLUSTER_BACKUP_SECRET_KEY: '',
+    });
+    assert.equal(verified.code, 0, verified.err);
+    assert.equal(verified.out, `OK  ${manifest.file} at ${locationText(to)}\n`);
   });
 
   it('have their own retention, independent of the backup folder', async () => {

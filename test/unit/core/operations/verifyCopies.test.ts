@@ -7,6 +7,7 @@ import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolde
 import { recordCopyResult } from '../../../../src/app/reading/copyResults';
 import { nameInAddress } from '../../../../src/core/copies/copyAddress';
 import { copyBackups } from '../../../../src/core/operations/copy/copyBackups';
+import { withKnownDamage } from '../../../../src/core/operations/verify/knownCopies';
 import { verifyCopies } from '../../../../src/core/operations/verify/verifyCopies';
 import type { CopyVerificationReport } from '../../../../src/core/operations/verify/verifyCopies';
 import { AS_STORED } from '../../../../src/core/ports';
@@ -186,6 +187,10 @@ describe('the verification of copies', () => {
     now += 3 * DAY;
     const again = await verify();
     assert.deepEqual([again.results, remarks(again)], [[], ['damaged']]);
+    const { copies } = await listCopies(store, { address: TO, signal: context().signal });
+    const checks = await openCopyChecks(backupFolder.location, 'prod', TO).read();
+    const [marked] = withKnownDamage(copies, checks, []);
+    assert.equal(marked?.backup.manifest.verification?.result, 'damaged');
   });
 
   it('finds a missing copy and a wrong size without a download', async () => {
