@@ -12,6 +12,7 @@ export const commands = {
   editRetention: 'clusterBackup.retention.edit',
   pruneCluster: 'clusterBackup.cluster.prune',
   acknowledgeLoss: 'clusterBackup.cluster.acknowledge',
+  testNotification: 'clusterBackup.cluster.testNotification',
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
   startSchedules: 'clusterBackup.schedules.start',

@@ -48,7 +48,7 @@ async function isBackup(path: string): Promise<boolean> {
 export function backupFolderOptions(
   folder: string,
   log: Log,
-  { state } = userFolders(process.env),
+  { state }: { state: string } = userFolders(process.env),
 ): BackupFolderOptions {
   const known = openKnownBackupFolders(state);
   const clock = { now: () => new Date() };

@@ -81,7 +81,7 @@ export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: str
 
 function listingOf(entry: Partial<ClusterEntry> = {}) {
   const { backups = [], vanished = [], unknown = [], listed = false, awaitsCopies = false } = entry;
-  return { backups, vanished, unknown, listed, awaitsCopies };
+  return { backups, vanished, undelivered: entry.undelivered, unknown, listed, awaitsCopies };
 }
 
 /** Returns why a cluster's backup folder can't be read, if it can't. */

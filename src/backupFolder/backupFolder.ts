@@ -4,6 +4,7 @@ import { coreErrors } from '../core/errors';
 import { manifestSchema } from '../core/manifest';
 import type { BackupFile, Manifest } from '../core/model';
 import type { Clock, Log, BackupFolder } from '../core/ports';
+import type { Undelivered } from '../core/ports/backupFolder';
 import { backupFolderError, backupFolderErrors } from './errors';
 import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
 import { lockCluster } from './locks/clusterLock';
@@ -26,6 +27,7 @@ import { cleanUpBackupFolder } from './crashCleanup';
 import { deleteFile, removeBackup } from './remove';
 import { listClusterFolders, findAtLastLocation, scanBackupFolder, type FoundBackup } from './scan';
 import { importUnmanagedFile, findUnmanagedFiles, findWaitingFiles } from './unmanagedFiles';
+import { readUndelivered, writeUndelivered } from './undelivered';
 import { FolderWatch } from './watch';
 import { FolderWriter } from './writer';
 import { withFileTimeout } from './fs/smallFile';
@@ -68,6 +70,8 @@ export interface LocalBackupFolder extends BackupFolder {
    * @param id of the lost backup folder that a new one replaces
    */
   begin(id?: string): Promise<void>;
+  undelivered(cluster: string): Promise<Undelivered[]>;
+  writeUndelivered(cluster: string, senders: readonly Undelivered[]): Promise<void>;
   watch(listener: (isUnlisted: boolean) => void): FolderWatch;
 }
 
@@ -186,6 +190,11 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     expect: (cluster, ids) => knownIds.expect(cluster, ids),
     acknowledge: (cluster, ids) => knownIds.acknowledge(cluster, ids),
     acknowledged: (cluster) => knownIds.acknowledged(cluster),
+    undelivered: async (cluster) => readUndelivered(clusterFolder(cluster)),
+    writeUndelivered: async (cluster, senders) => {
+      await identity.assertMounted();
+      await writeUndelivered(clusterFolder(cluster), senders);
+    },
     get: async (id) => (await find(id))?.backup,
     begin: (id) => identity.begin(id),
     create: async (name) => {

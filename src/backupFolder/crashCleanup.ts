@@ -16,6 +16,7 @@ import {
   INDEX_FILE,
   PARTIAL_SUFFIX,
   LAST_SCHEDULED_FILE,
+  UNDELIVERED_FILE,
   TEMP_SUFFIX,
   UPDATING_SUFFIX,
 } from './names';
@@ -67,7 +68,14 @@ async function cleanUpDeletions(context: CleanupContext, names: string[]): Promi
 }
 
 /** Files that belong to the folder and not to a backup. They are written again when needed. */
-const FOLDER_FILE_PREFIXES = [LOCK_HOLDER, CHECK_LOCK, COPY_LOCK, LAST_SCHEDULED_FILE, INDEX_FILE];
+const FOLDER_FILE_PREFIXES = [
+  LOCK_HOLDER,
+  CHECK_LOCK,
+  COPY_LOCK,
+  LAST_SCHEDULED_FILE,
+  INDEX_FILE,
+  UNDELIVERED_FILE,
+];
 
 /**
  * Renames new manifests that lacked only that step, and deletes other temporary ones. Then deletes dead owner files.

@@ -1,12 +1,11 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as z from 'zod';
-import { rm } from './fs/retryingFs';
 import type { LastScheduled } from '../core/ports/backupFolder';
 import { backupFolderError } from './errors';
-import { openNoFollow, renameSynced, writeNewFile } from './fs/files';
-import { LAST_SCHEDULED_FILE, TEMP_SUFFIX } from './names';
-import { newOwner } from './locks/processOwner';
+import { openNoFollow } from './fs/files';
+import { LAST_SCHEDULED_FILE } from './names';
+import { replaceFile } from './replaceFile';
 import { makeClusterFolder } from './writer';
 
 const recordSchema = z.object({ moment: z.iso.datetime(), at: z.iso.datetime() });
@@ -48,17 +47,14 @@ export async function writeLastScheduled(
   { moment, at }: LastScheduled,
 ): Promise<void> {
   const path = join(folder, LAST_SCHEDULED_FILE);
-  const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
   const text = JSON.stringify({
     moment: new Date(moment).toISOString(),
     at: new Date(at).toISOString(),
   });
   try {
     await makeClusterFolder(folder);
-    await writeNewFile(temp, `${text}\n`);
-    await renameSynced(temp, path);
+    await replaceFile(path, `${text}\n`);
   } catch (error) {
-    await rm(temp, { force: true }).catch(() => undefined);
     throw backupFolderError(error, 'Saving the scheduled time', path, 'write');
   }
 }

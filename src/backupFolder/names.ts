@@ -31,6 +31,8 @@ export const IDENTITY_FILE = '.vault.json';
 export const KNOWN_IDS_FOLDER = '.ids';
 /** Records the last scheduled time that got its backup. */
 export const LAST_SCHEDULED_FILE = '.schedule.json';
+/** Records that notifications about a cluster were not delivered. */
+export const UNDELIVERED_FILE = '.undelivered.json';
 /** The index of a cluster's backups. */
 export const INDEX_FILE = '.notes';
 

@@ -27,6 +27,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'check the whole setup, and suggest fixes',
       load: async () => (await import('./commands/setup/doctor')).doctorCommand,
     },
+    notify: {
+      summary: 'send a test notification, and those that are waiting',
+      load: async () => (await import('./commands/policy/notify')).notifyCommand,
+    },
     completion: {
       summary: 'print a script for completion in a shell',
       load: async () => (await import('./commands/setup/completion')).completionCommand,

@@ -129,6 +129,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   acknowledge: ['acknowledge prod'],
   agent: ['agent', 'agent unit systemd'],
   doctor: ['doctor'],
+  notify: ['notify', 'notify prod'],
   completion: [
     'completion bash > ~/.local/share/bash-completion/completions/cluster-backup',
     'completion zsh > "${fpath[1]}/_cluster-backup"',

@@ -65,6 +65,15 @@ export function markdownBlock(text: string, language = ''): string {
   return `${fence}${language}\n${text.replace(/\r\n?/g, '\n')}\n${fence}`;
 }
 
+/**
+ * A code block for Slack and compatible chats, which share no escapes. Characters that could end the block, or start a
+ * link or a mention inside it, are replaced with similar ones.
+ */
+export function chatBlock(text: string): string {
+  const similar: Record<string, string> = { '`': "'", '<': '‹', '>': '›', '@': '＠' };
+  return `\`\`\`\n${text.replace(/[`<>@]/g, (c) => similar[c] ?? '')}\n\`\`\``;
+}
+
 const longestBacktickRun = (text: string): number =>
   (text.match(/`+/g) ?? []).reduce((max, { length }) => Math.max(max, length), 0);
 

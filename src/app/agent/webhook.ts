@@ -1,45 +1,28 @@
-import { defined } from '../../core/util/defined';
 import type { AgentEvent } from '../../core/agent/ports';
 import { agentErrors } from '../../core/agent/clusterProblem';
+import type { Webhook } from '../../core/config/hooks';
 import { hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import { VERSION } from '../../core/version';
-import { messageText } from '../../text/escape';
 import { CURL_PROXY_RULES } from '../../network/proxy';
 import { basicAuthHeader } from '../../systems/shared/http/basicAuth';
 import { HttpClient, HttpStatusError } from '../../systems/shared/http/client';
 import { namingProxy } from '../../systems/shared/http/httpErrors';
 import { httpSettings } from '../../systems/shared/http/settings';
 import type { Environment, HttpSettings } from '../../systems/shared/http/settings';
+import { parseRetryAfter } from '../../systems/shared/http/retryPolicy';
+import { webhookContent } from './webhookFormats';
 
-/** Returns the body of a webhook request. It is a documented interface (docs/notifications.md). */
-export function webhookBody(event: AgentEvent): string {
-  const { kind, cluster, at, text, schedule, backupId, error, verdict } = event;
-  return JSON.stringify({
-    event: kind,
-    cluster,
-    at,
-    text: messageText(text),
-    ...defined({ schedule, backupId }),
-    ...(error !== undefined && {
-      error: {
-        code: error.code,
-        message: messageText(error.message),
-        next: messageText(error.next),
-      },
-    }),
-    ...(verdict !== undefined && {
-      verdict: {
-        ...verdict,
-        reasons: verdict.reasons.map((reason) => ({
-          code: reason.code,
-          text: messageText(reason.text),
-          next: messageText(reason.next),
-        })),
-      },
-    }),
-    version: VERSION,
-  });
+export interface WebhookOptions {
+  /** For the whole request. */
+  timeoutMs: number;
+  /** Names the proxy. */
+  env: Environment;
+  format?: Webhook['format'];
+  token?: string | undefined;
 }
+
+/** The statuses that refuse one message, while others may be accepted. */
+const REFUSALS = [400, 413, 415, 422];
 
 /** A webhook has no `caFile`, so a TLS failure needs its own advice. */
 const TLS_ADVICE =
@@ -49,26 +32,26 @@ const TLS_ADVICE =
  * Posts an event to a webhook, once. Any 2xx status is a success, and redirects are not followed. Messages show only
  * the origin of the address, because the rest may be a secret.
  *
- * @param timeoutMs for the whole request
- * @param env names the proxy
  * @throws `agent.webhookFailed`, `agent.hookTimeout`, `http.badProxy`, `core.cancelled`
  */
 export async function callWebhook(
   address: string,
   event: AgentEvent,
-  { timeoutMs, env }: { timeoutMs: number; env: Environment },
+  { timeoutMs, env, format, token }: WebhookOptions,
   signal: AbortSignal,
 ): Promise<void> {
   const url = parseWebhookUrl(address);
-  const settings = webhookSettings(url, timeoutMs / 1000, env);
+  const { body, contentType, headers } = webhookContent(event, format);
+  const authorization = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const settings = webhookSettings(url, { ...headers, ...authorization }, timeoutMs / 1000, env);
   const client = new HttpClient(settings);
   const timeoutSignal = AbortSignal.timeout(timeoutMs);
   try {
     await client.put({
       method: 'POST',
       path: url.pathname + url.search,
-      body: Buffer.from(webhookBody(event)),
-      contentType: 'application/json',
+      body: Buffer.from(body),
+      contentType,
       signal: AbortSignal.any([signal, timeoutSignal]),
     });
   } catch (error) {
@@ -81,13 +64,19 @@ export async function callWebhook(
   }
 }
 
-function webhookSettings(url: URL, seconds: number, env: Environment): HttpSettings {
+function webhookSettings(
+  url: URL,
+  headers: Record<string, string>,
+  seconds: number,
+  env: Environment,
+): HttpSettings {
   const endpoint = {
     address: url.origin,
     where: `The webhook at ${url.origin}`,
     headers: {
       'user-agent': `cluster-backup/${VERSION}`,
       ...basicAuthHeader('authorization', url),
+      ...headers,
     },
     timeouts: { connect: seconds, headers: seconds, idle: seconds },
     proxyRules: CURL_PROXY_RULES,
@@ -106,45 +95,41 @@ function parseWebhookUrl(address: string): URL {
 }
 
 function webhookError({ where, proxy }: HttpSettings, error: unknown) {
+  const response = error instanceof HttpStatusError ? error : undefined;
   // The response body is left out, because it may repeat the request.
-  const message =
-    error instanceof HttpStatusError
-      ? `${where} responded with status ${error.status}${error.proxyHint}.`
-      : messageOf(error);
+  const message = response
+    ? `${where} responded with status ${response.status}${response.proxyHint}.`
+    : messageOf(error);
   // The next steps of `http.*` errors name fields of a cluster, which a webhook does not have.
-  const advice = [hasCode(error, /^http\.tls/) ? TLS_ADVICE : undefined, proxy?.advice];
+  const advice = [
+    hasCode(error, /^http\.tls/) ? TLS_ADVICE : response && statusAdvice(response.status),
+    proxy?.advice,
+  ];
   const next = advice.filter((step) => step !== undefined).join(' ');
-  return agentErrors.webhookFailed({ message, ...(next !== '' && { next }) });
+  const retryAfter = response?.headers['retry-after'];
+  const cause =
+    response &&
+    new HttpStatusError(response.status, retryAfter ? { 'retry-after': retryAfter } : {}, '');
+  return agentErrors.webhookFailed({
+    message,
+    ...(next !== '' && { next }),
+    ...(cause && { cause }),
+  });
 }
 
-interface Queue {
-  last: Promise<void>;
-  /** The number of running and waiting notifications. */
-  length: number;
+function statusAdvice(status: number): string | undefined {
+  if (REFUSALS.includes(status))
+    return 'Check that "format" suits the service: "slack", "ntfy" or "json".';
+  if (status === 401 || status === 403) return 'Check the address in "webhook", and the "token".';
+  if (status === 404 || status === 410)
+    return 'Correct the address in "webhook". The webhook may have been deleted.';
+  return status === 429 ? 'Wait: the service limits the number of messages.' : undefined;
 }
 
-/** The maximum number of notifications that wait for one target. */
-const MAX_QUEUE_LENGTH = 100;
-
-/** One queue for each target, so that notifications arrive in order and a slow target delays no other. */
-export class NotificationQueues {
-  private readonly queues = new Map<string, Queue>();
-
-  constructor(private readonly maxLength = MAX_QUEUE_LENGTH) {}
-
-  /**
-   * @param work must not throw
-   * @returns resolves when the work is done; undefined if the queue is full and the work is dropped
-   */
-  add(target: string, work: () => Promise<void>): Promise<void> | undefined {
-    const queue = this.queues.get(target) ?? { last: Promise.resolve(), length: 0 };
-    if (queue.length >= this.maxLength) return undefined;
-    this.queues.set(target, queue);
-    queue.length += 1;
-    queue.last = queue.last.then(work).finally(() => {
-      queue.length -= 1;
-      if (queue.length === 0) this.queues.delete(target);
-    });
-    return queue.last;
-  }
+/** Returns what the response behind an error of `callWebhook` says about another attempt. */
+export function retryHintsOf(error: unknown): { isRefused: boolean; waitMs?: number | undefined } {
+  const cause = error instanceof Error ? error.cause : undefined;
+  if (!(cause instanceof HttpStatusError)) return { isRefused: false };
+  const waitMs = parseRetryAfter(cause.headers['retry-after'], Date.now());
+  return { isRefused: REFUSALS.includes(cause.status), waitMs };
 }

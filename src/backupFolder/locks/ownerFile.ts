@@ -94,7 +94,8 @@ export async function withManifestLock<T>(file: string, work: () => Promise<T>):
   }
 }
 
-async function acquireOwnerFile(path: string, file: string): Promise<OwnerFile> {
+/** @throws `vault.busy` after waiting ten seconds for another process */
+export async function acquireOwnerFile(path: string, file: string): Promise<OwnerFile> {
   const deadline = Date.now() + 10_000;
   for (;;) {
     try {

@@ -62,7 +62,7 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
     clock: systemClock,
     log,
   };
-  const hooks = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal });
+  const hooks = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal, state });
   return {
     deps: (runner) => ({
       work: createAgentWork({ ...options, runner }),

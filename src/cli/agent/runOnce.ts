@@ -15,14 +15,14 @@ const WARNINGS: ReadonlySet<string> = new Set(['missed', 'incomplete', 'verdictW
  * shown for as long as it lasts. If the worst is an incomplete backup, the command exits with `EXIT.incomplete`.
  *
  * @throws `agent.runsFailed` if any due work was not done or a verification found a damaged backup, or if backups have
- *   vanished; `agent.noClusters`; `core.cancelled`
+ *   vanished, or a notification is not delivered; `agent.noClusters`; `core.cancelled`
  */
 export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> {
   const { file, clusters, problems: invalid } = await cli.configuration();
   if (clusters.length === 0 && invalid.length === 0)
     throw agentErrors.noClusters({ message: `${file} has no cluster, so no backups are made.` });
   const deps = prepared.deps('once');
-  const { log } = deps;
+  const { log, hooks } = deps;
   const agent = createAgent(deps);
   const { signal } = cli.context;
   await prepared.warnOfMissingSecrets();
@@ -41,7 +41,7 @@ export async function runOnce(prepared: PreparedAgent, cli: Cli): Promise<void> 
   );
   for (const { kind, text } of open) if (WARNINGS.has(kind)) log.warn(text);
   const failed = open.filter(({ kind }) => !WARNINGS.has(kind)).map(({ text }) => text);
-  const problems = [...failed, ...skippedWorkMessages(state)];
+  const problems = [...failed, ...skippedWorkMessages(state), ...(hooks.undelivered?.() ?? [])];
   if (problems.length > 0) {
     throw agentErrors.runsFailed({
       message: ['Some of the due tasks failed.', ...problems].join(' '),

@@ -178,6 +178,7 @@ class AgentLoop implements Agent {
     for (const run of this.runs.values()) {
       if (run.isBusy) run.watch();
       else if (checkAll || run.wakeAt <= this.lastTurn) this.track(run.turn(stops));
+      if (checkAll && this.deps.hooks.resend) this.waitFor(this.deps.hooks.resend(run.cluster));
     }
     for (const queue of this.queues) {
       const started = queue.start([...this.runs.values()], stops.soft);

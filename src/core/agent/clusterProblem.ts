@@ -77,6 +77,11 @@ export const agentErrors = errorTable('agent', {
     category: 'failed',
     next: 'Check the address in "webhook" and the network. For your own CA, set NODE_EXTRA_CA_CERTS=FILE in the environment.',
   },
+  /** A test notification, or notifications that were waiting, did not reach a recipient. */
+  undelivered: {
+    category: 'failed',
+    next: 'Fix the problem that is shown for each recipient, and run "cluster-backup notify" again.',
+  },
   /** Another program listens on the address of `--listen`, perhaps another agent. */
   addressInUse: {
     category: 'failed',
@@ -118,7 +123,8 @@ export const agentErrors = errorTable('agent', {
   },
   /**
    * Work that was due for `agent --once` is not done: it failed, the cluster's entry can't be read, a secret is
-   * missing, another run had the cluster's lock, or backups have vanished. The message names each case.
+   * missing, another run had the cluster's lock, backups have vanished, or a notification is not delivered.
+   * The message names each case.
    */
   runsFailed: { category: 'failed', next: 'The messages above show the reason and what to do.' },
 });

@@ -1,6 +1,7 @@
 import { defined } from '../util/defined';
 import { scheduleBackupsOf } from '../backups/backupList';
 import type { BackupList } from '../backups/backupList';
+import { withoutUndelivered } from '../backups/undelivered';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
@@ -111,7 +112,9 @@ export class ClusterRunner {
       const mayImprove = this.isDueNow() || this.record.state().locked !== undefined;
       // A copy may take hours, so only a process that is about to end waits for it.
       if (!mayImprove && !(this.agent.isOnce && this.copies.hasWaitingCopy(this.now())))
-        this.verdict.whenCurrent(() => this.notices.verdictFound(this.verdict.current));
+        this.verdict.whenCurrent(() =>
+          this.notices.verdictFound(withoutUndelivered(this.verdict.current)),
+        );
     } catch (error) {
       this.deps.log.error(`${this.cluster.name}: ${toErrorInfo(error).message}`);
     } finally {
@@ -362,7 +365,7 @@ export class ClusterRunner {
       new Promise((resolve) => {
         this.verdict.whenCurrent(() => {
           const { report } = this.verdict;
-          this.notices.verdictSent(report.state);
+          this.notices.verdictSent(withoutUndelivered(report).state);
           resolve(ready.then(() => this.agent.notify(this.cluster, withVerdict(event, report))));
         });
       });

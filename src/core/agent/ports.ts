@@ -1,5 +1,6 @@
 import type { BackupList } from '../backups/backupList';
 import type { VerdictReport } from '../backups/verdictReport';
+import type { EventKind } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
@@ -124,23 +125,7 @@ export interface AgentWork {
 
 /** An event for hooks and notifications. It contains no secrets. */
 export interface AgentEvent {
-  kind:
-    | 'before'
-    | 'done'
-    | 'failed'
-    | 'missed'
-    | 'damaged'
-    | 'vanished'
-    | 'verdictWorse'
-    | 'checkFailed'
-    | 'copyFailed'
-    | 'copyLost'
-    | 'rehearsalFailed'
-    | 'pruneFailed'
-    | 'hookFailed'
-    | 'incomplete'
-    | 'programGone'
-    | 'recovered';
+  kind: EventKind;
   cluster: string;
   /** ISO 8601. */
   at: string;
@@ -169,8 +154,12 @@ export interface AgentHooks {
     signal: AbortSignal,
     notify: (event: AgentEvent) => void,
   ): Promise<void>;
-  /** Sends a notification. Calls may overlap. Never throws. */
+  /** Sends a notification, and keeps it if that fails. Calls may overlap. Never throws. */
   notice(cluster: AgentCluster, event: AgentEvent): Promise<void>;
+  /** Sends the kept notifications, also those of earlier processes, if another attempt is due. Never throws. */
+  resend?(cluster: AgentCluster): Promise<void>;
+  /** Says which notifications the last attempts did not deliver, and why. */
+  undelivered?(): string[];
 }
 
 /** A clock that can also sleep, so that tests can simulate a year. */

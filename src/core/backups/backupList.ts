@@ -3,6 +3,7 @@ import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
+import type { Undelivered } from '../ports/backupFolder';
 import { isDatedBy } from '../retention/guards';
 import { asCopyAt, factsOfBackup, newerFirst } from './backup';
 import type { Backup } from './backup';
@@ -19,6 +20,8 @@ export interface BackupList<B extends PolicyBackup = Backup> {
   vanished: VanishedBackup[];
   /** Vanished backups that are no longer reported. Unlike those of deleted ones, their copies still count. */
   acknowledged?: VanishedBackup[];
+  /** Notifications about the cluster that were not delivered. */
+  undelivered?: Undelivered[] | undefined;
   /** Where there may be more backups. */
   unknown: UnknownPart[];
 }
@@ -94,6 +97,7 @@ export async function listClusterBackups(
     acknowledged = [],
     problems = [],
     waiting = [],
+    undelivered = [],
   } = folder ?? {};
   addProblems('manifest', problems);
   const { error } = platform?.mainGroup ?? {};
@@ -108,7 +112,7 @@ export async function listClusterBackups(
         backup.copyOnly = 'vanished';
     }
     const backups = [...stored, ...(platform ? platformBackupsOf(platform) : [])];
-    return { backups: backups.sort(newerFirst), vanished, acknowledged, unknown };
+    return { backups: backups.sort(newerFirst), vanished, acknowledged, undelivered, unknown };
   };
 
   const withoutCopies = await listWith([]);
@@ -165,6 +169,7 @@ async function readFolder(backupFolder: BackupFolder, cluster: string) {
     waiting,
     vanished,
     acknowledged: await backupFolder.acknowledged(cluster),
+    undelivered: await backupFolder.undelivered?.(cluster),
   };
 }
 

@@ -8,6 +8,7 @@ import { isDatedBy, isUsable, isVerified } from '../retention/guards';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from './backupList';
+import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, lacksParts, newestRestorable } from './restorable';
 
 /** Whether a cluster could be restored today. */
@@ -35,6 +36,7 @@ export interface VerdictReason {
     | 'undated'
     | 'overdue'
     | 'copyDamaged'
+    | 'undelivered'
     | 'notCopied';
   /** The backup whose file is damaged, missing or not verified. */
   id?: string;
@@ -77,9 +79,9 @@ export function verdictOf<B extends PolicyBackup>(
     ];
     const losses = [...lost, newest && damageReason(newest, backUp)];
     const reasons = applicableEntries([...doubts, ...losses]);
-    if (doubts.some(Boolean)) return { state: 'unknown', reasons };
     if (reasons.length === 0) reasons.push(noBackupReason(list, backUp));
-    return { state: 'notRestorable', reasons };
+    reasons.push(...undeliveredReasons(list, cluster.name));
+    return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
   }
   const newer = newest === backup || newest?.undated ? undefined : newest;
   const reasons = applicableEntries([
@@ -92,6 +94,7 @@ export function verdictOf<B extends PolicyBackup>(
     lacksParts(backup, cluster) && partialReason(backup, backUp),
     ageReason(backup, cluster, now, backUp),
     ...copyReasons(list, cluster, now),
+    ...undeliveredReasons(list, cluster.name),
   ]);
   return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
 }

@@ -2,16 +2,11 @@ import * as z from 'zod';
 import type { LockSetting } from '../copies/copyLock';
 import { defined } from '../util/defined';
 import type { SystemDefinition } from '../ports';
-import { intervalProblem } from '../retention/interval';
 import { policyProblems } from '../retention/settings';
 import { isTimeZone } from '../retention/timeZone';
-import { secretReferenceSchema } from './secrets';
-
-/** `30s`, `5m`, `2h`, `1d`, `1w`, `1M`, `1y`. */
-export const interval = z.string().superRefine((text, context) => {
-  const problem = intervalProblem(text, 'backupFolder');
-  if (problem !== undefined) context.addIssue({ code: 'custom', message: problem });
-});
+import { afterHookSchema, beforeHookSchema, isSuccessPing, notificationHookSchema } from './hooks';
+import type { Hook } from './hooks';
+import { interval } from './intervalField';
 
 const SIZE_UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 const SIZE = /^(\d+(?:\.\d+)?) ?(B|kB|MB|GB|TB)$|^0$/;
@@ -24,32 +19,6 @@ export function bytesOfSize(text: string): number {
   const [, number = '0', unit = 'B'] = SIZE.exec(text) ?? [];
   return Math.round(Number(number) * 1000 ** SIZE_UNITS.indexOf(unit));
 }
-
-const hookSchema = z
-  .union(
-    [
-      z.strictObject({
-        command: z
-          .array(z.string().min(1))
-          .min(1)
-          .describe('Program and arguments. They are run without a shell.'),
-        timeout: interval.optional().describe('Time limit. Default: 1m.'),
-      }),
-      z.strictObject({
-        webhook: z
-          .union(
-            [z.url({ protocol: /^https?$/ }), secretReferenceSchema],
-            'Write an address, "https://…", or a reference to a secret: {"secret": "name"}',
-          )
-          .describe(
-            'Address to send a POST request with JSON to. If the address is secret, use a reference to a secret.',
-          ),
-        timeout: interval.optional().describe('Time limit for the response. Default: 1m.'),
-      }),
-    ],
-    'Write {"command": ["program", "argument"]} or {"webhook": "https://…"}',
-  )
-  .describe('A command to run, or a webhook to call.');
 
 /** When a cluster is backed up, how long backups are kept, how often they are verified, and who is notified. */
 export const policySchema = z
@@ -140,15 +109,17 @@ export const policySchema = z
       .optional()
       .describe('Regular verification of the backups in the backup folder, and of their copies.'),
     before: z
-      .array(hookSchema)
+      .array(beforeHookSchema)
       .optional()
       .describe('Hooks to run before a scheduled backup. If one fails, no backup is made.'),
     after: z
-      .array(hookSchema)
+      .array(afterHookSchema)
       .optional()
-      .describe('Hooks to run after a scheduled backup, even if it failed.'),
+      .describe(
+        'Hooks to run after a scheduled backup, even if it failed. "on" chooses the results.',
+      ),
     notices: z
-      .array(hookSchema)
+      .array(notificationHookSchema)
       .optional()
       .describe(
         'Notifications: sent for failed, missed and damaged backups, and when the problem is solved.',
@@ -163,7 +134,6 @@ export type PolicyConfig = z.infer<typeof policySchema> & {
   /** How often the restore of the newest backup is rehearsed, and on which host. Default: this machine. */
   drill?: { every: string; host?: string | undefined } | undefined;
 };
-export type Hook = z.infer<typeof hookSchema>;
 
 /** A problem of a policy, with the path of its field: `['schedules', 0, 'interval']`. */
 export interface PolicyFault {
@@ -214,7 +184,26 @@ export function policyErrors(policy: PolicyConfig, system: SystemDefinition): Po
 const LIKELY_MONTHS = /^(1|2|3|6|12)m$/;
 
 /** Returns warnings about settings that are valid and applied, but are probably mistakes. */
-export function policyWarnings({ schedules = [] }: PolicyConfig = {}): PolicyFault[] {
+export function policyWarnings(policy: PolicyConfig = {}): PolicyFault[] {
+  return [...monthWarnings(policy), ...pingWarnings(policy)];
+}
+
+function pingWarnings({ after = [], notices = [] }: PolicyConfig): PolicyFault[] {
+  const problem =
+    "This dead man's switch is also called after a failure, and counts that as a success.";
+  const warn = (list: string, hooks: readonly Hook[], next: string) =>
+    hooks.flatMap((hook, index) =>
+      hook.on === undefined && isSuccessPing(hook)
+        ? { path: [list, index], message: `${problem} ${next}` }
+        : [],
+    );
+  return [
+    ...warn('after', after, 'Add "on": ["done"].'),
+    ...warn('notices', notices, 'Move it to "after", and add "on": ["done"].'),
+  ];
+}
+
+function monthWarnings({ schedules = [] }: PolicyConfig): PolicyFault[] {
   const units = new Set(schedules.map(({ interval }) => interval.at(-1)));
   if (units.has('M') || !(units.has('d') || units.has('w') || units.has('y'))) return [];
   return schedules.flatMap(({ interval }, index) => {

@@ -6,7 +6,8 @@ import { CLUSTER_NAME_PATTERN } from '../model';
 import type { SystemDefinition } from '../ports';
 import { backupFolderFields, refuseTwoBackupFolders } from './backupFolderField';
 import { folderProblem } from './folderProblem';
-import { interval, policySchema, size } from './policy';
+import { interval } from './intervalField';
+import { policySchema, size } from './policy';
 import { secretReferenceSchema } from './secrets';
 
 /** How backups of a cluster are encrypted before they reach the disk. */

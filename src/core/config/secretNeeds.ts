@@ -1,7 +1,7 @@
 import type { SystemDefinition } from '../ports';
 import { defined } from '../util/defined';
 import type { ClusterConfig } from './parse';
-import type { Hook } from './policy';
+import type { Hook } from './hooks';
 import type { SecretNeed } from './secrets';
 import { HOOK_LISTS, ENCRYPTION_BINDING, WEBHOOK_BINDING, secretReferenceSchema } from './secrets';
 
@@ -54,25 +54,43 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
 }
 
 /**
- * Returns the secret addresses of a policy's webhooks. They are separate from the other secrets, so that no backup
+ * Returns the secret addresses and tokens of a policy's webhooks. They are separate from the other secrets, so that no backup
  * waits for them and a manual backup never prompts for them.
  */
 export function webhookNeeds({ name, policy }: Pick<ClusterConfig, 'name' | 'policy'>) {
   return HOOK_LISTS.flatMap((list) =>
-    (policy?.[list] ?? []).flatMap((hook, index) => {
-      const need = webhookNeed(hook, `policy.${list}.${index}.webhook`, name);
-      return need === undefined ? [] : [need];
-    }),
+    (policy?.[list] ?? []).flatMap((hook, index) =>
+      Object.values(hookNeeds(hook, `policy.${list}.${index}`, name)),
+    ),
   );
 }
 
-/** Returns the secret that a hook needs, or undefined for a command or a plain address. */
-export function webhookNeed(hook: Hook, field: string, cluster: string): SecretNeed | undefined {
-  if (!('webhook' in hook) || typeof hook.webhook === 'string') return undefined;
+/** Returns the secrets that a hook needs. @param field of the hook, e.g. `policy.after.0` */
+export function hookNeeds(
+  hook: Hook,
+  field: string,
+  cluster: string,
+): { address?: SecretNeed; token?: SecretNeed } {
+  if (!('webhook' in hook)) return {};
+  const { webhook, token } = hook;
+  const isPlain = typeof webhook === 'string';
+  const target = isPlain ? new URL(webhook).origin : JSON.stringify(webhook);
   return {
-    field,
-    reference: hook.webhook,
-    binding: WEBHOOK_BINDING,
-    title: `address of a webhook of cluster "${cluster}"`,
+    ...(!isPlain && {
+      address: {
+        field: `${field}.webhook`,
+        reference: webhook,
+        binding: WEBHOOK_BINDING,
+        title: `address of a webhook of cluster "${cluster}"`,
+      },
+    }),
+    ...(token && {
+      token: {
+        field: `${field}.token`,
+        reference: token,
+        binding: `${WEBHOOK_BINDING} ${target}`,
+        title: `token of a webhook of cluster "${cluster}" at ${target}`,
+      },
+    }),
   };
 }

@@ -86,6 +86,8 @@ export interface BackupFolder {
   acknowledge(cluster: string, ids: readonly string[]): Promise<void>;
   /** Returns the backups whose loss was acknowledged, newest first. */
   acknowledged(cluster: string): Promise<VanishedBackup[]>;
+  /** Returns who has notifications about a cluster that were not delivered. Locations have no such record. */
+  undelivered?(cluster: string): Promise<Undelivered[]>;
   get(id: string): Promise<BackupFile | undefined>;
   /** @param name `finalName` is the file name that a backup had before it was lost */
   create(name: BackupName | { cluster: string; finalName: string }): Promise<BackupFolderWriter>;
@@ -161,4 +163,19 @@ export interface LastScheduled {
   moment: number;
   /** When that backup started, by the clock at that time. */
   at: number;
+}
+
+/** Notifications about a cluster that wait in one user's state folder. */
+export interface Undelivered {
+  /** Identifies that folder. */
+  sender: string;
+  user: string;
+  host: string;
+  count: number;
+  /** The hooks that they wait for, e.g. `policy.notices.0`. */
+  fields: string[];
+  /** The time of the oldest, in ISO 8601. */
+  since: string;
+  /** When the sender last confirmed this, in ISO 8601. */
+  at: string;
 }

@@ -1,6 +1,6 @@
 import type { FileSetting, ShownPolicy } from '../../app/messages/policyMessages';
 import type { ClusterConfig } from '../../core/config/parse';
-import type { Hook } from '../../core/config/policy';
+import type { Hook } from '../../core/config/hooks';
 import type { WrittenPolicy } from '../../core/config/editPolicy';
 import { errorNotice } from '../../core/sheet';
 import type { Notice, Sheet, Table } from '../../core/sheet';
@@ -156,8 +156,12 @@ export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): F
   ];
 }
 
-/** An address can be a secret, so only its host is shown. */
 function hookText(hook: Hook): string {
+  return hookTarget(hook) + (hook.on ? ` (on ${hook.on.join(', ')})` : '');
+}
+
+/** An address can be a secret, so only its host is shown. */
+function hookTarget(hook: Hook): string {
   if ('command' in hook) return hook.command.join(' ');
   if (typeof hook.webhook !== 'string') return 'An address stored as a secret';
   return new URL(hook.webhook).origin;

@@ -89,6 +89,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.acknowledgeLoss]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).acknowledgeLoss(s, a),
   ),
+  [commands.testNotification]: clusterCommand(async (s, a) =>
+    (await import('../schedules/testNotification')).sendTestNotification(s, a),
+  ),
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
       ? (await import('../tree/explainProblem')).explainProblem(s, a)

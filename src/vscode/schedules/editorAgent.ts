@@ -43,8 +43,9 @@ export function createEditorAgent(
     clock: systemClock,
     log,
   });
-  const hooks = createHooks({ configuration, lookup, env: process.env, log, signal });
-  const memory = openAgentMemory(store.folders.state);
+  const { state } = store.folders;
+  const hooks = createHooks({ configuration, lookup, env: process.env, log, signal, state });
+  const memory = openAgentMemory(state);
   const agent = createAgent({ work, hooks, memory, clock: systemClock, log, random: Math.random });
   const reported = new Set<string>();
   const reportMissingSecrets = async () => {

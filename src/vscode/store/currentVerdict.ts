@@ -38,7 +38,7 @@ export function needsListing(entry: Cluster, platform: HostedListingState, now: 
 }
 
 function withPlatform(
-  { backups, vanished, unknown, config }: Cluster,
+  { backups, vanished, undelivered, unknown, config }: Cluster,
   platform: HostedListingState,
   now: Date,
 ): BackupList | undefined {
@@ -47,12 +47,13 @@ function withPlatform(
     ...unknown,
     { what: 'platform', where: config.name, error: cause },
   ];
-  if (error !== undefined) return { backups, vanished, unknown: withError(error) };
+  if (error !== undefined) return { backups, vanished, undelivered, unknown: withError(error) };
   if (hosted === undefined || ageOf(platform, now) > MAX_LISTING_AGE_MS) return undefined;
   const onPlatform = platformBackupsOf({ ...platform, backups: hosted, warnings });
   return {
     backups: [...backups, ...onPlatform].sort(newerFirst),
     vanished,
+    undelivered,
     unknown: platform.mainGroup?.error ? withError(platform.mainGroup.error) : unknown,
   };
 }

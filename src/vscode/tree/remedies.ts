@@ -36,6 +36,7 @@ export const REMEDIES: Readonly<Record<string, Remedy>> = {
   overdue: BACK_UP,
   copyDamaged: COPY,
   notCopied: COPY,
+  undelivered: remedy(commands.testNotification, 'Send Test Notification', 'test'),
   failed: BACK_UP,
   missed: BACK_UP,
   checkOverdue: VERIFY,

@@ -90,6 +90,31 @@ describe('The agent with --once', function () {
     }
   });
 
+  it('exits with 1 while a notification is not delivered, which the verdict shows until "notify" delivers it', async () => {
+    const receiver = await startWebhookReceiver();
+    try {
+      await configure({
+        schedules: [{ interval: '1y', count: 2 }],
+        after: [{ command: [process.execPath, '-e', 'process.exit(3)'] }],
+        notices: [{ webhook: { env: 'CHAT' } }],
+      });
+      await once();
+      const again = await once();
+      assert.equal(again.code, 1);
+      assert.match(again.err, /1 notification of .*prod.* could not be delivered/);
+      assert.match((await at.run(['clusters'])).out, /notification not delivered/);
+      const notified = await at.run(['notify'], { CHAT: `${receiver.origin}/told` });
+      assert.equal(notified.code, 0, notified.err);
+      assert.deepEqual(
+        receiver.received.map(({ body }) => body['event']),
+        ['hookFailed', 'test'],
+      );
+      assert.doesNotMatch((await at.run(['clusters'])).out, /At risk/i);
+    } finally {
+      await receiver.close();
+    }
+  });
+
   it('exits with 1 if a cluster fails, after backing up the others', async () => {
     await configure(
       { schedules: [{ interval: '1y', count: 2 }] },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { hookEnvironment, secretsInEnvironment } from '../../../../src/app/agent/hooks';
-import { webhookBody } from '../../../../src/app/agent/webhook';
+import { hookEnvironment, secretsInEnvironment } from '../../../../src/app/agent/runHook';
+import { webhookContent } from '../../../../src/app/agent/webhookFormats';
 import { referencedVariables } from '../../../../src/core/config/secrets';
 import { webhookNeeds } from '../../../../src/core/config/secretNeeds';
 import { event } from './fixtures';
@@ -42,7 +42,7 @@ describe('the environment of a hook', () => {
     const { CLUSTER_BACKUP_MESSAGE: message = '' } = hookEnvironment(env, named, odd);
     assert.match(message, /^disk full at=node1\n\ufffdx+…$/);
     assert.ok(message.length < 32_767, 'the longest variable of Windows');
-    assert.equal((JSON.parse(webhookBody(odd)) as { text: string }).text, message);
+    assert.equal((JSON.parse(webhookContent(odd, 'json').body) as { text: string }).text, message);
   });
 
   it('lists the secret values to redact from the output of the hook', () => {

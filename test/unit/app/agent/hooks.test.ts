@@ -10,7 +10,7 @@ import { createHooks } from '../../../../src/app/agent/hooks';
 import { callWebhook } from '../../../../src/app/agent/webhook';
 import type { AgentCluster, AgentEvent } from '../../../../src/core/agent/ports';
 import type { ClusterConfig } from '../../../../src/core/config/parse';
-import type { Hook, PolicyConfig } from '../../../../src/core/config/policy';
+import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { isClusterBackupError, toErrorInfo } from '../../../../src/core/errors';
 import { VERSION } from '../../../../src/core/version';
 import { event, memoryLog } from './fixtures';
@@ -165,7 +165,6 @@ describe('hooks and notifications', function () {
     policy: PolicyConfig,
     options: {
       env?: Record<string, string>;
-      pauses?: number[];
       signal?: AbortSignal;
       grace?: number;
     } = {},
@@ -174,7 +173,12 @@ describe('hooks and notifications', function () {
     const env: Record<string, string | undefined> = { PATH: process.env.PATH, ...options.env };
     const tells = createHooks({
       configuration: {
-        find: () => ({ file: join(folder, 'cluster-backup.jsonc') }) as ClusterConfig,
+        find: () =>
+          ({
+            name: 'prod',
+            backupFolder: folder,
+            file: join(folder, 'cluster-backup.jsonc'),
+          }) as ClusterConfig,
         secretVariables: () => new Set(['TOKEN', 'CHAT']),
       },
       lookup: ({ reference }) =>
@@ -182,13 +186,14 @@ describe('hooks and notifications', function () {
       env,
       log,
       signal: options.signal ?? never,
-      retryDelaysMs: options.pauses ?? [1, 1, 1],
+      state: join(folder, 'state'),
+      pauseMs: 1,
       graceMs: options.grace ?? 200,
     });
     const cluster: AgentCluster = { key: 'k', name: 'prod', policy };
     return { hooks: tells, cluster, log };
   };
-  const noting = (name: string, exit = 0): Hook => ({
+  const noting = (name: string, exit = 0) => ({
     command: [
       process.execPath,
       '-e',
@@ -230,9 +235,27 @@ describe('hooks and notifications', function () {
     );
   });
 
-  it('retry a failed notification three times per target, without logging its secret address', async () => {
+  it('run after a backup only for their events, and are never repeated', async () => {
+    answer = (_request, response) => response.writeHead(503).end();
+    const { hooks: tells, cluster } = hooks({
+      after: [
+        { webhook: `${origin}/T0`, on: ['done'] },
+        { ...noting('bad'), on: ['failed', 'incomplete'] },
+      ],
+    });
+    for (const kind of ['failed', 'incomplete', 'done'] as const)
+      await tells.after(cluster, event({ kind }), never, () => undefined);
+    await tells.resend(cluster);
+    assert.deepEqual(
+      bodies.map((body) => body['event']),
+      ['done'],
+    );
+    assert.deepEqual(await noted(), ['bad failed undefined', 'bad incomplete undefined']);
+  });
+
+  it('give a webhook a second attempt, without logging its secret address', async () => {
     let asked = 0;
-    answer = (_request, response) => response.writeHead(++asked < 4 ? 503 : 200).end();
+    answer = (_request, response) => response.writeHead(++asked < 2 ? 503 : 200).end();
     const {
       hooks: tells,
       cluster,
@@ -248,11 +271,10 @@ describe('hooks and notifications', function () {
       { env: { CHAT: `${origin}/T0-geheim` } },
     );
     await tells.notice(cluster, event());
-    assert.equal(asked, 4);
+    assert.equal(asked, 2);
     assert.deepEqual(await noted(), ['told failed undefined']);
     const text = log.lines.join('\n');
     assert.doesNotMatch(text, /T0|geheim/);
-    assert.equal(text.match(/responded with status 503\. The agent will try again\./g)?.length, 3);
     assert.equal(text.match(/\[config\.secretMissing\]/g)?.length, 1);
   });
 
@@ -283,24 +305,20 @@ describe('hooks and notifications', function () {
     await Promise.all(telling);
   });
 
-  it('queue a limited number of notifications per target, and end soon when the agent stops', async () => {
+  it('end soon when the agent stops, and keep what was not delivered', async () => {
     const controller = new AbortController();
     answer = () => undefined;
-    const {
-      hooks: tells,
-      cluster,
-      log,
-    } = hooks(
+    const { hooks: tells, cluster } = hooks(
       { notices: [{ webhook: `${origin}/hangs` }] },
       { signal: controller.signal, grace: 300 },
     );
-    const telling = Array.from({ length: 103 }, () => tells.notice(cluster, event()));
-    assert.equal(log.lines.filter((line) => line.includes('was dropped')).length, 3);
+    const telling = Array.from({ length: 90 }, () => tells.notice(cluster, event()));
     controller.abort();
     const began = performance.now();
     await Promise.all(telling);
     // A separate grace period for each would take half a minute.
     assert.ok(performance.now() - began < 20_000);
+    assert.match(tells.undelivered().join(), /^90 notifications of "prod"/);
   });
 
   it('use a new abort signal for each attempt, so that the agent does not leak memory', async () => {
@@ -321,26 +339,8 @@ describe('hooks and notifications', function () {
     } finally {
       AbortSignal.any = any;
     }
-    // Two signals per attempt: its own and that of its timeout.
-    assert.equal(followed.length, 2 * (4 + 3));
+    // Two signals, its own and that of its timeout, for each attempt and each record in the backup folder.
+    assert.ok(followed.length >= 2 * (4 + 3));
     assert.equal(new Set(followed).size, followed.length, 'none is followed twice');
-  });
-
-  it('stop retrying notifications when the agent stops', async () => {
-    answer = () => undefined;
-    const controller = new AbortController();
-    const {
-      hooks: tells,
-      cluster,
-      log,
-    } = hooks(
-      { notices: [{ webhook: `${origin}/T0` }] },
-      { signal: controller.signal, pauses: [60_000] },
-    );
-    const telling = tells.notice(cluster, event());
-    controller.abort();
-    await telling;
-    assert.equal(bodies.length <= 1, true);
-    assert.equal(log.lines.length, 1);
   });
 });

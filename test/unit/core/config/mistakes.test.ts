@@ -91,6 +91,11 @@ describe('mistakes in a configuration', () => {
         /Write a full address: "https:\/\/…"\./,
       ],
       [
+        'an event of another list of hooks',
+        '"policy": { "after": [{ "webhook": "https://example.com", "on": ["missed"] }] }',
+        /"policy\.after\.0\.on\.0": The events of this list of hooks are "done", "incomplete", "failed"\./,
+      ],
+      [
         'a hook without a list',
         '"policy": { "before": [{ "command": "run.sh" }] }',
         /"policy\.before\.0\.command": Write a list/,

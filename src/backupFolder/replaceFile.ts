@@ -1,0 +1,16 @@
+import { renameSynced, writeNewFile } from './fs/files';
+import { rm } from './fs/retryingFs';
+import { newOwner } from './locks/processOwner';
+import { TEMP_SUFFIX } from './names';
+
+/** Replaces a small file of a cluster's folder atomically. */
+export async function replaceFile(path: string, text: string): Promise<void> {
+  const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
+  try {
+    await writeNewFile(temp, text);
+    await renameSynced(temp, path);
+  } catch (error) {
+    await rm(temp, { force: true }).catch(() => undefined);
+    throw error;
+  }
+}

@@ -1,0 +1,49 @@
+import { recipientReportText, testNotifications } from '../../app/notifications/testNotifications';
+import { webhookNeeds } from '../../core/config/secretNeeds';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import type { Services } from '../services';
+import { withStatusBarProgress } from '../ui/progress';
+
+/** *Send Test Notification*: as the command `notify`, with the secrets of the editor. */
+export async function sendTestNotification(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const { ui, store, secrets, log } = services;
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to test its notifications',
+  );
+  if (entry === undefined) return;
+  const { name, policy: { notices = [] } = {} } = entry.config;
+  const commands = notices.flatMap((hook) => ('command' in hook ? hook.command.join(' ') : []));
+  const isAllowed =
+    commands.length === 0 ||
+    (await ui.confirm({
+      message: `Run the notification commands of cluster "${name}"?`,
+      detail: commands.join('\n'),
+      accept: 'Run',
+    }));
+  if (!isAllowed) return;
+  for (const need of webhookNeeds({ name, policy: { notices } }))
+    await secrets.storedOrPrompt(need);
+  const { backupFolder: defaultBackupFolder, state } = store.folders;
+  const { signal } = new AbortController();
+  const options = {
+    lookup: secrets.stored,
+    env: process.env,
+    log,
+    signal,
+    defaultBackupFolder,
+    state,
+  };
+  const reports = await withStatusBarProgress(`Sending a test notification for ${name}`, () =>
+    store.refreshAfter(testNotifications([entry.config], options)),
+  );
+  const text = reports.map(recipientReportText).join(' ');
+  if (reports.length === 0)
+    void ui.warn(`${name} has no recipient of notifications. Add "notices" to its policy.`);
+  else void ui[reports.some(({ error }) => error) ? 'error' : 'info'](text);
+}
