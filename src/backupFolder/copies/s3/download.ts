@@ -20,7 +20,8 @@ export async function download(
       const Range = from === 0 ? undefined : `bytes=${from}-`;
       const input = { ...file, Range, IfMatch };
       const { Body, ETag, ContentLength } = await client.send(new GetObjectCommand(input), {
-        abortSignal: signal,
+        // The SDK leaves a listener on the signal, which many downloads may share.
+        abortSignal: AbortSignal.any([signal]),
       });
       return { body: Body as Readable, tag: ETag, bytes: ContentLength };
     });

@@ -40,10 +40,10 @@ describe('The state of copies on the command line', function () {
 
     const own = join(there, 'prod', `${manifest.file}.manifest.json`);
     const whole = await readFile(own);
-    await writeFile(own, '{');
+    await writeFile(own, '{"version": 2}');
     assert.deepEqual(await copy(), { copied: [], stored: 1, unreadable: [{ id }] });
     const { backups, unreadable } = listed.parse(await at.json(['list', '--at', there]));
-    assert.deepEqual([backups.length, unreadable[0]?.error.code], [0, 'vault.damagedManifest']);
+    assert.deepEqual([backups.length, unreadable[0]?.error.code], [0, 'vault.newerManifest']);
     assert.match((await at.run(['show', id])).out, /^Copy .*NOT READABLE since/m);
     assert.match((await at.run(['doctor'])).out, /^WARN {2}prod, copies: .* can't be read/m);
 

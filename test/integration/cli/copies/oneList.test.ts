@@ -122,7 +122,7 @@ describe('The backups of a cluster with copies', function () {
     ]);
     await backupFolder.remove(older.manifest.id);
     assert.match((await at.run(['refill'])).out, /Left out: 1 deleted or pruned backup/);
-    await at.configure({ prod: { system: 'consul', copies: [there], policy: { manualCount: 1 } } });
+    await at.configure({ prod: { system: 'consul', copies: [there], policy: { manualCount: 0 } } });
     assert.match((await at.run(['copy'])).out, /1 copy deleted/);
   });
 
