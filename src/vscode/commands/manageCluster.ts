@@ -7,7 +7,7 @@ import { timeText } from '../ui/text';
 import { counted, truncatedListText } from '../../text/figures';
 import { backupsInFolder } from '../../app/clusterEntry';
 import { editConfig } from '../../core/config/edit';
-import { secretNeeds } from '../../core/config/secretNeeds';
+import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { settings } from '../../ids';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
@@ -130,7 +130,10 @@ export async function refreshClusters(
 export async function enterSecrets(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to enter its secrets');
   if (entry === undefined) return;
-  const needs = secretNeeds(entry.config, entry.definition).filter((n) => 'secret' in n.reference);
+  const needs = [
+    ...secretNeeds(entry.config, entry.definition),
+    ...webhookNeeds(entry.config),
+  ].filter((n) => 'secret' in n.reference);
   if (needs.length === 0) {
     void services.ui.info(
       `Cluster "${entry.config.name}" does not use stored secrets. To use one, write {"secret": "name"} in the cluster's configuration.`,

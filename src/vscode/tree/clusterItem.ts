@@ -27,6 +27,7 @@ export function clusterItem(
       retention: PALETTE_CAPABILITIES.retention(entry),
       prunes: PALETTE_CAPABILITIES.prune(entry),
       copies: PALETTE_CAPABILITIES.copies(entry),
+      notifies: (entry.config.policy?.notices ?? []).length > 0,
       restores: PALETTE_CAPABILITIES.restore(entry),
       inside: PALETTE_CAPABILITIES.inside(entry),
     }),

@@ -4,6 +4,7 @@ import {
   testNotifications,
 } from '../../../app/notifications/testNotifications';
 import { agentErrors } from '../../../core/agent/clusterProblem';
+import { counted } from '../../../text/figures';
 import type { WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
@@ -40,7 +41,7 @@ export function notifyCommand(program: Command, withCli: WithCli): void {
         if (results.length > 0) out.document({ results });
         const failed = results.filter(({ error }) => error !== undefined).length;
         if (failed > 0) {
-          const message = `Notifications did not reach ${failed} of ${results.length} recipients.`;
+          const message = `Notifications did not reach ${counted(failed, 'recipient')}.`;
           throw agentErrors.undelivered({ message });
         }
         if (name === undefined) assertAllClustersValid(out, configuration);

@@ -5,6 +5,8 @@ import { ulid } from 'ulid';
 import * as vscode from 'vscode';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { KNOWN_IDS_FOLDER } from '../../../../src/backupFolder/names';
+import { writeUndelivered } from '../../../../src/backupFolder/undelivered';
+import { commands } from '../../../../src/ids';
 import type { Activity } from '../../../../src/core/operations/activity';
 import { activityOwnerLabel } from '../../../../src/app/state/activityOwnerLabel';
 import { ProblemNotifier } from '../../../../src/vscode/ui/problemNotifier';
@@ -125,6 +127,24 @@ describe('Notifications in a window', () => {
       'the next failure is told',
       () => ui.told.length === 2 || other.ui.told.length === 1,
     );
+  });
+
+  it('show an undelivered notification in the verdict, and a test that arrives', async () => {
+    await lay(0);
+    const notices = [{ command: [process.execPath, '--version'] }];
+    await configure(services, { clusters: { [name]: { ...cluster, policy: { notices } } } });
+    const at = new Date().toISOString();
+    const waiting = { sender: 's', user: 'u', host: 'h', count: 1, fields: [], since: at, at };
+    await writeUndelivered(join(backupFolder(), name), [waiting]);
+    await until('the verdict shows it', () => codes().includes('undelivered'));
+    await writeUndelivered(join(backupFolder(), name), []);
+    await until('the reason is gone', () => !codes().includes('undelivered'));
+    const ui = scriptedUi({ confirm: true });
+    services.ui = ui;
+    await vscode.commands.executeCommand(commands.testNotification, {
+      entry: services.store.entries[0],
+    });
+    assert.match(ui.told.join(), /policy\.notices\.0 .*the test notification arrived\./);
   });
 
   it('do not report a cancelled run or a manual run', async () => {

@@ -65,6 +65,20 @@ describe('the agent, on the verdict', () => {
     assert.deepEqual(told(), ['verdictWorse notRestorable', 'recovered restorable']);
   });
 
+  it('does not notify an undelivered notification, nor let it hide another reason', async () => {
+    const undelivered = [
+      { sender: 's', user: 'u', host: 'h', count: 1, fields: [], since: START, at: START },
+    ];
+    world.add('prod', {}, [NINE]);
+    await world.start();
+    world.work.backups = () => Promise.resolve({ ...listOf(world.of()), undelivered });
+    await wake();
+    assert.deepEqual([world.state().verdict.state, told()], ['atRisk', []]);
+    world.backups.set('prod', [{ ...NINE, incomplete: ['a volume'] }]);
+    await wake();
+    assert.deepEqual(told(), ['verdictWorse atRisk']);
+  });
+
   it('stays restorable while a backup takes as long as the last one', async () => {
     world.add('prod', HOURLY, [{ ...NINE, took: 0.75 * HOUR }]);
     world.takes = 0.75 * HOUR;
