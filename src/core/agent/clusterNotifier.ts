@@ -2,6 +2,8 @@ import { defined } from '../util/defined';
 import type { BackupList } from '../backups/backupList';
 import { isMissingFromFolder } from '../backups/verdict';
 import type { Verdict, VerdictReason } from '../backups/verdict';
+import { isCalledFor } from '../config/hooks';
+import type { EventKind, Hook } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
 import { defectTexts } from '../copies/copyText';
@@ -186,19 +188,22 @@ export class ClusterNotifier {
     this.problems.solve(['incomplete'], text, { schedule, backupId });
   }
 
-  /** @param failures of the hooks that ran after a backup */
-  hooksRan({ kind }: AgentEvent, failures: readonly AgentEvent[]): void {
+  /** @param failures of those `hooks` that were called for the result of a backup */
+  hooksRan(hooks: readonly Hook[], kind: EventKind, failures: readonly AgentEvent[]): void {
+    const failedAfter = this.problems.get('hook')?.items ?? [];
     const [first] = failures;
     if (first !== undefined) {
       const { cluster: _, at: __, ...notice } = first;
       const text = failures.map((failure) => failure.text).join(' ');
-      this.problems.open('hook', { ...notice, text }, { items: [kind] });
+      const items = [...new Set([...failedAfter, kind])];
+      this.problems.open('hook', { ...notice, text }, { items });
       return;
     }
-    const failedAfter = this.problems.get('hook')?.items ?? [];
-    // After a failed backup, other hooks may run than after a successful one.
-    if (kind !== 'done' && !failedAfter.includes(kind)) return;
-    this.problems.solve(['hook'], `The hooks after a backup of "${this.name}" have succeeded.`);
+    const skipped = hooks.filter((hook) => !isCalledFor(hook, kind));
+    if (!skipped.some(({ on }) => on?.some((event) => failedAfter.includes(event))))
+      this.problems.solve(['hook'], `The hooks after a backup of "${this.name}" have succeeded.`);
+    // A hook for failed backups may never be called again.
+    else if (kind === 'done') this.problems.forget('hook');
   }
 
   pruneFailed(error: Failure): void {

@@ -114,7 +114,7 @@ export const agentErrors = errorTable('agent', {
    */
   runSilent: {
     category: 'failed',
-    next: 'Check that the cluster and the backup folder respond. The agent will try again.',
+    next: 'Check that the cluster and the backup folder respond.',
   },
   /** The configuration has no cluster with a policy, for example because its file is empty. No backups are made. */
   noClusters: {

@@ -72,7 +72,8 @@ export async function runHooksAfter(
     await withLinkedSignal(signal, (own) =>
       hooks.after(cluster, after, own, (failure) => failures.push(failure)),
     );
-    if (failures.length > 0 || !signal.aborted) notices.hooksRan(after, failures);
+    if (failures.length > 0 || !signal.aborted)
+      notices.hooksRan(cluster.policy.after ?? [], after.kind, failures);
   } catch (error) {
     log.warn(`${cluster.name}: ${toErrorInfo(error).message}`);
   }

@@ -147,6 +147,27 @@ describe('open problems', () => {
     assert.deepEqual(kindsOf(world), ['failed']);
   });
 
+  for (const [on, expected] of [
+    ['done', ['hookFailed', 'recovered']],
+    ['failed', ['hookFailed']],
+  ] as const) {
+    it(`of a hook for "${on}" are not solved by a backup for which it is not called`, async () => {
+      const world = worldWith({ ...HOURLY, after: [{ command: ['ping'], on: [on] }] });
+      for (const [hour, result] of [on, 'failed' === on ? 'done' : 'failed', 'done'].entries()) {
+        await world.clock.advance(HOUR);
+        world.afterHookFails = hour === 0;
+        if (result === 'failed') world.fails.backUp.push(BROKEN);
+        await cron(world);
+        const told = world.notices.filter(({ kind, text }) => /^hook|The hooks/.test(kind + text));
+        assert.deepEqual(
+          told.map(({ kind }) => kind),
+          hour < 2 ? ['hookFailed'] : expected,
+        );
+      }
+      assert.deepEqual(openKindsOf(world), []);
+    });
+  }
+
   it('are solved by a later rehearsal or verification of another process', async () => {
     const world = worldWith({ drill: { every: '1w' }, verify: { every: '1h' } });
     world.backups.set('prod', [NINE]);
