@@ -47,9 +47,11 @@ export async function copyStatusAt(
     const { id, file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
     const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    if (copies.some((copy) => copy.backup.manifest.id === id && isVisibleCopy(copy)))
-      return 'present';
-    return unreadable[0]?.error ?? 'missing';
+    if (copies.some((one) => one.backup.manifest.id === id && isVisibleCopy(one))) return 'present';
+    const [copy] = unreadable;
+    const isIncomplete =
+      copy?.error.code === 'copies.denied' && copy.bytes !== backup.manifest.bytes;
+    return copy === undefined || isIncomplete ? 'missing' : copy.error;
   } finally {
     store.close();
   }

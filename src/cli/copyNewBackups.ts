@@ -63,6 +63,10 @@ async function printCopyResult(
     out.note(`${backup} was copied to ${location}.`);
     return;
   }
+  if (error.code === 'copies.notLocked') {
+    out.alert(`${backup} was copied to ${location}. ${error.message} ${error.next}`);
+    return;
+  }
   const result = copied.includes(id)
     ? `${backup} was copied to ${location}, but other work at this location failed.`
     : `${backup} was not copied to ${location}.`;

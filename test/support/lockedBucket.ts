@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
-import { repositoryRoot, temporaryFolder } from '../programs/folders';
+import { sectionOf } from '../integration/cli/support/docsCommands';
+import { temporaryFolder } from '../programs/folders';
 import { plainEnvironment, run } from '../programs/processes';
 import { ensureMc } from '../programs/storage/minio';
 import type { RunningMinio } from '../programs/storage/minio';
@@ -16,32 +16,53 @@ export interface LockedBucket {
   keys: Record<'agent' | 'upload' | 'recovery', S3Keys>;
 }
 
-/** Creates the bucket and the keys of docs/ransomware.md, by running its `mc` commands as printed. Once for each server. */
-export async function setUpLockedBucket({ endpoint }: RunningMinio): Promise<LockedBucket> {
-  const page = await readFile(join(repositoryRoot, 'docs', 'ransomware.md'), 'utf8');
-  const blocks = Array.from(page.matchAll(/^```sh\n([^]*?)^```$/gm), ([, block = '']) => block);
-  const commands = blocks.filter((block) => /^mc /m.test(block));
-  assert.ok(commands.length > 0);
+/** Creates the bucket and the keys of docs/ransomware.md, by running its commands as printed. Once for each server. */
+export async function setUpLockedBucket(s3: RunningMinio): Promise<LockedBucket> {
   const keysOf = (id: string) => ({ id: `backup-${id}`, secret: randomBytes(16).toString('hex') });
   const keys = { agent: keysOf('agent'), upload: keysOf('upload'), recovery: keysOf('recovery') };
+  await runSections(
+    s3,
+    ['Create the bucket', "The agent's key", 'Put-and-list key', 'Recovery key'],
+    {
+      AGENT_SECRET: keys.agent.secret,
+      UPLOAD_SECRET: keys.upload.secret,
+      RECOVERY_SECRET: keys.recovery.secret,
+    },
+  );
+  const bucket = 'locked-backups';
+  return { bucket, address: `s3://${bucket}/clusters?endpoint=${s3.endpoint}`, keys };
+}
+
+/** Lets the agent's key set other locks than the default retention, which is 30 days in compliance mode. */
+export function letAgentSetLocks(s3: RunningMinio): Promise<void> {
+  return runSections(s3, ['Let the agent set locks']);
+}
+
+async function runSections(
+  { endpoint }: RunningMinio,
+  titles: string[],
+  secrets: Record<string, string> = {},
+): Promise<void> {
+  const sections = await Promise.all(titles.map((title) => sectionOf('ransomware.md', title)));
+  const blocks = Array.from(
+    sections.join('').matchAll(/^```sh\n([^]*?)^```$/gm),
+    ([, block]) => block,
+  );
+  assert.ok(blocks.length >= titles.length);
   const login = `${ADMIN_KEYS.id}:${ADMIN_KEYS.secret}`;
   const folder = await temporaryFolder('locked-bucket');
   try {
-    await run('sh', ['-ec', commands.join('')], {
+    await run('sh', ['-ec', blocks.join('')], {
       cwd: folder.path,
       env: {
         ...plainEnvironment(),
+        ...secrets,
         PATH: [dirname(await ensureMc()), process.env['PATH']].join(delimiter),
         MC_CONFIG_DIR: join(folder.path, 'mc'),
         MC_HOST_storage: endpoint.replace('//', `//${login}@`),
-        AGENT_SECRET: keys.agent.secret,
-        UPLOAD_SECRET: keys.upload.secret,
-        RECOVERY_SECRET: keys.recovery.secret,
       },
     });
   } finally {
     await folder.remove();
   }
-  const bucket = 'locked-backups';
-  return { bucket, address: `s3://${bucket}/clusters?endpoint=${endpoint}`, keys };
 }

@@ -1,6 +1,7 @@
 import { toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
+import { lockFrom } from '../../core/copies/copyLock';
 import { noCopiesReason } from '../../core/policy/hostedPolicy';
 import { filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import { ageText, counted } from '../../text/figures';
@@ -33,7 +34,7 @@ export async function checkCopies(
     return [{ ...check, state: 'warning', message: 'There are no copies.', next: notCopiedReason }];
   }
   return Promise.all(
-    locations.map(async ({ to }): Promise<Check> => {
+    locations.map(async ({ to, lock }): Promise<Check> => {
       const location = locationText(to);
       try {
         const { copyStatusAt } = await import('../../app/openFolderOrCopies');
@@ -55,14 +56,36 @@ export async function checkCopies(
           const next = `Run "cluster-backup copy ${name}", or start the agent.`;
           return { ...check, state: 'warning', message, next };
         }
-        if (copyStatus !== 'present') {
+        const record = newest.manifest.copies?.find(({ at }) => at === to);
+        // A run that can read other copies records this one as unreadable.
+        const isReadDenied =
+          copyStatus !== 'present' && copyStatus.code === 'copies.denied' && !record?.unreadable;
+        if (copyStatus !== 'present' && !isReadDenied) {
           const message = `${location} has the newest backup, but its copy can't be read: ${copyStatus.message}`;
           return { ...check, state: 'warning', message, next: copyStatus.next };
         }
         const unreadable = backups.filter(({ manifest: { copies = [] } }) =>
           copies.some((copy) => copy.at === to && copy.unreadable !== undefined),
         ).length;
-        const message = `${location} has the newest backup.`;
+        const now = services.clock.now();
+        const isActive = (until?: string) => until !== undefined && new Date(until) > now;
+        const { locked, made = now } = record ?? {};
+        if (locked === undefined && isActive(lockFrom(lock, new Date(made))?.until)) {
+          const message = `${location} has the newest backup, but its copy has no confirmed lock.`;
+          const next = `To lock it, or to see why that fails, run "cluster-backup copy ${name}".`;
+          return { ...check, state: 'warning', message, next };
+        }
+        const message = [
+          `${location} has the newest backup.`,
+          ...(locked && isActive(locked.until)
+            ? [`It is locked until ${locked.until} (${locked.mode}).`]
+            : []),
+          ...(isReadDenied
+            ? [
+                "This key can't verify, restore or delete copies: that needs a key that may read them.",
+              ]
+            : []),
+        ].join(' ');
         if (unreadable === 0) return { ...check, state: 'ok', message };
         return {
           ...check,

@@ -29,6 +29,7 @@ export function locationRemarks(report: CopyReport): string[] {
     stored,
     rule,
     unreadable = [],
+    readDenied,
     notRemoved,
     notReplaced,
     notKept,
@@ -57,6 +58,11 @@ export function locationRemarks(report: CopyReport): string[] {
       ? []
       : [
           `${counted(notReplaced.ids.length, 'copy', 'copies')} from before the re-encryption could not be deleted. ${notReplaced.error.message}`,
+        ]),
+    ...(readDenied === undefined || readDenied.onlyCopies === 0
+      ? []
+      : [
+          `This key can't read copies, so it deletes none: ${counted(readDenied.onlyCopies, 'copy', 'copies')} of deleted backups ${readDenied.onlyCopies === 1 ? 'is' : 'are'} kept.`,
         ]),
     ...unreadableTexts(to, unreadable),
   ];

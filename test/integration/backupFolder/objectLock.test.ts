@@ -17,6 +17,7 @@ import { temporaryFolder } from '../../programs/folders';
 import { startMinio } from '../../programs/storage/minio';
 import type { RunningS3 } from '../../programs/storage/s3Server';
 import { startSeaweed } from '../../programs/storage/seaweed';
+import { startFaultProxy } from '../../support/faultProxy';
 
 const DAY_MS = 86_400_000;
 const GOVERNANCE: LockSetting = { for: '30d' };
@@ -90,6 +91,12 @@ for (const [title, start] of [
       });
     }
 
+    it('warns about governance mode only where it is known to be weak', async () => {
+      const ruleOf = async (lock: LockSetting) => (await open(lock)).rule?.(signal);
+      assert.equal((await ruleOf(GOVERNANCE))?.startsWith('On MinIO') ?? false, title === 'MinIO');
+      assert.equal(await ruleOf(COMPLIANCE), undefined);
+    });
+
     it('locks a file whose upload was started without a lock', async () => {
       await s3.client.send(new CreateMultipartUploadCommand({ Bucket, Key: 'resumed' }));
       const store = await open(GOVERNANCE);
@@ -105,8 +112,30 @@ for (const [title, start] of [
       await ensure(store, 'short', { for: '1d' });
       assert.equal(await lockOf('short'), 'GOVERNANCE 30');
       await put(await open(COMPLIANCE), 'strict');
-      await ensure(store, 'strict', { for: '1y', mode: 'compliance' });
+      const unconfirmed = ensure(store, 'strict', { for: '1y', mode: 'compliance' });
+      await assert.rejects(unconfirmed, { code: 'copies.notLocked' });
       assert.equal(await lockOf('strict'), 'COMPLIANCE 30');
+    });
+
+    it('claims no lock that the service has ignored', async () => {
+      const proxy = await startFaultProxy(s3.endpoint);
+      const store = await openCopies(`s3://${Bucket}?endpoint=${proxy.address}`);
+      try {
+        await put(store, 'ignored');
+        for (const [method, body] of [
+          ['PUT', ''],
+          ['GET', 'the file itself'],
+        ] as const) {
+          proxy.inject(
+            { kind: 'answer', status: 200, body },
+            { when: (one, path) => one === method && path.includes('retention') },
+          );
+          await assert.rejects(ensure(store, 'ignored', GOVERNANCE), { code: 'copies.notLocked' });
+        }
+      } finally {
+        store.close();
+        await proxy.close();
+      }
     });
 
     it('stores a file in a bucket without Object Lock, and says that it is not locked', async () => {

@@ -1,8 +1,12 @@
-import { GetObjectRetentionCommand, PutObjectRetentionCommand } from '@aws-sdk/client-s3';
-import type { ObjectLockMode, S3Client } from '@aws-sdk/client-s3';
+import {
+  GetObjectLockConfigurationCommand,
+  GetObjectRetentionCommand,
+  PutObjectRetentionCommand,
+} from '@aws-sdk/client-s3';
+import type { DefaultRetention, ObjectLockMode, S3Client } from '@aws-sdk/client-s3';
 import { lockFrom } from '../../../core/copies/copyLock';
 import type { CopyLock, LockSetting } from '../../../core/copies/copyLock';
-import { toErrorInfo } from '../../../core/errors';
+import { throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import { copyErrors } from '../errors';
 import { isRefusedByService } from './requests';
 import type { S3Requests } from './requests';
@@ -12,38 +16,98 @@ interface LockFields {
   ObjectLockRetainUntilDate?: Date;
 }
 
+/** The part of its remaining time by which a lock may be shorter than wanted. */
+const TOLERANCE = 0.01;
+
 const S3_MODES = { governance: 'GOVERNANCE', compliance: 'COMPLIANCE' } as const;
 
-/**
- * Writes a file with a lock. If the service refuses that, the file is written without one, because a copy without a lock
- * is better than none. `ObjectLocks.ensure` then finds the cause.
- */
-export async function writeLocked<T>(
-  setting: LockSetting | undefined,
-  write: (fields: LockFields) => Promise<T>,
-): Promise<T> {
-  const lock = lockFrom(setting, new Date());
-  if (lock === undefined) return write({});
-  try {
-    return await write({
-      ObjectLockMode: S3_MODES[lock.mode],
-      ObjectLockRetainUntilDate: new Date(lock.until),
-    });
-  } catch (error) {
-    if (!isRefusedByService(error)) throw error;
-    return write({});
-  }
+/** The lock that a bucket gives to each new file. */
+interface BucketDefault extends DefaultRetention {
+  isMinio?: boolean;
 }
 
-/** Reads and extends the locks of a bucket's files. */
+/** Sets, reads and extends the locks of a bucket's files. */
 export class ObjectLocks {
-  /** @param where the location, for messages */
+  private bucketDefault: BucketDefault | undefined;
+
+  /** @param location `where` is for messages */
   constructor(
     private readonly client: S3Client,
     private readonly requests: S3Requests,
-    private readonly Bucket: string,
-    private readonly where: string,
+    private readonly location: { Bucket: string; where: string; setting: LockSetting | undefined },
   ) {}
+
+  /**
+   * Writes a file with the location's lock. If the service refuses that, the file is written without one, because such a
+   * copy is better than none. `ensure` then finds the cause.
+   */
+  async write<T>(signal: AbortSignal, write: (fields: LockFields) => Promise<T>): Promise<T> {
+    const lock = await this.ownLock(signal);
+    if (lock === undefined) return write({});
+    try {
+      return await write({
+        ObjectLockMode: S3_MODES[lock.mode],
+        ObjectLockRetainUntilDate: new Date(lock.until),
+      });
+    } catch (error) {
+      if (!isRefusedByService(error)) throw error;
+      return write({});
+    }
+  }
+
+  /** Returns what a user should know about the locks of this bucket. */
+  async remarks(signal: AbortSignal): Promise<string[]> {
+    const { Mode, Days, Years, isMinio } = await this.readDefault(signal);
+    const own = await this.ownLock(signal);
+    const mode = own?.mode ?? Mode?.toLowerCase();
+    const time = Days === undefined ? `${Years ?? '?'} years` : `${Days} days`;
+    return [
+      ...(own === undefined && mode !== undefined
+        ? [
+            `The bucket keeps each copy for ${time} (object lock, ${mode}), even if the policy would delete it earlier.`,
+          ]
+        : []),
+      ...(isMinio === true && mode === 'governance'
+        ? [
+            'On MinIO, any key may be able to remove a lock in governance mode. Use compliance mode: see docs/ransomware.md.',
+          ]
+        : []),
+    ];
+  }
+
+  /** The lock of a request replaces the bucket's default, so it must not be of a weaker mode. */
+  private async ownLock(signal: AbortSignal): Promise<CopyLock | undefined> {
+    const lock = lockFrom(this.location.setting, new Date());
+    if (lock?.mode !== 'governance') return lock;
+    this.bucketDefault ??= await this.readDefault(signal);
+    return this.bucketDefault.Mode === 'COMPLIANCE' ? undefined : lock;
+  }
+
+  private readDefault(signal: AbortSignal): Promise<BucketDefault> {
+    const get = new GetObjectLockConfigurationCommand({ Bucket: this.location.Bucket });
+    let isMinio = false;
+    get.middlewareStack.add(
+      (next) => async (input) => {
+        const result = await next(input);
+        const { headers } = result.response as { headers: Record<string, string> };
+        isMinio = headers['server'] === 'MinIO';
+        return result;
+      },
+      { step: 'deserialize' },
+    );
+    return this.requests
+      .send('s3:GetBucketObjectLockConfiguration', signal, (options) =>
+        this.client.send(get, options),
+      )
+      .then(
+        (found) => ({ ...found.ObjectLockConfiguration?.Rule?.DefaultRetention, isMinio }),
+        () => {
+          // No object lock is set, the server does not support it, or the user may not read it.
+          throwIfCancelled(signal);
+          return {};
+        },
+      );
+  }
 
   /** See `CopyStore.ensureLock`. */
   async ensure(Key: string, wanted: CopyLock, signal: AbortSignal): Promise<CopyLock> {
@@ -54,34 +118,41 @@ export class ObjectLocks {
       const { code, message } = toErrorInfo(error);
       if (code !== 'copies.denied') throw this.noObjectLockError(message);
       throw copyErrors.notLocked({
-        message: `Copies were made, but their lock could not be set or confirmed. ${message}`,
-        next: 'Allow s3:PutObjectRetention and s3:GetObjectRetention for these credentials. The next run locks the copies.',
+        message: `The lock of the copies could not be set or confirmed. ${message}`,
+        next: 'Allow it for these credentials: see "Lock each copy" in docs/ransomware.md. The next run locks the copies.',
       });
     }
   }
 
   private async extend(Key: string, wanted: CopyLock, signal: AbortSignal): Promise<CopyLock> {
-    const isLongEnough = ({ until }: CopyLock) => Date.parse(until) >= Date.parse(wanted.until);
+    const end = Date.parse(wanted.until);
+    // The lock of an upload starts a little before the copy is complete.
+    const minEnd = end - (end - Date.now()) * TOLERANCE;
+    const isLongEnough = ({ until }: CopyLock) => Date.parse(until) >= minEnd;
     const found = await this.read(Key, signal);
     const active = found && Date.parse(found.until) > Date.now() ? found : undefined;
     if (found !== undefined && isLongEnough(found)) return found;
-    // Nobody has confirmed a longer lock in this mode.
-    if (active?.mode === 'compliance' && wanted.mode !== 'compliance') return active;
+    if (active?.mode === 'compliance' && wanted.mode !== 'compliance') {
+      throw copyErrors.notLocked({
+        message: `${this.location.where} has locked a copy in compliance mode, but only until ${active.until}.`,
+        next: 'To extend such locks, set and confirm "mode": "compliance" in "lock". Otherwise, shorten "for".',
+      });
+    }
     // To change the mode, a key would have to be allowed to bypass locks.
     const Mode = S3_MODES[(active ?? wanted).mode];
     const Retention = { Mode, RetainUntilDate: new Date(wanted.until) };
-    const put = new PutObjectRetentionCommand({ Bucket: this.Bucket, Key, Retention });
+    const put = new PutObjectRetentionCommand({ Bucket: this.location.Bucket, Key, Retention });
     await this.requests.send('s3:PutObjectRetention', signal, (options) =>
       this.client.send(put, options),
     );
     const set = await this.read(Key, signal);
     if (set !== undefined && isLongEnough(set)) return set;
-    throw this.noObjectLockError(`${this.where} accepted the lock, but did not store it.`);
+    throw this.noObjectLockError(`${this.location.where} accepted the lock, but did not store it.`);
   }
 
   /** @returns undefined if the file has no lock, but could have one */
   private async read(Key: string, signal: AbortSignal): Promise<CopyLock | undefined> {
-    const get = new GetObjectRetentionCommand({ Bucket: this.Bucket, Key });
+    const get = new GetObjectRetentionCommand({ Bucket: this.location.Bucket, Key });
     const response = await this.requests.send('s3:GetObjectRetention', signal, (options) =>
       this.client.send(get, options).catch((error: unknown) => {
         const { name, $metadata } = error as Error & { $metadata?: { httpStatusCode?: number } };
@@ -94,14 +165,14 @@ export class ObjectLocks {
     const { Mode, RetainUntilDate } = response.Retention ?? {};
     // A service that ignores the request sends the file instead, and would overwrite the file if a lock was sent.
     if (Mode === undefined || RetainUntilDate === undefined)
-      throw this.noObjectLockError(`${this.where} ignores requests for locks.`);
+      throw this.noObjectLockError(`${this.location.where} ignores requests for locks.`);
     const mode = Mode === 'COMPLIANCE' ? 'compliance' : 'governance';
     return { until: RetainUntilDate.toISOString(), mode };
   }
 
   private noObjectLockError(reason: string): Error {
     return copyErrors.notLocked({
-      message: `Copies were made, but are not locked, because the bucket has no Object Lock. ${reason}`,
+      message: `The copies are not locked, because the bucket has no Object Lock. ${reason}`,
     });
   }
 }

@@ -83,7 +83,9 @@ const CAUSES: readonly Cause[] = [
     pattern: /^40[13]|AccessDenied|Forbidden/,
     explain: (_, { permission }) => ({
       more: `This requires the permission ${permission}.`,
-      next: `Allow ${permission} for these credentials. docs/buckets.md lists all permissions.`,
+      next: permission.startsWith('s3:GetObject')
+        ? `Use a key that may read, such as the recovery key of docs/ransomware.md, or allow ${permission} for these credentials.`
+        : `Allow ${permission} for these credentials. docs/buckets.md lists all permissions.`,
     }),
   },
   {

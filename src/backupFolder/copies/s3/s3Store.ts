@@ -1,7 +1,6 @@
 import { createHash } from 'node:crypto';
 import {
   CopyObjectCommand,
-  GetObjectLockConfigurationCommand,
   ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
@@ -10,14 +9,13 @@ import { defined } from '../../../core/util/defined';
 import type { CopyAddress } from '../../../core/copies/copyAddress';
 import { lockFrom } from '../../../core/copies/copyLock';
 import type { LockSetting } from '../../../core/copies/copyLock';
-import { throwIfCancelled } from '../../../core/errors';
 import type { CopyStore } from '../../../core/ports';
 import { readAwsSettings } from './awsSettings';
 import { copyErrors } from '../errors';
 import { FileList, listTooLongError } from '../fileList';
 import { collectResponse, S3Requests } from './requests';
 import { download } from './download';
-import { ObjectLocks, writeLocked } from './objectLock';
+import { ObjectLocks } from './objectLock';
 import { S3Checksums, S3Upload, verifyUpload } from './upload';
 import { lockedError, S3Versions } from './versions';
 
@@ -80,7 +78,7 @@ export async function openS3Store(
   const requests = new S3Requests({ where, proxy, region }, longest, renew);
   const checksums = new S3Checksums(hasSha256);
   const versions = new S3Versions(client, requests, bucket, where);
-  const locks = new ObjectLocks(client, requests, bucket, where);
+  const locks = new ObjectLocks(client, requests, { Bucket: bucket, where, setting: lock });
 
   const store: CopyStore = {
     list: (folder, signal) =>
@@ -112,7 +110,7 @@ export async function openS3Store(
     async put(name, file, context) {
       const { signal } = context;
       const target = { Bucket: bucket, Key: keyOf(name) };
-      const { confirmed, version } = await writeLocked(lock, (locked) =>
+      const { confirmed, version } = await locks.write(signal, (locked) =>
         new S3Upload(client, requests, checksums, target, { ...stored, ...locked }, where).run(
           file,
           context,
@@ -129,7 +127,7 @@ export async function openS3Store(
       // Manifests never use the storage class of the copies: archived files can't be read, and the list of copies needs
       // the manifests.
       const put = { ...encrypted, ...file, ...checksums.requestFields(checksums.compute(Body)) };
-      const { VersionId } = await writeLocked(lock, (locked) =>
+      const { VersionId } = await locks.write(signal, (locked) =>
         requests.send('s3:PutObject', signal, (sendOptions) =>
           client.send(new PutObjectCommand({ ...put, ...locked }), sendOptions),
         ),
@@ -143,7 +141,7 @@ export async function openS3Store(
       // Amazon refuses this for files above 5 GB, and for archived ones.
       const CopySource = `${bucket}/${keyOf(from)}`.split('/').map(encodeURIComponent).join('/');
       const copy = { ...stored, Bucket: bucket, Key: keyOf(to), CopySource };
-      await writeLocked(lock, (locked) =>
+      await locks.write(signal, (locked) =>
         requests.transfer('s3:GetObject', signal, () =>
           client.send(new CopyObjectCommand({ ...copy, ...locked }), { abortSignal: signal }),
         ),
@@ -170,25 +168,8 @@ export async function openS3Store(
       ),
 
     async rule(signal) {
-      const configured = await requests
-        .send('s3:GetBucketObjectLockConfiguration', signal, (sendOptions) =>
-          client.send(new GetObjectLockConfigurationCommand({ Bucket: bucket }), sendOptions),
-        )
-        .catch(() => {
-          // No object lock is set, the server does not support it, or the user may not read it.
-          throwIfCancelled(signal);
-          return undefined;
-        });
-      const { Mode, Days, Years } =
-        configured?.ObjectLockConfiguration?.Rule?.DefaultRetention ?? {};
-      const time = Days === undefined ? `${Years ?? '?'} years` : `${Days} days`;
       const rules = [
-        // The location's own lock replaces that of the bucket.
-        ...(Mode === undefined || lock !== undefined
-          ? []
-          : [
-              `The bucket keeps each copy for ${time} (object lock, ${Mode.toLowerCase()}), even if the policy would delete it earlier.`,
-            ]),
+        ...(await locks.remarks(signal)),
         ...(versions.hasUndeletedVersions
           ? [
               'The bucket keeps old versions of deleted copies, which cost money: allow s3:ListBucketVersions and s3:DeleteObjectVersion, or set a lifecycle rule that deletes them.',

@@ -39,7 +39,12 @@ async function copyToLocation(
   const report: CopyReport = { to: target.to, copied: [], removed: [] };
   try {
     await withLockedLocation(deps, target.to, context, (location, locked) =>
-      updateLocation(location, { policy: deps.policy, keep: target.keep }, report, locked),
+      updateLocation(
+        location,
+        { policy: deps.policy, keep: target.keep, lock: target.lock },
+        report,
+        locked,
+      ),
     );
   } catch (error) {
     const { message, code } = toErrorInfo(error);

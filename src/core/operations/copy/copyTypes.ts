@@ -42,6 +42,8 @@ export interface CopyReport {
   rule?: string;
   /** Copies that can't be read. */
   unreadable?: UnreadableCopy[];
+  /** Set instead if the key may read no copy. Those whose backups are no longer in the backup folder are then kept. */
+  readDenied?: { onlyCopies: number };
   /** Ids of expired copies that the location does not let us delete, and why. The new copies were made. */
   notRemoved?: { ids: string[]; error: ErrorInfo };
   /** How many backups of the backup folder the location's own `keep` leaves out. */

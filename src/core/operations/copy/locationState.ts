@@ -30,6 +30,8 @@ export interface LocationState {
   unreadable: UnreadableCopy[];
   /** Also those of other clusters, in the folders of this cluster's previous names. */
   allUnreadable: UnreadableCopy[];
+  /** The key may read none of the copies. That is a supported setup, and no fault of the copies. */
+  isReadDenied: boolean;
 }
 
 export const hasIntactCopy = ({ copies }: LocatedBackup): boolean => copies.some(isIntactCopy);
@@ -66,7 +68,11 @@ export async function readLocation(
     hasVanished: backup.ids.some((id) => vanished.has(id)),
   }));
   const foreign = listed.filter((one) => !own.has(one) && one.name.startsWith(`${cluster}/`));
-  return { backups, foreign, unreadable, allUnreadable: listing.unreadable };
+  const isReadDenied =
+    listed.length === 0 &&
+    unreadable.length > 0 &&
+    unreadable.every(({ error }) => error.code === 'copies.denied');
+  return { backups, foreign, unreadable, allUnreadable: listing.unreadable, isReadDenied };
 }
 
 /** A copy that matches its own manifest is still damaged if both were replaced. */

@@ -1,3 +1,5 @@
+import type { LockSetting } from '../../copies/copyLock';
+import { copyName } from '../../copies/copyNames';
 import { hasCode } from '../../errors';
 import type { RunContext } from '../../ports';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
@@ -6,9 +8,10 @@ import { forgetCopies, recordCopy } from './copyRecords';
 import { keptAtLocation } from './copyRetention';
 import type { CopyRetention } from './copyRetention';
 import { copyAndReport } from './copySource';
-import type { CopyDefect, CopyReport, OpenLocation } from './copyTypes';
+import type { CopyDefect, CopyReport, OpenLocation, UnreadableCopy } from './copyTypes';
 import { hasIntactCopy, readLocation, recordOf } from './locationState';
 import type { LocatedBackup } from './locationState';
+import { lockCopy } from './lockCopy';
 import { moveRenamed } from './moveRenamed';
 import { deletableBackups, lastIntactBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
@@ -20,11 +23,14 @@ import { forEachItem } from './runSteps';
  */
 export async function updateLocation(
   location: OpenLocation,
-  retention: CopyRetention,
+  { lock, ...retention }: CopyRetention & { lock: LockSetting | undefined },
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
-  const { backups, unreadable, allUnreadable } = await readLocation(location, context);
+  const { backups, unreadable, allUnreadable, isReadDenied } = await readLocation(
+    location,
+    context,
+  );
   const { signal, clock } = context;
   const forEach = <T>(items: Iterable<T>, work: (item: T) => Promise<unknown>) =>
     forEachItem(items, report, signal, work);
@@ -77,17 +83,20 @@ export async function updateLocation(
       updateRecord(
         location,
         one,
-        { isWanted: wanted.all.has(one), hasPin: !withOldPin.has(one) },
+        { isWanted: wanted.all.has(one), hasPin: !withOldPin.has(one), isReadDenied },
         context,
       ),
     );
+    if (lock !== undefined)
+      await forEach(inFolder, (one) => lockCopy(location, one, lock, context));
     await removeExpired(location, expired, report, context);
     const staying = inFolder.filter((one) => kept.has(one)).flatMap(({ copies }) => copies);
     await forEach([staying], (copies) => moveRenamed(location, copies, allUnreadable, context));
   } finally {
     report.stored = inFolder.filter((one) => isStored(one) || hasIntactCopy(one)).length;
     const left = unreadable.filter(({ id = '' }) => !report.copied.includes(id));
-    if (left.length > 0) report.unreadable = left;
+    if (isReadDenied) report.readDenied = { onlyCopies: countOnlyCopies(left, backups) };
+    else if (left.length > 0) report.unreadable = left;
     if (defects.size > 0)
       report.defects = Array.from(defects, ([one, cause]) => ({
         id: one.backup.id,
@@ -98,6 +107,19 @@ export async function updateLocation(
   // Only a deletion shows whether the location keeps old versions.
   const rule = await location.store.rule?.(signal);
   if (rule !== undefined) report.rule = rule;
+}
+
+/** Counts the copies whose backups are no longer in the backup folder. */
+function countOnlyCopies(
+  copies: readonly UnreadableCopy[],
+  backups: readonly LocatedBackup[],
+): number {
+  const names = new Set(
+    backups.flatMap(({ backup }) => backup.files.map(({ manifest }) => copyName(manifest))),
+  );
+  return copies.filter(
+    ({ name, bytes }) => bytes !== undefined && !names.has(name.slice(name.lastIndexOf('/') + 1)),
+  ).length;
 }
 
 /** Whether a backup needs no new copy. One that can't be read needs none, unless its manifest is damaged. */
@@ -128,7 +150,7 @@ function defectOf(located: LocatedBackup, to: string): CopyDefect['cause'] | und
 async function updateRecord(
   { backupFolder, to }: OpenLocation,
   located: LocatedBackup,
-  { isWanted, hasPin }: { isWanted: boolean; hasPin: boolean },
+  { isWanted, hasPin, isReadDenied }: Record<'isWanted' | 'hasPin' | 'isReadDenied', boolean>,
   context: RunContext,
 ): Promise<void> {
   const { source, backup } = located;
@@ -141,7 +163,7 @@ async function updateRecord(
       await forgetCopies(backupFolder, backup, to, context);
     return;
   }
-  const error = hasIntactCopy(located) ? undefined : located.unreadable?.error;
+  const error = hasIntactCopy(located) || isReadDenied ? undefined : located.unreadable?.error;
   const pin = (hasPin ? source.manifest.pin : before?.pin) === true;
   const isRight =
     before !== undefined &&

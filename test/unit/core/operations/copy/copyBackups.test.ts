@@ -108,18 +108,31 @@ describe('copies of backups', () => {
   const notes = async (id: string) => (await backupFolder.get(id))?.manifest.copies;
 
   it('are not made again if they cannot be read, but are reported with the reason', async () => {
-    const id = await make(1);
+    const [id] = [await make(1), await make(2)];
     await copy();
-    refuse('read');
+    stores.a.answer = (method, name) => {
+      if (method === 'read' && name.includes(id.slice(-6).toLowerCase())) throw denied();
+    };
     const report = await copyToOne();
-    assert.equal(stores.a.uploads.length, 1);
+    assert.equal(stores.a.uploads.length, 2);
     const [unreadable] = report.unreadable ?? [];
     assert.deepEqual([unreadable?.id, unreadable?.error.message], [id, 'a: Access Denied.']);
-    assert.deepEqual([report.copied, report.stored, report.error], [[], 1, undefined]);
+    assert.deepEqual([report.copied, report.stored, report.error], [[], 2, undefined]);
     assert.match((await notes(id))?.[0]?.unreadable?.message ?? '', /Access Denied/);
     stores.a.answer = () => undefined;
     await copy();
     assert.equal((await notes(id))?.[0]?.unreadable, undefined);
+  });
+
+  it('are no problem for a key that may read none, and are not deleted by it', async () => {
+    const [id, pruned] = [await make(1), await make(2)];
+    await copy();
+    await backupFolder.remove(pruned);
+    refuse('read');
+    const report = await copyToOne({ policy: { schedules: [{ interval: '1d', count: 1 }] } });
+    const readDenied = { onlyCopies: 1 };
+    assert.deepEqual(report, { to: 'a', copied: [], removed: [], stored: 1, readDenied });
+    assert.deepEqual([files().length, (await notes(id))?.[0]?.unreadable], [2, undefined]);
   });
 
   it('are made again if they are known to be missing or truncated', async () => {
