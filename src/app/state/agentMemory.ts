@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto';
-import { access, constants, mkdir, readdir, rm } from 'node:fs/promises';
+import { access, constants, mkdir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
-import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
+import { rm, writeFileAtomic } from '../../backupFolder/fs/retryingFs';
 import { readSmallText, withFileTimeout } from '../../backupFolder/fs/smallFile';
-import type { MemoryEntry, MemoryStore } from '../../core/agent/clusterMemory';
-import type { AgentCluster } from '../../core/agent/ports';
+import type { MemoryEntry, MemoryOwner, MemoryStore } from '../../core/agent/clusterMemory';
 
 const schema = z.object({
   version: z.literal(1),
@@ -46,7 +45,7 @@ const fileNameOf = (key: string): string => `${nameOf(key)}.json`;
  * @param state the absolute folder of this user's state; created when needed
  */
 export function openAgentMemory(state: string): MemoryStore {
-  const folderOf = ({ file = '', key }: AgentCluster) =>
+  const folderOf = ({ file = '', key }: MemoryOwner) =>
     join(state, 'agent', nameOf(file), nameOf(key));
   const inTime = <T>(work: () => Promise<T>) => withFileTimeout(state, work, TIMEOUT_MS);
   return {

@@ -1,7 +1,13 @@
 import { toErrorInfo } from '../errors';
 import type { Verdict } from '../backups/verdict';
 import type { Log } from '../ports';
-import type { AgentCluster } from './ports';
+
+/** A cluster, with the configuration file that has its entry. */
+export interface MemoryOwner {
+  key: string;
+  name: string;
+  file?: string;
+}
 
 /** A problem that was notified, and is not solved yet. */
 export interface OpenProblem {
@@ -39,11 +45,11 @@ export type MemoryEntry =
 /** Keeps entries for later processes. Each entry is replaced on its own, so overlapping processes need no lock. */
 export interface MemoryStore {
   /** Leaves out entries that are damaged. @throws also if the entries can be read, but not changed */
-  read(cluster: AgentCluster): Promise<Map<string, MemoryEntry>>;
+  read(cluster: MemoryOwner): Promise<Map<string, MemoryEntry>>;
   /** @param entry undefined deletes it */
-  write(cluster: AgentCluster, key: string, entry: MemoryEntry | undefined): Promise<void>;
+  write(cluster: MemoryOwner, key: string, entry: MemoryEntry | undefined): Promise<void>;
   /** Deletes the entries of clusters that are no longer in the configuration files of these. */
-  keepOnly(clusters: readonly AgentCluster[]): Promise<void>;
+  keepOnly(clusters: readonly MemoryOwner[]): Promise<void>;
 }
 
 /** Sends a notification once `ready` has resolved. Resolves when the hooks have taken it. Never rejects. */
@@ -60,7 +66,7 @@ export class ClusterMemory {
 
   /** @param waitFor makes the agent wait before it exits */
   constructor(
-    private readonly cluster: () => AgentCluster,
+    private readonly cluster: () => MemoryOwner,
     private readonly deps: { memory?: MemoryStore; log: Log },
     private readonly waitFor: (work: Promise<void>) => void,
   ) {}
