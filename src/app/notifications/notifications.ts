@@ -162,7 +162,7 @@ export class Notifications {
   private async record(mailbox: Mailbox): Promise<void> {
     const { cluster, outbox } = mailbox;
     const config = this.options.configuration.find(cluster.key);
-    if (config === undefined || cluster.unread || cluster.unreachable) return;
+    if (config === undefined || cluster.unread) return;
     const all = lastDeliveries(mailbox);
     const known = all.filter((one) => one !== undefined);
     // A recipient that has not responded yet may still have messages waiting.

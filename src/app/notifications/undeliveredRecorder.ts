@@ -4,6 +4,7 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import type { Undelivered } from '../../core/ports/backupFolder';
+import type { ListingGuard } from '../agent/listingGuard';
 import { backupFolderOptions } from '../backupFolderOptions';
 import type { Delivery } from './delivery';
 import { hashOf } from './recipients';
@@ -12,6 +13,8 @@ export interface RecorderOptions {
   /** This user's state folder. */
   state: string;
   log: Log;
+  /** Shared with the agent's work, so that only one call hangs on a backup folder that does not respond. */
+  listings?: ListingGuard;
   /** Never removes the stale entries of other senders, because this process does not take over their schedules. */
   keepsOthers?: boolean;
 }
@@ -56,7 +59,8 @@ export class UndeliveredRecorder {
     sender: string,
     own: Summary | undefined,
   ): Promise<void> {
-    const { state, log, keepsOthers = false } = this.options;
+    const { state, log, listings, keepsOthers = false } = this.options;
+    await listings?.probe(backupFolder);
     const folder = openBackupFolder(backupFolderOptions(backupFolder, log, { state }));
     // Throws if the folder is not mounted, where a missing record would say nothing.
     await folder.clusters();

@@ -3,6 +3,7 @@ import type { AgentConfiguration } from '../../app/agent/agentConfiguration';
 import { createAgentWork } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
 import { openAgentMemory } from '../../app/state/agentMemory';
+import { ListingGuard } from '../../app/agent/listingGuard';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { untilCancelled } from '../../core/util/untilCancelled';
@@ -61,8 +62,9 @@ export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
     lookup,
     clock: systemClock,
     log,
+    listings: new ListingGuard(),
   };
-  const hooks = createHooks({ configuration, lookup, env: cli.terminal.env, log, signal, state });
+  const hooks = createHooks({ ...options, env: cli.terminal.env, signal, state });
   return {
     deps: (runner) => ({
       work: createAgentWork({ ...options, runner }),

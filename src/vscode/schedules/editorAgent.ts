@@ -6,6 +6,7 @@ import { createAgentConfiguration, findMissingSecrets } from '../../app/agent/ag
 import { createAgentWork } from '../../app/agent/agentWork';
 import type { AgentOperations } from '../../app/agent/agentWork';
 import { createHooks } from '../../app/agent/hooks';
+import { ListingGuard } from '../../app/agent/listingGuard';
 import { systemClock } from '../../app/agent/systemClock';
 import { openAgentMemory } from '../../app/state/agentMemory';
 import { createAgent } from '../../core/agent/agent';
@@ -35,16 +36,15 @@ export function createEditorAgent(
     defaultBackupFolder: store.folders.backupFolder,
     log,
   });
+  const shared = { configuration, lookup, log, listings: new ListingGuard() };
   const work = createAgentWork({
-    configuration,
+    ...shared,
     operations: createAgentOperations(services),
     runner: 'editor',
-    lookup,
     clock: systemClock,
-    log,
   });
   const { state } = store.folders;
-  const hooks = createHooks({ configuration, lookup, env: process.env, log, signal, state });
+  const hooks = createHooks({ ...shared, env: process.env, signal, state });
   const memory = openAgentMemory(state);
   const agent = createAgent({ work, hooks, memory, clock: systemClock, log, random: Math.random });
   const reported = new Set<string>();
