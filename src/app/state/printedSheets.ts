@@ -19,6 +19,8 @@ const schema = z.object({
        */
       environment: z.string().optional(),
       common: z.string().optional(),
+      /** Settings of a location could not be read. */
+      isIncomplete: z.boolean().optional(),
     }),
   ),
 });
@@ -53,7 +55,10 @@ export async function rememberSheet(
 ): Promise<void> {
   const file = join(state, 'sheets.json');
   const printed = now.toISOString();
-  const added = clusters.map((one) => [keyOf(one), { printed, ...checksumsOf(one) }]);
+  const added = clusters.map((one) => [
+    keyOf(one),
+    { printed, ...checksumsOf(one), isIncomplete: (one.unread ?? []).length > 0 },
+  ]);
   const all = {
     ...(await readPrintedSheets(file)),
     ...(Object.fromEntries(added) as PrintedSheets['clusters']),
@@ -72,12 +77,12 @@ export async function rememberSheet(
 export async function printedSheetStatus(
   state: string,
   cluster: RecoverySheetCluster,
-): Promise<{ printed: string; isCurrent: boolean } | undefined> {
+): Promise<{ printed: string; isCurrent: boolean; isIncomplete: boolean } | undefined> {
   const stored = (await readPrintedSheets(join(state, 'sheets.json')))[keyOf(cluster)];
   if (stored === undefined) return undefined;
   const { sum, environment, common } = checksumsOf(cluster);
   // In another environment, different addresses and remotes don't mean that the printed ones have changed.
   const isCurrent =
     stored.sum === sum || (stored.environment !== environment && stored.common === common);
-  return { printed: stored.printed, isCurrent };
+  return { printed: stored.printed, isCurrent, isIncomplete: stored.isIncomplete ?? false };
 }

@@ -203,8 +203,14 @@ async function checkRecoverySheet(
   if (sheet === undefined) return [];
   const check = { of: cluster.name, what: 'sheet' as const };
   const page = `The recovery sheet of ${sheet.printed.slice(0, 10)}`;
+  if (sheet.isIncomplete) {
+    const next = 'Run "cluster-backup sheet", and follow its warning.';
+    return [
+      { ...check, state: 'warning', message: `${page} lacks the settings of a location.`, next },
+    ];
+  }
   if (sheet.isCurrent) return [{ ...check, state: 'ok', message: `${page} is up to date.` }];
-  const message = `${page} is out of date: the cluster, its locations or its encryption have changed.`;
+  const message = `${page} is out of date: the cluster, its locations, its encryption or the commands have changed.`;
   const next = 'Print a new one: run "cluster-backup sheet".';
   return [{ ...check, state: 'warning', message, next }];
 }

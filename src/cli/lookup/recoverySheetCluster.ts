@@ -16,13 +16,13 @@ export async function loadRecoverySheetCluster(
   const { describeCopyRemotes } = await import('../../app/copyRemotes');
   const system = (await services.systems()).find(({ id }) => id === config.system);
   const copies = policy?.copies?.map(({ to }) => to) ?? [];
+  const secrets = withPassphrase ? await resolveDecryptionSecrets(cli, config) : {};
   return recoverySheetCluster(config, system, {
     ...judged,
     now: services.clock.now(),
-    remotes: await describeCopyRemotes(copies, terminal.env),
+    access: await describeCopyRemotes(copies, terminal.env),
     env: terminal.env,
-    passphrase: withPassphrase
-      ? (await resolveDecryptionSecrets(cli, config)).passphrase
-      : undefined,
+    passphrase: secrets.passphrase,
+    previousPassphrases: secrets.previousPassphrases,
   });
 }

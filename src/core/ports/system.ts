@@ -120,6 +120,8 @@ export interface FoundCluster {
 export interface ManualStep {
   title: string;
   commands: string;
+  /** The programs, secrets and files that the reader must have, for the list at the top of the sheet. */
+  needs?: string[];
   /** What the commands do not do, or what to do if they fail. */
   note?: string;
 }

@@ -1,16 +1,15 @@
-import { defined } from '../util/defined';
 import { markdownCode, shellWord } from '../../text/escape';
 import type { EncryptionConfig } from '../config/schema';
 import { locationText, parseCopyAddress } from '../copies/copyAddress';
 import type { ManualStep } from '../ports';
+import { block, folderCommands, rcloneCommands, versionCommands } from './fetchCommands';
+import type { WantedBackup } from './fetchCommands';
+import { rcloneConnection, type AccessByLocation } from './locationAccess';
 import type { LocationFiles } from './locationFiles';
 
 /** The name of the decrypted backup in the commands. */
 export const PLAIN_FILE_NAME = 'backup.plain';
 const ENCRYPTED_FILE_NAME = 'backup.gpg';
-
-/** Settings without secrets: of rclone's remotes by their names, and of buckets by the address of the copy. */
-export type Remotes = ReadonlyMap<string, Readonly<Record<string, string>>>;
 
 interface ClusterLocations {
   name: string;
@@ -22,7 +21,7 @@ interface ClusterLocations {
 interface KnownBackups {
   /** @param location undefined for the backup folder */
   filesAt: (location: string | undefined) => LocationFiles;
-  remotes: Remotes;
+  access: AccessByLocation;
   /** The file ending of the backups: `.snap`. */
   ending: string;
 }
@@ -33,48 +32,82 @@ interface KnownBackups {
  */
 export function downloadSteps(
   { name, backupFolder, encryption, copies }: ClusterLocations,
-  { filesAt, remotes, ending }: KnownBackups,
+  { filesAt, access, ending }: KnownBackups,
 ): ManualStep[] {
   const sources = [undefined, ...copies]
-    .flatMap((copy, index) => {
-      const location = copy ?? backupFolder;
-      const from = locationCommands(location, name, `copies${index}`, remotes);
-      return from === undefined ? [] : { location, from, ...filesAt(copy) };
-    })
+    .map((copy, index) => ({ location: copy ?? backupFolder, index, ...filesAt(copy) }))
     .sort((a, b) => Number(a.lacksBackup) - Number(b.lacksBackup));
   const isUsuallyEncrypted = sources[0]?.best?.isEncrypted ?? encryption !== 'none';
   // After a change of the encryption, a location may still have the old file.
   const isEncrypted = ({ best }: LocationFiles) => best?.isEncrypted ?? isUsuallyEncrypted;
-  const locations = sources.map((source, index): ManualStep => {
-    const { location, from, lacksBackup } = source;
+  const locations = sources.flatMap((source, position) => {
+    const { location, index, lacksBackup } = source;
     const file = isEncrypted(source) ? ENCRYPTED_FILE_NAME : PLAIN_FILE_NAME;
-    const commands = [
-      ...from.setup,
-      ...selectNewestCommands(from, source, ending),
-      from.copy(file),
-    ];
     const lacks = lacksBackup ? ', which did not have the backup named above' : '';
-    const title = `${index > 0 ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${lacks}${from.needs}`;
-    return { title, commands: commands.join('\n') };
+    const title = `${position > 0 ? 'Or get it' : 'Get the newest complete backup'} from ${markdownCode(locationText(location))}${lacks}`;
+    const from = { location, title, cluster: name, bucketRemote: `copies${index}` };
+    return locationSteps(from, { ...source, ending, file }, access);
   });
+  const folder = shellWord(`recovery-${name}`);
+  const usesRclone = locations.some(({ commands }) => commands.includes('rclone lsf'));
   return [
     {
       title: 'Make a folder that only you can read',
-      commands: `umask 077\nmkdir ${shellWord(`recovery-${name}`)}\ncd ${shellWord(`recovery-${name}`)}`,
+      commands: `umask 077\nmkdir -p ${folder}\ncd ${folder}${usesRclone ? RCLONE_SETUP : ''}`,
+      needs: ['bash, with the usual tools such as grep, sed and sha256sum.'],
+      note: OTHER_BACKUPS_NOTE,
     },
-    ...locations.map((step, index) =>
-      index < locations.length - 1 ? step : { ...step, note: OTHER_BACKUPS_NOTE },
-    ),
-    ...(sources.some(isEncrypted) ? decryptSteps(encryption, sources.every(isEncrypted)) : []),
+    ...locations,
+    ...(sources.some(isEncrypted)
+      ? decryptSteps(name, encryption, sources.every(isEncrypted))
+      : []),
   ];
 }
 
+/** Keeps the reader's own remotes unchanged. With AWS_CA_BUNDLE, rclone 1.53 and 1.60 refuse every bucket. */
+const RCLONE_SETUP = '\nexport RCLONE_CONFIG=$PWD/rclone.conf\nunset AWS_CA_BUNDLE';
+
 const OTHER_BACKUPS_NOTE =
-  'To use another backup, show all of them with `ls "$from"` or `rclone lsf "$from"`, and repeat the last command with `name=FILE`. The names of incomplete backups say so: `.part`, `.incomplete`, `.safety`.';
+  'Get the backup from one location. For an older backup, replace the line that starts with `name=` by `name=FILE`. The names of incomplete backups say so: `.part`, `.incomplete`, `.safety`.';
+
+const VERSIONS_NOTE =
+  'Run the step before it first, even if that step stops. This one needs rclone 1.60 or later. It shows the last uploads. An intruder may have added backups: to ignore them, replace `off` by a time before the break-in, such as `2026-03-01T02:00:00Z`.';
+
+function locationSteps(
+  from: { location: string; title: string; cluster: string; bucketRemote: string },
+  wanted: WantedBackup,
+  access: AccessByLocation,
+): ManualStep[] {
+  const { location, title, cluster } = from;
+  const address = parseCopyAddress(location);
+  if (typeof address === 'string') return [];
+  if (address.kind === 'folder') {
+    const folder = `from=${shellWord(`${address.path}/${cluster}`)}`;
+    return [{ title, commands: block([folder, ...folderCommands(wanted)]) }];
+  }
+  const connection = rcloneConnection(location, address, access.get(location) ?? {}, from);
+  const { commands, needs, mayHaveVersions } = connection;
+  const step = {
+    title,
+    commands: block([...commands, ...rcloneCommands(wanted, connection)]),
+    needs: ['rclone 1.53 or later. For older versions in a bucket, 1.60 or later.', ...needs],
+  };
+  if (!mayHaveVersions) return [step];
+  const versions = {
+    title: `After a break-in, or if backups were deleted or overwritten, also use the older versions in ${markdownCode(locationText(location))}`,
+    commands: block(versionCommands(wanted)),
+    note: VERSIONS_NOTE,
+  };
+  return [step, versions];
+}
 
 const DAMAGED_NOTE = `If gpg fails with the right passphrase or key, the file is damaged. Delete \`${PLAIN_FILE_NAME}\`, then get the backup from another location, or get an older one.`;
 
-function decryptSteps(encryption: EncryptionConfig, isAlwaysNeeded: boolean): ManualStep[] {
+function decryptSteps(
+  cluster: string,
+  encryption: EncryptionConfig,
+  isAlwaysNeeded: boolean,
+): ManualStep[] {
   const key =
     encryption !== 'none' && 'privateKeyFile' in encryption ? encryption.privateKeyFile : undefined;
   return [
@@ -84,116 +117,28 @@ function decryptSteps(encryption: EncryptionConfig, isAlwaysNeeded: boolean): Ma
     {
       title: 'Decrypt the backup',
       commands: `${isAlwaysNeeded ? '' : `test -e ${PLAIN_FILE_NAME} || `}gpg --output ${PLAIN_FILE_NAME} --decrypt ${ENCRYPTED_FILE_NAME}`,
+      needs: ['gpg.', `For ${markdownCode(cluster)}: ${decryptionNeed(encryption)}`],
       note: DAMAGED_NOTE,
     },
   ];
 }
 
-/** The shell commands for one location. */
-interface LocationCommands {
-  setup: string[];
-  /** Lists the names of all files. */
-  list: string;
-  copy: (file: string) => string;
-  /** The prerequisites, for the title. */
-  needs: string;
+function decryptionNeed(encryption: EncryptionConfig): string {
+  if (encryption === 'none')
+    return 'the passphrase or private key that its backups were made with.';
+  const keyPassphrase = 'publicKeys' in encryption ? ', with the passphrase of that key' : '';
+  return `the ${decryptionSecretText(encryption)}${keyPassphrase}. Backups from before a change need the previous one.`;
 }
 
-function locationCommands(
-  location: string,
-  name: string,
-  remote: string,
-  remotes: Remotes,
-): LocationCommands | undefined {
-  const address = parseCopyAddress(location);
-  if (typeof address === 'string') return undefined;
-  if (address.kind === 'folder') {
-    return {
-      setup: [`from=${shellWord(`${address.path}/${name}`)}`],
-      list: 'ls "$from"',
-      copy: (file) => `cp "$from/$name" ${file}`,
-      needs: '',
-    };
+/** Says what opens the backups, and where it is stored. */
+export function decryptionSecretText(encryption: Exclude<EncryptionConfig, 'none'>): string {
+  if ('passphrase' in encryption) {
+    const { passphrase: from } = encryption;
+    return 'env' in from
+      ? `passphrase in the environment variable ${markdownCode(from.env)}`
+      : `passphrase, stored as the secret ${markdownCode(from.secret)}`;
   }
-  const rclone = {
-    list: 'rclone lsf "$from"',
-    copy: (file: string) => `rclone copyto "$from/$name" ${file}`,
-  };
-  if (address.kind === 'rclone') {
-    const path = `${address.remote}${/[:/]$/.test(address.remote) ? '' : '/'}${name}`;
-    const first = address.remote.slice(0, address.remote.indexOf(':'));
-    return {
-      ...rclone,
-      setup: [...remoteDefinitions(first, remotes), `from=${shellWord(path)}`],
-      needs: remotes.has(first)
-        ? ''
-        : ` (first define the remote ${markdownCode(first)} with \`rclone config\`)`,
-    };
-  }
-  const { bucket, prefix, options } = address;
-  const { endpoint = options.endpoint, region = options.region } = remotes.get(location) ?? {};
-  const settings = {
-    type: 's3',
-    provider: endpoint === undefined ? 'AWS' : 'Other',
-    env_auth: 'true',
-    ...defined({ endpoint, region }),
-  };
-  const path = [bucket, prefix, name].filter((part) => part !== '').join('/');
-  return {
-    ...rclone,
-    setup: [...remoteDefinition(remote, settings), `from=${shellWord(`${remote}:${path}`)}`],
-    needs: ' (first export `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`)',
-  };
-}
-
-/**
- * Returns the commands that define a remote, after those for the remotes it refers to, as an alias or an encrypted
- * remote does.
- */
-function remoteDefinitions(
-  name: string,
-  remotes: Remotes,
-  visited: readonly string[] = [],
-): string[] {
-  const settings = remotes.get(name);
-  if (settings === undefined || visited.includes(name)) return [];
-  const inner = /^([^/:]+):/.exec(settings['remote'] ?? '')?.[1] ?? '';
-  return [
-    ...remoteDefinitions(inner, remotes, [...visited, name]),
-    ...remoteDefinition(name, settings),
-  ];
-}
-
-function remoteDefinition(
-  name: string,
-  { type = '', ...settings }: Readonly<Record<string, string>>,
-): string[] {
-  const all = Object.entries(settings);
-  const promptedKeys = all.filter(([, value]) => value === '').map(([key]) => key);
-  const args = all.flatMap(([key, value]) => [key, value === '' ? `"$${key}"` : shellWord(value)]);
-  return [
-    ...promptedKeys.map((key) => `read -rsp ${shellWord(`${key} of ${name}: `)} ${key}`),
-    `rclone config create ${[shellWord(name), type, ...args].join(' ')} >/dev/null`,
-  ];
-}
-
-/** Returns commands that list the complete backups at the time they run, and set `name` to the newest. */
-function selectNewestCommands(
-  { list }: LocationCommands,
-  { best, names }: LocationFiles,
-  ending: string,
-): string[] {
-  const namePattern = new RegExp(`-[0-9a-z]{6}${ending.replaceAll('.', '\\.')}(\\.gpg)?$`);
-  // Imported files can have any name.
-  if (best !== undefined && !namePattern.test(best.name)) return [`name=${shellWord(best.name)}`];
-  // Names don't show damage, and earlier versions did not mark partial backups.
-  const exclusions = names
-    .filter((file) => namePattern.test(file) && file > (best?.name ?? ''))
-    .map((file) => ` -e ${shellWord(file)}`);
-  const excludeFilter = exclusions.length === 0 ? '' : ` | grep -vxF${exclusions.join('')}`;
-  return [
-    `names=$(${list} | grep -E -- '${namePattern.source}'${excludeFilter} | sort)`,
-    'echo "${names:?no complete backup here, try another location}"',
-    'name=$(echo "$names" | tail -n 1) && echo "Using $name"',
-  ];
+  const { publicKeys, privateKeyFile } = encryption;
+  const kept = privateKeyFile === undefined ? '' : `, stored in ${markdownCode(privateKeyFile)}`;
+  return `private key for ${publicKeys.map(markdownCode).join(' or ')}${kept}`;
 }

@@ -9,8 +9,10 @@ import type { ClusterConfig } from '../config/parse';
 import type { EncryptionConfig } from '../config/schema';
 import { readLiveText, type BackupFile } from '../model';
 import type { ManualRestore, ManualStep, SystemDefinition } from '../ports';
-import { downloadSteps, PLAIN_FILE_NAME, type Remotes } from './downloadSteps';
+import { decryptionSecretText, downloadSteps, PLAIN_FILE_NAME } from './downloadSteps';
+import type { AccessByLocation } from './locationAccess';
 import { locationFilesOf } from './locationFiles';
+import { failuresText, needsText, unreadText, type UnreadSettings } from './sheetAdvice';
 
 /** The data of one cluster on the recovery sheet. */
 export interface RecoverySheetCluster {
@@ -28,6 +30,8 @@ export interface RecoverySheetCluster {
   newest?: BackupFile | undefined;
   /** The steps that get and restore a backup without this program. Empty if the platform stores the backups. */
   steps: readonly ManualStep[];
+  /** The locations whose steps are incomplete. */
+  unread?: readonly UnreadSettings[];
   /** The newest rehearsal, or why there is none. */
   rehearsal?: string;
   /** The parts that depend on the process that prints the sheet. */
@@ -41,23 +45,25 @@ export interface RecoverySheetCluster {
   };
   /** Set only on request. */
   passphrase?: string | undefined;
+  previousPassphrases?: readonly string[] | undefined;
 }
 
 /** The input for a cluster's part of the sheet. */
-export interface RecoverySheetFacts extends Pick<ManualRestore, 'env'> {
+export interface RecoverySheetFacts
+  extends
+    Pick<ManualRestore, 'env'>,
+    Pick<RecoverySheetCluster, 'passphrase' | 'previousPassphrases'> {
   /** With the copies, so that the steps can leave out damaged ones. */
   list: BackupList;
   verdict: Verdict<Backup>;
   now: Date;
-  /** From the user's rclone configuration. */
-  remotes: Remotes;
-  passphrase?: string | undefined;
+  access: AccessByLocation;
 }
 
 export function recoverySheetCluster(
   config: ClusterConfig,
   definition: SystemDefinition | undefined,
-  { list, verdict, now, remotes, env, passphrase }: RecoverySheetFacts,
+  { list, verdict, now, access, env, passphrase, previousPassphrases }: RecoverySheetFacts,
 ): RecoverySheetCluster {
   const { name, backupFolder, encryption, policy, connection, system } = config;
   const backups = list.backups.filter(isStored);
@@ -72,7 +78,7 @@ export function recoverySheetCluster(
   };
   const stepsWith = (
     known: typeof withoutCopies,
-    found: Pick<RecoverySheetFacts, 'env' | 'remotes'>,
+    found: Pick<RecoverySheetFacts, 'env' | 'access'>,
   ): ManualStep[] => {
     const restore = definition?.manualRestoreSteps?.({
       plain: PLAIN_FILE_NAME,
@@ -83,34 +89,41 @@ export function recoverySheetCluster(
     if (restore === undefined) return [];
     const download = downloadSteps(locations, {
       filesAt: (location) => locationFilesOf(location, known, config, now),
-      remotes: found.remotes,
+      access: found.access,
       ending: definition?.format?.ending ?? '',
     });
     return [...download, ...restore];
   };
+  const steps = stepsWith({ backups, backup }, { env, access });
+  const unread = locations.copies.flatMap((location) => {
+    const error = access.get(location)?.unread;
+    return error === undefined || steps.length === 0 ? [] : { cluster: name, location, error };
+  });
   return {
     ...locations,
     verdict: verdictReport(verdict, now),
     newest: backup?.files.find(isUsableFile),
     passphrase,
+    previousPassphrases,
     system: definition?.title ?? system,
     address: definition?.secretBinding(connection) ?? '',
-    steps: stepsWith({ backups, backup }, { env, remotes }),
+    steps,
+    unread,
     rehearsal: rehearsalText(definition, list),
     printer: {
-      environment: environmentText({ env, remotes }, definition?.addressVariables),
-      steps: stepsWith(withoutCopies, { env, remotes }),
-      commonSteps: stepsWith(withoutCopies, { env: {}, remotes: new Map() }),
+      environment: environmentText({ env, access }, definition?.addressVariables),
+      steps: stepsWith(withoutCopies, { env, access }),
+      commonSteps: stepsWith(withoutCopies, { env: {}, access: new Map() }),
     },
   };
 }
 
 /** Variables that decide which folders and remotes a process finds. None is a secret. */
 const LOCATION_VARIABLES =
-  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_CONFIG|AWS_\w*(PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
+  /^(HOME|USERPROFILE|APPDATA|XDG_CONFIG_HOME|RCLONE_(CONFIG|CA_CERT|CLIENT_CERT)|SSL_CERT_FILE|NODE_EXTRA_CA_CERTS|AWS_\w*(CA_BUNDLE|PROFILE|REGION|ENDPOINT|CONFIG_FILE|CREDENTIALS_FILE)\w*)$/;
 
 function environmentText(
-  { env, remotes }: Pick<RecoverySheetFacts, 'env' | 'remotes'>,
+  { env, access }: Pick<RecoverySheetFacts, 'env' | 'access'>,
   addressVariables: readonly string[] = [],
 ): string {
   const names = Object.keys(env).filter(
@@ -119,7 +132,7 @@ function environmentText(
       (env[name] ?? '') !== '',
   );
   // A process may have no rclone, or no password for its configuration.
-  const hasRclone = [...remotes.values()].some((settings) => 'type' in settings);
+  const hasRclone = [...access.values()].some(({ remotes }) => remotes !== undefined);
   return JSON.stringify([hasRclone, names.sort().map((name) => [name, env[name]])]);
 }
 
@@ -150,7 +163,7 @@ function timeText(time: string): string {
 }
 
 /**
- * Returns one page to print: where backups and copies are, what opens them, and the commands that restore them without
+ * Returns the text to print: what the reader needs, where backups and copies are, what opens them, and the commands that restore them without
  * this program. It is Markdown, with names and paths as code, so that they look the same as plain text and rendered.
  *
  * @param missing names of clusters that could not be read from the configuration
@@ -172,21 +185,18 @@ export function recoverySheet(
       : [
           `**Missing on this page: ${missing.map(markdownCode).join(', ')}.** Fix the configuration, then print the page again.`,
         ]),
-    'Run the commands in bash, from top to bottom. They need gpg, tar, rclone, and the cluster’s own tool. If a command fails, stop and read what it says.',
-    'This page does not contain the keys, certificates and other files that the commands name. Keep a copy of them on another machine.',
+    ...clusters.flatMap(({ unread = [] }) => unread.map(unreadText)),
+    needsText(clusters),
   ];
-  return `${[...head, ...clusters.map((one) => clusterText(one, verdictFacts(one)))].join('\n\n')}\n`;
+  const steps = clusters.flatMap((cluster) => cluster.steps);
+  const parts = clusters.map((one) => clusterText(one, verdictFacts(one)));
+  return `${[...head, ...parts, ...failuresText(steps)].join('\n\n')}\n`;
 }
 
 /** Returns the text whose change makes a printed page outdated: everything except what each new backup changes. */
 export function stableSheetText(cluster: RecoverySheetCluster, steps = cluster.steps): string {
   const { verdict: _, rehearsal: __, ...stable } = cluster;
-  // Released versions had this line in the text whose checksum they stored.
-  const none: [string, string] = [
-    'Newest complete backup when this page was printed',
-    'there was none',
-  ];
-  return clusterText({ ...stable, steps, passphrase: undefined }, steps.length === 0 ? [] : [none]);
+  return clusterText({ ...stable, steps, passphrase: undefined, previousPassphrases: [] }, []);
 }
 
 function clusterText(cluster: RecoverySheetCluster, backupFacts: [string, string][]): string {
@@ -202,6 +212,9 @@ function clusterText(cluster: RecoverySheetCluster, backupFacts: [string, string
   const lines = [`## ${name}`, facts.map(([title, text]) => `- ${title}: ${text}`).join('\n')];
   // Printed exactly, including spaces.
   if (passphrase !== undefined) lines.push(`Passphrase:\n\n${markdownBlock(passphrase)}`);
+  for (const previous of cluster.previousPassphrases ?? []) {
+    lines.push(`Previous passphrase:\n\n${markdownBlock(previous)}`);
+  }
   if (steps.length === 0) {
     lines.push(
       "These backups are stored on the platform. Restore them there. This page has no commands for that, and the backup folder and its copies can't restore this cluster.",
@@ -233,14 +246,5 @@ function verdictFacts({ verdict, newest, steps }: RecoverySheetCluster): [string
 
 function encryptionText({ encryption, passphrase }: RecoverySheetCluster): string {
   if (encryption === 'none') return 'none';
-  if ('passphrase' in encryption) {
-    if (passphrase !== undefined) return 'the passphrase below';
-    const { passphrase: from } = encryption;
-    return 'env' in from
-      ? `passphrase in the environment variable ${markdownCode(from.env)}`
-      : `passphrase, stored as the secret ${markdownCode(from.secret)}`;
-  }
-  const { publicKeys, privateKeyFile } = encryption;
-  const kept = privateKeyFile === undefined ? '' : `, stored in ${markdownCode(privateKeyFile)}`;
-  return `private key for ${publicKeys.map(markdownCode).join(' or ')}${kept}`;
+  return passphrase === undefined ? decryptionSecretText(encryption) : 'the passphrase below';
 }

@@ -20,7 +20,7 @@ import {
   parseAddress,
 } from './api/address';
 import { consulFormatInfo } from './snapshot/format';
-import { shellWord } from '../../text/escape';
+import { markdownCode, shellWord } from '../../text/escape';
 import { consulCapabilities } from './capabilities';
 
 /** The questions of *Add Cluster* for Consul. */
@@ -210,15 +210,32 @@ function manualRestoreSteps(
   );
   const unverified = entry.insecureSkipVerify === true ? 'CONSUL_HTTP_SSL_VERIFY=false ' : '';
   const restore = `${unverified}consul snapshot restore${flagArguments.join('')} ${plain}`;
-  const needsToken = entry.token !== undefined && entry.tokenFile === undefined;
+  const needsToken = entry.tokenFile === undefined && entry.token !== undefined;
+  const needsLogin = entry.httpAuth !== undefined;
+  const files = [entry.caFile, entry.caPath, entry.clientCert, entry.clientKey, entry.tokenFile];
+  const needs = [
+    ...(needsToken
+      ? ['an ACL token with the management policy of the cluster that you restore into']
+      : []),
+    ...(needsLogin ? ['the user and password for HTTP basic authentication'] : []),
+    ...files.flatMap((file) => (file === undefined ? [] : markdownCode(file))),
+  ];
   return [
     {
       title: 'Restore it: this replaces everything in the cluster',
       commands: [
         `consul snapshot inspect ${plain}`,
         ...(needsToken ? [TOKEN_PROMPT_COMMAND] : []),
+        ...(needsLogin ? [LOGIN_PROMPT_COMMAND] : []),
         restore,
       ].join('\n'),
+      needs: [
+        'consul. If the cluster has ACLs, also a management token in `CONSUL_HTTP_TOKEN`.',
+        ...needs.map(
+          (need) =>
+            `For Consul at ${markdownCode(addressText(address, address.tls ?? false))}: ${need}.`,
+        ),
+      ],
       note: 'To restore into another cluster, change the address.',
     },
   ];
@@ -227,3 +244,5 @@ function manualRestoreSteps(
 /** Prompts without echo, so that the token never appears in a command. */
 const TOKEN_PROMPT_COMMAND =
   "read -rsp 'ACL token: ' CONSUL_HTTP_TOKEN && export CONSUL_HTTP_TOKEN";
+const LOGIN_PROMPT_COMMAND =
+  "IFS= read -rsp 'user:password: ' CONSUL_HTTP_AUTH && export CONSUL_HTTP_AUTH";

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { markdownCode } from '../../text/escape';
 import { secretReferenceSchema } from '../../core/config/secrets';
 import { defined } from '../../core/util/defined';
 import type {
@@ -39,6 +40,7 @@ function manualRestoreSteps({ plain, version = 'VERSION' }: ManualRestore): Manu
       title: 'Restore it on a manager without UCP or MKE',
       commands: `docker --host unix:///var/run/docker.sock container run --rm -i --name ucp --log-driver none \\
   -v /var/run/docker.sock:/var/run/docker.sock ${image} restore < ${plain}`,
+      needs: [`docker on a manager, and the image ${markdownCode(image)}.`],
       note: 'Run this on the manager itself: it restores to the engine of the machine that it runs on. It does not restore the services and volumes of the swarm.',
     },
   ];

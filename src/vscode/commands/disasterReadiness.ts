@@ -12,6 +12,7 @@ import { describeCopyRemotes } from '../../app/copyRemotes';
 import { rememberSheet } from '../../app/state/printedSheets';
 import { userFolders } from '../../app/environment/userFolders';
 import { recoverySheet, recoverySheetCluster } from '../../core/recovery/recoverySheet';
+import { unreadWarning } from '../../core/recovery/sheetAdvice';
 import { toErrorInfo } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import type { PlanLine } from '../../core/plan';
@@ -199,7 +200,7 @@ export async function saveRecoverySheet(
   if (file === undefined) return;
   const { env } = process;
   const copies = entries.flatMap(({ config }) => config.policy?.copies?.map(({ to }) => to) ?? []);
-  const remotes = await describeCopyRemotes(copies, env);
+  const access = await describeCopyRemotes(copies, env);
   const clusters = await Promise.all(
     entries.map(async (entry) => {
       const { config, definition } = entry;
@@ -211,7 +212,7 @@ export async function saveRecoverySheet(
       });
       const now = new Date();
       const verdict = verdictOf(list, judgedCluster(config), now);
-      return recoverySheetCluster(config, definition, { list, verdict, now, remotes, env });
+      return recoverySheetCluster(config, definition, { list, verdict, now, access, env });
     }),
   );
   const missing =
@@ -220,6 +221,9 @@ export async function saveRecoverySheet(
       : [];
   await writeFile(file.fsPath, recoverySheet(clusters, new Date(), missing), { mode: 0o600 });
   await rememberSheet(userFolders(env).state, clusters, new Date());
+  for (const settings of clusters.flatMap(({ unread = [] }) => unread)) {
+    void services.ui.warn(unreadWarning(settings));
+  }
   // The Markdown preview is an extension, which may be disabled.
   await vscode.commands
     .executeCommand('markdown.showPreview', file)

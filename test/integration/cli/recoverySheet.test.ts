@@ -1,34 +1,40 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { createHash, randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
+import { connect, type AddressInfo } from 'node:net';
 import { basename, join } from 'node:path';
+import { pipeline } from 'node:stream';
+import { createServer } from 'node:tls';
+import { CreateBucketCommand, DeleteObjectCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { startConsul } from '../../programs/consul/server';
 import { ensureDebianPackage } from '../../programs/debian';
+import { makeEngineCertificates } from '../../programs/docker/certificates';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { noLog } from '../../programs/log';
+import { run } from '../../programs/processes';
 import { startMinio } from '../../programs/storage/minio';
+import { ensureRcloneOf } from '../../programs/storage/rclone';
+import { ADMIN_KEYS } from '../../programs/storage/s3Server';
 import { startSshServer } from '../../programs/storage/sshServer';
 import { waitFor } from '../../programs/wait';
 import { shellWord } from '../../../src/text/escape';
 import { isUcpInstalled, removeUcp } from '../../mocks/ucp/image';
+import {
+  followSheet,
+  keyAnswers,
+  stepsOf,
+  type SheetReader,
+} from '../../support/machines/followSheet';
 import { onBareMachine, type BareMachine } from '../../support/machines/bareMachine';
 import { volumeChecksums } from '../../support/ucp/restoreSite';
 import { UcpFixture } from '../ucp/fixture';
 import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 
-const PASSPHRASE = 'correct horse battery';
-
-interface Step {
-  title: string;
-  commands: string;
-}
-
-/** The commands of a sheet with the titles above them, in their order. */
-function stepsOf(sheet: string): Step[] {
-  const steps = [...sheet.matchAll(/^([^\n]+):\n\n```sh\n(.*?)\n```$/gms)];
-  return steps.map(([, title = '', commands = '']) => ({ title, commands }));
-}
+const ODD_SECRET = ` -a "b" 'c' \\n $d %s, ü!${'Zq3vN8xK'.repeat(3)} `;
+const PASSPHRASE = ODD_SECRET;
 
 const SOURCES = ['backupFolder', 'folder', 'SFTP', 'bucket'] as const;
 const encryption = { passphrase: { secret: 'key' } };
@@ -66,7 +72,7 @@ describe('The recovery sheet', function () {
       backupFolder: { mounts: { [at.backupFolder]: at.backupFolder } },
       folder: { mounts: { [disk]: disk } },
       SFTP: { ports: [ssh.port], mounts: { [ssh.key]: ssh.key } },
-      bucket: { ports: [portOf(s3.endpoint)], env: s3.env },
+      bucket: { ports: [portOf(s3.endpoint)], answers: keyAnswers(ADMIN_KEYS) },
     };
     /** Runs a sheet exactly as it is printed, on a machine that reaches only one source and the cluster. */
     const follow = (
@@ -74,27 +80,22 @@ describe('The recovery sheet', function () {
       source: keyof typeof access,
       cluster: Pick<BareMachine, 'programs' | 'ports' | 'mounts'>,
     ) => {
-      const steps = stepsOf(sheet);
-      // The sheet puts the backup folder last if only copies of the newest backup are intact.
-      const isCopy = ({ title }: Step) => Number(!title.includes(at.backupFolder));
-      const sources = steps
-        .filter(({ title }) => title.includes(' from `'))
-        .sort((a, b) => isCopy(a) - isCopy(b));
-      assert.equal(sources.length, 4, sheet);
-      const others = sources.filter((_, index) => SOURCES[index] !== source);
-      const { ports = [], mounts, env = {} } = access[source];
-      const machine = {
+      const from = {
+        backupFolder: at.backupFolder,
+        folder: '"folder"',
+        SFTP: 'rclone:',
+        bucket: 's3://',
+      };
+      const { ports = [], mounts, answers = [] } = access[source];
+      return followSheet(sheet, {
         folder: folder.path,
         passphrase: PASSPHRASE,
-        env,
-        programs: ['rclone', ...cluster.programs],
+        from: from[source],
+        answers,
+        programs: cluster.programs,
         ports: [...ports, ...(cluster.ports ?? [])],
         mounts: { ...mounts, ...cluster.mounts },
-      };
-      return onBareMachine(
-        machine,
-        steps.flatMap((one) => (others.includes(one) ? [] : one.commands)).join('\n'),
-      );
+      });
     };
     return { at, copies, rclone, follow };
   }
@@ -123,9 +124,12 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
         outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
       const first = await create();
       const { out } = await at.run(['sheet']);
-      assert.doesNotMatch(out, new RegExp(PASSPHRASE));
+      assert.ok(!out.includes(PASSPHRASE.trim()));
       assert.match(out, /stored as the secret `key`/);
-      assert.match((await at.run(['sheet', '--with-passphrases'])).out, new RegExp(PASSPHRASE));
+      const previous = { CLUSTER_BACKUP_SECRET_KEY_FORMER: 'the one before' };
+      const { out: withSecrets } = await at.run(['sheet', '--with-passphrases'], previous);
+      assert.ok(withSecrets.includes(`\n${PASSPHRASE}\n`));
+      assert.match(withSecrets, /^Previous passphrase:\n\n```\nthe one before$/m);
 
       // The sheet is older than the backup to restore, and the newest backup is not complete.
       await set('newer');
@@ -175,6 +179,155 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
       assert.match((await sheetChecks(other)).join(), /^WARN .*is out of date/);
     } finally {
       await consul.stop();
+    }
+  });
+
+  /** Makes two backups of Consul with copies, and returns their contents and a sheet that was printed between them. */
+  async function backUpTwice(at: CliWorkspace, copies: string[]) {
+    const consul = await startConsul();
+    try {
+      const prod = { system: 'consul', address: consul.address, encryption: 'none', copies };
+      await at.configure({ prod });
+      const create = async () => {
+        const { path } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+        return { name: basename(path), content: await readFile(path) };
+      };
+      const older = await create();
+      const { out: sheet } = await at.run(['sheet']);
+      // Names have the time in seconds.
+      const second = new Date().getSeconds();
+      await waitFor(
+        'the next second',
+        () => Promise.resolve(new Date().getSeconds() !== second || undefined),
+        { timeoutMs: 60_000 },
+      );
+      return { older, sheet, newer: await create() };
+    } finally {
+      await consul.stop();
+    }
+  }
+
+  const fetchedBy = async (sheet: string, reader: Omit<SheetReader, 'folder' | 'passphrase'>) => {
+    const machine = { folder: folder.path, passphrase: '', skipsRestore: true };
+    const { home } = await followSheet(sheet, { ...machine, ...reader });
+    return readFile(join(home, 'recovery-prod', 'backup.plain'));
+  };
+  const rcloneOf = async (suite: 'bullseye' | 'sid') => join(await ensureRcloneOf(suite), 'rclone');
+
+  it('takes any password of rclone, and tells a wrong one from an empty location', async () => {
+    const [disk, empty] = [join(folder.path, 'crypt'), await mkdtemp(join(folder.path, 'empty'))];
+    const answers = ['Zq3vN8xKp2LwT7bYc5RdHg', ODD_SECRET];
+    const [password, salt] = await Promise.all(
+      answers.map((input) => run('rclone', ['obscure', '-'], { input })),
+    );
+    const config = join(folder.path, 'crypt.conf');
+    await writeFile(
+      config,
+      `[my-disk]\ntype = alias\nremote = ${disk}\n[my safe]\ntype = crypt\nremote = my-disk:\npassword = ${password}password2 = ${salt}`,
+    );
+    const at = new CliWorkspace(join(folder.path, 'with crypt'), { RCLONE_CONFIG: config });
+    const { sheet, newer } = await backUpTwice(at, ['rclone:my safe:consul']);
+    assert.match(sheet, /^- For `rclone:my safe:consul`: the `password` .* the `password2`/m);
+    for (const suite of ['bullseye', 'sid'] as const) {
+      const programs = [await rcloneOf(suite)];
+      const reader = { from: 'rclone:', programs, answers, mounts: { [disk]: disk } };
+      assert.deepEqual(await fetchedBy(sheet, reader), newer.content);
+      await assert.rejects(
+        fetchedBy(sheet, { ...reader, answers: answers.map((one) => one.trim()) }),
+        /STOP: A password of my_safe2 is wrong\.\s*$/,
+      );
+      await assert.rejects(
+        fetchedBy(sheet, { ...reader, mounts: { [disk]: empty } }),
+        /This location has no complete backup\. Try another location\.\s*$/,
+      );
+    }
+
+    await writeFile(config, 'RCLONE_ENCRYPT_V0:\n' + Buffer.alloc(80).toString('base64'));
+    const { code, out, err } = await at.run(['sheet', '--json']);
+    assert.equal(code, 0, err);
+    assert.match(err, /"warning".*lacks the settings of rclone:my safe:consul.*RCLONE_CONFIG_PASS/);
+    assert.match(out, /This page lacks the settings.*RCLONE_CONFIG_PASS/);
+    assert.match(out, /"unread":[^]*"copies\.rclonePassword"/);
+    assert.match((await at.run(['doctor'])).out, /^WARN .*sheet: .*lacks the settings/m);
+  });
+
+  it('gets the newest intact backup from the older versions of a locked bucket with its own CA', async () => {
+    const { caFile, otherCaFile, server } = await makeEngineCertificates(
+      folder.path,
+      ['IP:127.0.0.1'],
+      noLog,
+    );
+    const identity = { cert: await readFile(server.certFile), key: await readFile(server.keyFile) };
+    const front = createServer(identity, (socket) => {
+      pipeline(socket, connect(portOf(s3.endpoint), '127.0.0.1'), socket, () => undefined);
+    });
+    await once(front.listen(0, '127.0.0.1'), 'listening');
+    try {
+      const { port } = front.address() as AddressInfo;
+      const Bucket = 'locked';
+      await s3.client.send(new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }));
+      const keys = { id: 'reader', secret: `-a "b" 'c' \\n $d %s, ü!` };
+      await s3.mc('admin', 'user', 'add', '--', 'minio', keys.id, keys.secret);
+      await s3.mc('admin', 'policy', 'attach', 'minio', 'readwrite', '--user', keys.id);
+      const at = new CliWorkspace(join(folder.path, 'locked'), {
+        ...s3.env,
+        AWS_CA_BUNDLE: caFile,
+      });
+      const { sheet, older, newer } = await backUpTwice(at, [
+        `s3://${Bucket}?endpoint=https://127.0.0.1:${port}`,
+      ]);
+      assert.ok(sheet.includes(`- For \`s3://locked\`: the CA certificate \`${caFile}\`.`), sheet);
+      const reader = {
+        from: 's3://',
+        programs: [await rcloneOf('bullseye')],
+        ports: [port],
+        mounts: { [caFile]: caFile },
+        answers: keyAnswers(keys),
+        env: { AWS_CA_BUNDLE: caFile },
+      };
+      assert.deepEqual(await fetchedBy(sheet, reader), newer.content);
+      const failures: [Partial<SheetReader>, string][] = [
+        [{ mounts: { [caFile]: otherCaFile } }, 'x509'],
+        [{ answers: [keys.id, 'wrong'] }, 'SignatureDoesNotMatch'],
+        [{ ports: [] }, 'connection refused'],
+      ];
+      for (const [change, words] of failures) {
+        const told = new RegExp(`${words}[^]*STOP: rclone failed[^\\n]*\\s*$`);
+        await assert.rejects(fetchedBy(sheet, { ...reader, programs: [], ...change }), told);
+        assert.ok(sheet.split('## If a command fails')[1]?.includes(words));
+      }
+
+      const put = (name: string, Body: Buffer | string) =>
+        s3.client.send(new PutObjectCommand({ Bucket, Key: `prod/${name}`, Body }));
+      const forge = async (name: string, content: Buffer) => {
+        const stored = createHash('sha256').update(content).digest('hex');
+        await put(name, content);
+        await put(`${name}.manifest.json`, JSON.stringify({ sha256: { stored } }));
+      };
+      await put(newer.name, 'garbage');
+      await forge(newer.name, randomBytes(newer.content.length));
+      await assert.rejects(
+        fetchedBy(sheet, { ...reader, programs: [] }),
+        /STOP: Backups were deleted or overwritten/,
+      );
+      for (const name of [older.name, newer.name]) {
+        for (const Key of [`prod/${name}`, `prod/${name}.manifest.json`]) {
+          await s3.client.send(new DeleteObjectCommand({ Bucket, Key }));
+        }
+      }
+      const before = new Date().toISOString();
+      await put('prod-29990101T000000Z-aaaaaa.snap.manifest.json', 'garbage');
+      await assert.rejects(
+        fetchedBy(sheet, { ...reader, programs: [] }),
+        /STOP: Backups were deleted or overwritten/,
+      );
+      const afterAttack = { ...reader, usesVersions: true };
+      assert.deepEqual(await fetchedBy(sheet, { ...afterAttack, programs: [] }), newer.content);
+      await forge('prod-29990101T000000Z-bbbbbb.snap', randomBytes(100));
+      const programs = [await rcloneOf('sid')];
+      assert.deepEqual(await fetchedBy(sheet, { ...afterAttack, programs, before }), newer.content);
+    } finally {
+      front.close();
     }
   });
 
@@ -286,7 +439,8 @@ secrets:
     const { code, out, err } = await at.run(['sheet']);
     assert.equal(code, 0, err);
     assert.deepEqual(stepsOf(out), []);
-    const [, dcos = '', upsun = ''] = out.split(/^## /m);
+    const [, needs = '', dcos = '', upsun = ''] = out.split(/^## /m);
+    assert.match(needs, /For `mesos`: a login to DC\/OS/);
     assert.match(dcos, /can't be rehearsed here.*This page has no commands/s);
     assert.match(upsun, /rehearsals run on the platform.*This page has no commands/s);
   });

@@ -8,10 +8,11 @@ import { findOnPath, run, startProcess } from '../../programs/processes';
 import { startRelay } from '../../programs/relay';
 import { waitFor } from '../../programs/wait';
 
-const TOOLS = 'base64 basename bash cat cp gpg gpg-agent grep head ls mkdir sed sort tail tar';
+const TOOLS =
+  'base64 basename bash cat cp cut gpg gpg-agent grep head ls mkdir mktemp sed sha256sum sort tail tar';
 
-/** Arguments: the new root, then pairs of a path inside it and a path outside. */
-const BOOT = `root=$1; shift
+/** Arguments: the new root, the flags of bash, then pairs of a path inside it and a path outside. */
+const BOOT = `root=$1 flags=$2; shift 2
 mkdir "$root/proc" "$root/tmp"
 mount -t proc proc "$root/proc"
 ln -s usr/bin "$root/bin"
@@ -24,7 +25,7 @@ while [ $# -gt 0 ]; do
   shift 2
 done
 chroot=$(command -v chroot)
-PATH=/usr/bin exec "$chroot" "$root" bash -e -o pipefail /typed`;
+PATH=/usr/bin exec "$chroot" "$root" bash $flags /typed`;
 
 export interface BareMachine {
   /** The folder in which the machine's root is created. */
@@ -38,6 +39,10 @@ export interface BareMachine {
   /** Read-only mounts of files, folders and sockets, keyed by their path inside the bare machine. */
   mounts?: Readonly<Record<string, string>>;
   env?: Readonly<Record<string, string>>;
+  /** The lines that are typed at prompts, in their order. */
+  answers?: readonly string[];
+  /** The shell behaves as in a terminal: it goes on after a failure. */
+  isInteractive?: boolean;
 }
 
 /**
@@ -47,7 +52,16 @@ export interface BareMachine {
  * @returns the output, and the host path of the machine's home folder
  */
 export async function onBareMachine(
-  { folder, passphrase, programs, ports = [], mounts = {}, env }: BareMachine,
+  {
+    folder,
+    passphrase,
+    programs,
+    ports = [],
+    mounts = {},
+    env,
+    answers = [],
+    isInteractive,
+  }: BareMachine,
   commands: string,
 ): Promise<{ out: string; home: string }> {
   await ensureGpg();
@@ -87,9 +101,11 @@ export async function onBareMachine(
     }
     const enter = ['-t', String(network.pid), '--net'];
     const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
-    const boot = ['sh', '-ec', BOOT, 'boot', root, ...pairs.flat()];
+    const flags = isInteractive === true ? '--norc -i' : '-e -o pipefail';
+    const boot = ['sh', '-ec', BOOT, 'boot', root, flags, ...pairs.flat()];
     const out = await run('nsenter', [...enter, ...own, ...boot], {
       env: { PATH: '/usr/bin:/usr/sbin:/bin:/sbin', HOME: '/person', ...env },
+      input: answers.map((answer) => `${answer}\n`).join(''),
     });
     return { out, home };
   } finally {

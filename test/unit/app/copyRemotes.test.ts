@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { blankSecrets } from '../../../src/app/copyRemotes';
+import { blankSecrets, rcloneAccess } from '../../../src/app/copyRemotes';
 
 describe('Remotes of rclone on the recovery sheet', () => {
   it('have every secret blanked, and keep the settings that locate the storage', () => {
@@ -25,9 +25,34 @@ describe('Remotes of rclone on the recovery sheet', () => {
       token_url: 'https://login.example.com/token',
       endpoint: 'https://s3.example.com',
     };
-    assert.deepEqual(blankSecrets({ ...secrets, ...others }), {
+    assert.deepEqual(blankSecrets({ ...secrets, ...others, password2: '' }), {
       ...Object.fromEntries(Object.keys(secrets).map((key) => [key, ''])),
       ...others,
     });
+  });
+
+  it('include those underneath and those in variables, and no others', () => {
+    const config = {
+      both: { type: 'union', upstreams: 'nas:a box:b:ro' },
+      nas: { type: 'sftp' },
+      nas_old: { type: 'sftp' },
+    };
+    const env = {
+      RCLONE_CONFIG_NAS_PASS: 'abc',
+      RCLONE_CONFIG_NAS_OLD_HOST: 'old',
+      RCLONE_CONFIG_BOX_TYPE: 'local',
+      RCLONE_CA_CERT: '/ca.pem',
+      https_proxy: 'http://me:abc@proxy:3128',
+    };
+    assert.deepEqual(rcloneAccess('both:x', config, env), {
+      remotes: [
+        { name: 'nas', settings: { type: 'sftp', pass: '' } },
+        { name: 'box', settings: { type: 'local' } },
+        { name: 'both', settings: config.both },
+      ],
+      caFiles: ['/ca.pem'],
+      proxy: 'http://…@proxy:3128',
+    });
+    assert.throws(() => rcloneAccess('both:x', config, {}), /rclone has no remote "box"/);
   });
 });

@@ -35,6 +35,7 @@ export interface AwsSettings extends Connection {
   region: string;
   /** Whether the service compares SHA-256 checksums, and reports them. */
   hasSha256: boolean;
+  caFile: string | undefined;
 }
 
 /**
@@ -76,8 +77,10 @@ export async function readAwsSettings(options: Options): Promise<AwsSettings> {
     profile['request_checksum_calculation'] ??
     (endpoint === undefined ? 'when_supported' : 'when_required');
   const address = endpoint ?? `https://s3.${region ?? 'us-east-1'}.amazonaws.com`;
+  const caFile = env['AWS_CA_BUNDLE'] ?? profile['ca_bundle'];
   return {
-    ...(await createConnection(address, env, env['AWS_CA_BUNDLE'] ?? profile['ca_bundle'])),
+    ...(await createConnection(address, env, caFile)),
+    caFile,
     region: region === undefined ? 'none' : `${region}, ${source}`,
     hasSha256: checksums.toLowerCase() === 'when_supported',
     client: {

@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { recoverySheet } from '../../../core/recovery/recoverySheet';
 import type { RecoverySheetCluster } from '../../../core/recovery/recoverySheet';
+import { unreadWarning } from '../../../core/recovery/sheetAdvice';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import type { WithCli } from '../../cli';
 import { judgeCluster } from '../../lookup/clusterVerdict';
@@ -32,9 +33,11 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         const invalidClusters = name === undefined ? configuration.problems : [];
         const missing = invalidClusters.flatMap(({ cluster }) => cluster ?? []);
         const sheet = recoverySheet(clusters, cli.services.clock.now(), missing);
-        cli.out.document({ sheet });
+        const unread = clusters.flatMap((cluster) => cluster.unread ?? []);
+        cli.out.document({ sheet, unread });
         // Printed raw, so that requested passphrases are not masked.
         if (!cli.out.options.json) cli.out.raw(sheet);
+        for (const settings of unread) cli.out.alert(unreadWarning(settings));
         const { rememberSheet } = await import('../../../app/state/printedSheets');
         const { state } = await cli.services.folders();
         await rememberSheet(state, clusters, cli.services.clock.now());

@@ -1,5 +1,5 @@
 import type { ManualRestore, ManualStep } from '../../../core/ports';
-import { shellWord } from '../../../text/escape';
+import { markdownCode, shellWord } from '../../../text/escape';
 import { engineEntries } from '../../shared/docker/engine/connectionFields';
 
 /** Returns the steps that restore as much of an archive as possible with the docker command alone. */
@@ -9,6 +9,10 @@ export function swarmManualRestoreSteps({ plain, connection, env }: ManualRestor
     {
       title: 'Unpack it',
       commands: `mkdir -p parts/volumes\ntar -xf ${plain} -C parts`,
+      needs: [
+        'docker, tar, and the images of the services or a login to their registry.',
+        ...engineNeeds(connection),
+      ],
     },
     {
       title: 'Make the engine a manager, if it is in no swarm',
@@ -63,6 +67,17 @@ done`,
       note: 'Services that belong to no such stack are not started: their settings are in `parts/definitions/services`. Dumps of databases are in `parts/dumps`: `cat parts/dumps/SERVICE/NAME/data.* > dump.sql`.',
     },
   ];
+}
+
+function engineNeeds(connection: unknown): string[] {
+  const [{ context, clientBundle, host, caFile, clientCert, clientKey }] =
+    engineEntries(connection);
+  const files = [clientBundle, caFile, clientCert, clientKey].flatMap((file) => file ?? []);
+  return [
+    ...(context === undefined ? [] : [`the context ${markdownCode(context)}`]),
+    ...(host?.startsWith('ssh:') ? [`the SSH key for ${markdownCode(host)}`] : []),
+    ...files.map(markdownCode),
+  ].map((need) => `For docker: ${need}.`);
 }
 
 const DEFAULT_HOST = 'unix:///var/run/docker.sock';

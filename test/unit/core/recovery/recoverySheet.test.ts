@@ -6,6 +6,7 @@ import { verdictOf } from '../../../../src/core/backups/verdict';
 import { toErrorInfo } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model';
 import { downloadSteps } from '../../../../src/core/recovery/downloadSteps';
+import type { LocationAccess } from '../../../../src/core/recovery/locationAccess';
 import { recoverySheet, recoverySheetCluster } from '../../../../src/core/recovery/recoverySheet';
 import { parseConfig } from '../../../../src/core/config/parse';
 import { systemById, systems } from '../../../../src/systems/registry';
@@ -34,11 +35,26 @@ describe('The recovery sheet', () => {
     assert.ok(config);
     const list = { ...listOf<Backup>(backupsOf(files)), unknown };
     const verdict = verdictOf(list, { name: 'prod', key: '' }, NOW);
-    const facts = { list, verdict, now: NOW, remotes: new Map(), env: {} };
+    const facts = { list, verdict, now: NOW, access: new Map(), env: {} };
     return recoverySheetCluster(config, systemById('consul'), facts);
   };
   const commands = (...files: BackupFile[]) =>
     sheetCluster(files).steps.map((step) => step.commands);
+
+  const stepsFor = (location: string, access: LocationAccess) =>
+    downloadSteps(
+      {
+        name: 'prod',
+        backupFolder: '/v',
+        encryption: { passphrase: { env: 'PP' } },
+        copies: [location],
+      },
+      {
+        filesAt: () => ({ names: [], lacksBackup: false }),
+        access: new Map([[location, access]]),
+        ending: '.snap',
+      },
+    );
 
   it('starts with the location that has the only intact file of the verdict’s backup', () => {
     const [older, newer] = [
@@ -64,8 +80,8 @@ describe('The recovery sheet', () => {
       encryption: { kind: 'passphrase' },
     });
     const [, folder, , usb, decrypt] = commands(encrypted, { ...plain, location: '/mnt/usb' });
-    assert.match(folder ?? '', / backup\.gpg$/);
-    assert.match(usb ?? '', / backup\.plain$/);
+    assert.match(folder ?? '', / backup\.gpg$/m);
+    assert.match(usb ?? '', / backup\.plain$/m);
     assert.match(decrypt ?? '', /^test -e backup\.plain \|\| gpg /);
   });
 
@@ -74,46 +90,75 @@ describe('The recovery sheet', () => {
       backup('prod-20261220T090000Z-abc123.snap'),
       backup('prod-20261221T090000Z-abc124.safety.snap', { origin: { kind: 'safety' } }),
     );
-    assert.equal(
-      usual[1],
-      `from='/it'\\''s/prod'
-names=$(ls "$from" | grep -E -- '-[0-9a-z]{6}\\.snap(\\.gpg)?$' | sort)
-echo "\${names:?no complete backup here, try another location}"
-name=$(echo "$names" | tail -n 1) && echo "Using $name"
-cp "$from/$name" backup.plain`,
+    assert.deepEqual(
+      usual[1]?.split('\n').filter((line) => /^(from|names?)=|^cp /.test(line)),
+      [
+        `from='/it'\\''s/prod'`,
+        `names=$(sort <<<"$files" | grep -E -- '-[0-9a-z]{6}\\.snap(\\.gpg)?$'); echo "$names"`,
+        'name=$(tail -n 1 <<<"$names")',
+        'cp "$from/$name" backup.plain',
+      ],
     );
-    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nnames=\$\(rclone lsf "\$from"/);
+    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nfiles=\$\(rclone lsf .*"\$from"/m);
     const named = commands(backup('gift.snap'));
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
-    assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\nname=abc123-gift\.snap$/m);
+    assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\n.*\nname=abc123-gift\.snap$/m);
     // A partial backup from an earlier version, whose file names did not show that.
     const part = backup('prod-20261221T090000Z-abc124.snap', {
       scope: { only: [{ kind: 'key', name: 'a' }] },
     });
     assert.match(
       commands(backup('prod-20261220T090000Z-abc123.snap'), part)[1] ?? '',
-      / \| grep -vxF -e prod-20261221T090000Z-abc124\.snap \| sort\)$/m,
+      / \| grep -vxF -e prod-20261221T090000Z-abc124\.snap\); echo/,
     );
   });
 
   it('defines rclone remotes with those they refer to, and asks for their secrets', () => {
-    const remotes = new Map([
-      ['safe', { type: 'crypt', remote: 'nas:safe', password: '' }],
-      ['nas', { type: 'sftp', host: 'nas.example.com' }],
-    ]);
-    const place = {
-      name: 'prod',
-      backupFolder: '/v',
-      encryption: 'none' as const,
-      copies: ['rclone:safe:'],
-    };
-    const known = { filesAt: () => ({ names: [], lacksBackup: false }), remotes, ending: '.snap' };
-    assert.deepEqual(downloadSteps(place, known)[2]?.commands.split('\n').slice(0, 4), [
-      'rclone config create nas sftp host nas.example.com >/dev/null',
-      "read -rsp 'password of safe: ' password",
-      'rclone config create safe crypt remote nas:safe password "$password" >/dev/null',
+    const remotes = [
+      { name: 'my-nas', settings: { type: 'sftp', host: 'nas.example.com', key_pem: '' } },
+      { name: 'safe', settings: { type: 'crypt', remote: 'my-nas:safe', password: '' } },
+    ];
+    const [, , step] = stepsFor('rclone:safe:', { remotes });
+    assert.deepEqual(step?.commands.split('\n').slice(1, 8), [
+      "IFS= read -rsp 'key_pem of my_nas1: ' secret; echo",
+      'export RCLONE_CONFIG_MY_NAS1_KEY_PEM=$secret',
+      'rclone -q config create my_nas1 sftp host nas.example.com >/dev/null',
+      "IFS= read -rsp 'password of safe: ' secret; echo",
+      'export RCLONE_CONFIG_SAFE_PASSWORD=$(printf %s "$secret" | rclone obscure -)',
+      'rclone -q config create safe crypt remote my_nas1:safe >/dev/null',
       'from=safe:prod',
     ]);
+  });
+
+  it('starts with all that the reader needs', () => {
+    const bucket = stepsFor('s3://b?encryption=aws:kms&kms-key=one', {
+      caFiles: ['/ca.pem'],
+      proxy: 'proxy:3128',
+    });
+    const sftp = stepsFor('rclone:nas:', {
+      remotes: [{ name: 'nas', settings: { type: 'sftp', key_file: '/id' } }],
+    });
+    const cluster = sheetCluster([]);
+    const sheet = recoverySheet(
+      [{ ...cluster, steps: [...bucket, ...sftp, ...cluster.steps] }],
+      NOW,
+    );
+    const [, needs = ''] = sheet.split(/^## /m);
+    for (const need of [
+      /^What you need/,
+      /^- gpg\.$/m,
+      /^- consul\./m,
+      /`prod`: the passphrase in the environment variable `PP`.*previous one/,
+      /`s3:\/\/b`: an access key ID .* versions/,
+      /the KMS key `one`/,
+      /the CA certificate `\/ca\.pem`/,
+      /the proxy `proxy:3128`/,
+      /the `key_file` `\/id` of the sftp remote `nas`/,
+      /all settings and passwords of the remote `box`/,
+    ]) {
+      assert.match(needs, need);
+    }
+    assert.equal(needs.match(/^- rclone /gm)?.length, 1);
   });
 
   it('shows passphrases, names and addresses unchanged, also in rendered Markdown', () => {
@@ -130,7 +175,7 @@ cp "$from/$name" backup.plain`,
       .filter(({ type }) => ['fence', 'code_inline'].includes(type));
     assert.deepEqual(
       code.map(({ content }) => content),
-      [odd, `/${odd}/prod`, odd, `${odd}\n`],
+      ['prod', odd, `/${odd}/prod`, odd, `${odd}\n`],
     );
   });
 
