@@ -134,7 +134,7 @@ function idInFileName(text: string): string {
 
 /** Whether a text matches a file: by its name, or by the end of the ID, which is part of the name. */
 function matchesFileName(path: string, text: string): boolean {
-  const file = `${basename(path).toLowerCase()}.`;
+  const file = `${basename(locationText(path)).toLowerCase()}.`;
   const name = text.toLowerCase();
   return (
     file.startsWith(`${name}.`) ||

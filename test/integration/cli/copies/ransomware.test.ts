@@ -165,12 +165,8 @@ describe('The page "Protect backups from ransomware"', function () {
 
     const doctor = (await at.run(['doctor'])).out;
     assert.match(doctor, /^ok +blind, copies: .*can't verify, restore or delete/im);
-    const { err } = await at.run([
-      'export',
-      `${locked.address.replace('?', `/blind/${large.file}?`)}`,
-      'out.snap',
-    ]);
-    assert.match(err, /recovery\s+key/);
+    const { err } = await at.run(['restore', pruned.id, '--to', 'blind', '--dry-run']);
+    assert.match(err, /^Error: [^]*^Next: Use a key that may read, such as the recovery\s+key/m);
   });
 
   it('fails each run until the key may set a longer lock, and uploads nothing twice', async () => {
