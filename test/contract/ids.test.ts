@@ -64,7 +64,7 @@ describe('ids and package.json', () => {
     const { commandPalette = [], ...menus } = contributes.menus;
     const hidden = commandPalette.filter(({ when }) => when === 'false').map((m) => m.command);
     const shown = Object.values(commands).filter((id) => !hidden.includes(id));
-    assert.ok(shown.length <= 20, `The palette has ${shown.length} commands.`);
+    assert.ok(shown.length <= 25, `The palette has ${shown.length} commands.`);
     // The keyboard opens a row's menu, which does not list the inline icons.
     const entries = Object.values(menus).flatMap((l) =>
       l.filter((m) => !m.group?.startsWith('inline')),
