@@ -51,7 +51,10 @@ describe('The day on which an intruder destroys all that the agent can reach', f
       copies: [{ to: locked.address, lock: { for: '30d' } }],
       policy: { schedules: [{ interval: '1s', count: 10 }] },
     };
-    const machine = new CliWorkspace(join(folder, 'machine'), { ...keysEnvironment(locked.keys.agent), PASSPHRASE });
+    const machine = new CliWorkspace(join(folder, 'machine'), {
+      ...keysEnvironment(locked.keys.agent),
+      PASSPHRASE,
+    });
     await machine.configure({ prod });
     for (const value of ['of yesterday', 'of last night']) {
       await set(value);
@@ -76,7 +79,10 @@ describe('The day on which an intruder destroys all that the agent can reach', f
     const { Versions = [] } = await client.send(new ListObjectVersionsCommand({ Bucket }));
     assert.equal(Versions.length, 4);
     for (const [at, { Key, VersionId, Size = 0 }] of Versions.entries()) {
-      await assert.rejects(client.send(new DeleteObjectCommand({ Bucket, Key, VersionId })), /WORM/);
+      await assert.rejects(
+        client.send(new DeleteObjectCommand({ Bucket, Key, VersionId })),
+        /WORM/,
+      );
       await client.send(new PutObjectCommand({ Bucket, Key, Body: randomBytes(Size) }));
       if (at < 2) await client.send(new DeleteObjectCommand({ Bucket, Key }));
     }
@@ -95,10 +101,15 @@ describe('The day on which an intruder destroys all that the agent can reach', f
     assert.equal(restored.code, 0, restored.err);
     assert.equal(await get(), 'of last night');
 
-    const printed = await runPrinted(clean, callsIn(await sectionOf('ransomware.md', 'After an attack')));
+    const printed = await runPrinted(
+      clean,
+      callsIn(await sectionOf('ransomware.md', 'After an attack')),
+    );
     assert.match(printed, /Someone has overwritten 2 copies/);
     assert.match(printed, /prod: 2 backups downloaded/);
-    const [older = ''] = (await readdir(join(clean.backupFolder, 'prod'))).filter((name) => name.endsWith('.gpg')).sort();
+    const [older = ''] = (await readdir(join(clean.backupFolder, 'prod')))
+      .filter((name) => name.endsWith('.gpg'))
+      .sort();
     const again = await clean.run(['restore', older, '--no-safety-backup', '--yes']);
     assert.equal(again.code, 0, again.err);
     assert.equal(await get(), 'of yesterday');
