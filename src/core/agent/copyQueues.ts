@@ -62,9 +62,11 @@ export class CopyQueues {
         dueAt: (run, now) => run.copies.dueAt(to, now),
         work: (run, signal, reportProgress) => {
           run.copies.began(to, this.now());
-          return this.deps.work.copy(run.cluster, to, signal, reportProgress, (report) =>
-            run.notices.copiesCompared(report),
-          );
+          return this.deps.work.copy(run.cluster, to, signal, reportProgress, (report) => {
+            // The notification must not call a copy damaged that was just made again.
+            run.verdict.markOutdated();
+            run.notices.copiesCompared(report);
+          });
         },
         failed: (run, error) => {
           run.copies.ended(to, this.now(), 'failed');

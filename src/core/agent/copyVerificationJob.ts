@@ -38,8 +38,8 @@ export class CopyVerificationJob implements BackgroundJob {
     const schedule = this.scheduleOf(cluster);
     if (schedule === undefined) return false;
     const onResult = ({ file, result, error }: CopyResult) => {
-      const outcome = error?.message ?? 'it is intact';
-      deps.log.info(`${cluster.name}: the copy ${file} at ${locationText(to)}: ${outcome}`);
+      const intact = `verified the copy ${file} at ${locationText(to)}: it is intact`;
+      deps.log.info(`${cluster.name}: ${error ? `${file}: ${error.message}` : intact}`);
       if (result === 'damaged' || result === 'missing') this.found(run);
     };
     const request = { to, schedule, onResult };

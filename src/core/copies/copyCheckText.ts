@@ -55,12 +55,12 @@ export function copyCheckRemarks(
     add('notReadable', copies, `not verified, because reading failed: ${message}`, advice);
   }
   const names = truncatedListText(tooLarge.map(({ path }) => copyFileText(path)));
-  const largest = tooLarge.reduce((most, { bytes }) => Math.max(most, bytes), 0);
+  const needed = tooLarge.reduce((most, { bytes }) => Math.max(most, bytes), neededLimit);
   add(
     'tooLarge',
     tooLarge,
     `larger than ${limit}, and never verified on schedule: ${names}.`,
-    `Set "downloadLimit" to more than ${bytesText(largest)}. ${verifyAll}`,
+    `Set "downloadLimit" to more than ${bytesText(needed)}. ${verifyAll}`,
   );
   if (waiting.some((copy) => overdue.includes(copy))) {
     const next = `Set "downloadLimit" to more than ${bytesText(Math.max(neededLimit, schedule.limit))}, or verify less often. ${verifyAll}`;

@@ -113,12 +113,13 @@ const DEFECT_TEXTS = {
 export function defectTexts({ to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>): string[] {
   const groups = new Map<string, CopyDefect[]>();
   for (const defect of defects) {
-    const key = `${defect.cause} ${defect.repaired}`;
+    const key = `${defect.cause} ${defect.repaired} ${defect.noSource ?? false}`;
     groups.set(key, [...(groups.get(key) ?? []), defect]);
   }
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
-    const { cause, repaired } = first;
+    const { cause, repaired, noSource } = first;
+    const why = noSource ? ', because the backup folder has no intact file to copy' : '';
     const [has, it, was] = others.length === 0 ? ['has', 'It', 'was'] : ['have', 'They', 'were'];
     const ids = truncatedListText([first, ...others].map(({ id }) => id));
     const isHidden = cause === 'deleted' || cause === 'overwritten';
@@ -126,7 +127,7 @@ export function defectTexts({ to, defects = [] }: Pick<CopyReport, 'to' | 'defec
       ? `${it} ${was} made again.`
       : isHidden
         ? `${it} can still be restored from hidden versions. To repair this, run "cluster-backup refill --all", then "cluster-backup copy".`
-        : `${it} could not be made again.`;
+        : `${it} could not be made again${why}.`;
     const advice = isHidden ? ' Find out who has the keys of the bucket.' : '';
     return `${counted(others.length + 1, 'copy', 'copies')} at ${locationText(to)} ${has} ${DEFECT_TEXTS[cause]}: ${ids}. ${outcome}${advice}`;
   });

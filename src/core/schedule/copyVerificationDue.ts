@@ -112,7 +112,7 @@ export function planCopyVerification(
 
   const readable = fitting.filter(({ problem }) => problem === undefined);
   // Younger copies may expire before they are ever due.
-  const lasting = readable.filter((copy) => copy.created + period <= now || dueAt(copy) <= now);
+  const lasting = verifiable.filter((copy) => copy.created + period <= now || dueAt(copy) <= now);
   // A new copy must be found before it is overdue.
   const listAt = past(checks.listed) + Math.min(DAY, everyMs - period);
   const laterTimes = fitting.map(dueAt).filter((time) => time > now);

@@ -23,6 +23,8 @@ export interface CopyDefect {
   cause: 'missing' | 'damaged' | 'deleted' | 'overwritten';
   /** Whether this run has made the copy again. */
   repaired: boolean;
+  /** The backup folder has no intact file to make it from. */
+  noSource?: true;
 }
 
 /** The result for one location. */

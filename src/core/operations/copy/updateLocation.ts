@@ -102,6 +102,7 @@ export async function updateLocation(
         id: one.backup.id,
         cause,
         repaired: isStored(one),
+        ...(one.source === undefined && { noSource: true }),
       }));
   }
   // Only a deletion shows whether the location keeps old versions.

@@ -183,7 +183,11 @@ describe('Copies on the command line', function () {
   it('are verified by "agent --once", which notifies a damaged one and makes it again', async () => {
     const to = `s3://${s3.bucket}/verified?endpoint=${s3.endpoint}`;
     const events = join(folder.path, 'events');
-    const notices = [{ command: ['sh', '-c', `echo $CLUSTER_BACKUP_EVENT >> ${events}`] }];
+    const notices = [
+      {
+        command: ['sh', '-c', `echo "$CLUSTER_BACKUP_EVENT $CLUSTER_BACKUP_MESSAGE" >> ${events}`],
+      },
+    ];
     const policy = { verify: { every: '30d' }, notices };
     const at = await place('verified', { copies: [to], policy });
     const { path, manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
@@ -197,7 +201,8 @@ describe('Copies on the command line', function () {
 
     const once = await at.run(['agent', '--once']);
     assert.equal(once.code, 0, once.err);
-    assert.equal(await readFile(events, 'utf8'), 'copyLost\n');
+    const onlyNotice = /^copyLost .*damaged.* It was made again\. Verdict: Restorable.*\n$/;
+    assert.match(await readFile(events, 'utf8'), onlyNotice);
     const verified = await at.run(['verify', '--copies', 'prod'], {
       CLUSTER_BACKUP_SECRET_KEY: '',
     });
