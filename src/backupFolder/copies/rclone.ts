@@ -77,7 +77,8 @@ export function openRcloneStore(remote: string): CopyStore {
 
   /** @returns undefined if rclone finds no such folder */
   const listJson = async (path: string, flags: readonly string[], signal: AbortSignal) => {
-    const args = ['lsjson', '--no-modtime', ...flags, path];
+    // With its ten retries, rclone reports an untrusted certificate of a bucket only after our time limits.
+    const args = ['lsjson', '--no-modtime', '--low-level-retries=3', ...flags, path];
     const { out, error, isNotFound } = await rclone.run(args, signal);
     if (isNotFound) return undefined;
     if (error !== undefined) throw error;
@@ -96,6 +97,22 @@ export function openRcloneStore(remote: string): CopyStore {
     if (siblings === undefined) return assertFolderMissing(above, signal);
     if (siblings.some(({ Path }) => Path === inner.slice(at + 1)))
       throw copyErrors.denied({ message: `rclone:${path} exists, but can't be read.` });
+  };
+
+  /** With a wrong password, an encrypted remote looks empty: rclone skips all names, and only logs that. */
+  const assertNamesDecrypt = async (signal: AbortSignal): Promise<void> => {
+    const top = remote.slice(0, remote.indexOf(':') + 1);
+    // If the names of folders are not encrypted, only those of the files show it.
+    for (const args of [[top], ['--recursive', '--files-only', remote]]) {
+      let skipped = 0;
+      const onLog = (line: string) => (skipped += Number(line.includes('Skipping undecryptable')));
+      const { out } = await rclone.run(['lsf', '-vv', ...args], signal, { onLog });
+      if (skipped === 0 || out !== '') continue;
+      throw copyErrors.denied({
+        message: `${where} has files, but the password of the remote decrypts none of their names.`,
+        next: 'Correct "password" and "password2" of the encrypted remote with "rclone config".',
+      });
+    }
   };
 
   const isListed = async (name: string, signal: AbortSignal): Promise<boolean> => {
@@ -124,6 +141,8 @@ export function openRcloneStore(remote: string): CopyStore {
       const path = pathOf(folder);
       const found = await listJson(path, ['--recursive', '--files-only'], signal);
       if (found === undefined) await assertFolderMissing(path, signal);
+      // Only for the whole location: the first copy may go to a folder that has files of other programs.
+      if (folder === '' && (found ?? []).length === 0) await assertNamesDecrypt(signal);
       const inner = folder === '' ? '' : `${folder}/`;
       return (found ?? [])
         .filter(({ Path }) => !Path.endsWith(PARTIAL_SUFFIX))

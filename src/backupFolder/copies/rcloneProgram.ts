@@ -31,6 +31,8 @@ export interface RcloneOptions {
   input?: string;
   /** Receives the progress of a transfer. Needs `STATS_FLAGS`. */
   percent?: (done: number) => void;
+  /** Receives each line of rclone's log. */
+  onLog?: (line: string) => void;
 }
 
 export const STATS_FLAGS = ['--stats=1s', '--stats-one-line', '--stats-log-level=NOTICE'];
@@ -43,20 +45,22 @@ export class RcloneProgram {
   start(
     args: readonly string[],
     signal: AbortSignal,
-    percent?: RcloneOptions['percent'],
+    { percent, onLog }: RcloneOptions = {},
   ): { child: Child; ended: Promise<RcloneResult> } {
     throwIfCancelled(signal);
     // rclone must not prompt. An encrypted configuration needs RCLONE_CONFIG_PASS.
     const child: Child = spawn('rclone', ['--ask-password=false', ...args], {
       stdio: ['pipe', 'pipe', 'pipe'],
       // A flag of 1.51, which saves a request for each file of a bucket. Older ones ignore the variable.
-      env: { ...process.env, RCLONE_NO_MIMETYPE: 'true' },
+      // AWS_CA_BUNDLE is for our own client: with it, rclone 1.53 and 1.60 refuse every bucket.
+      env: { ...process.env, RCLONE_NO_MIMETYPE: 'true', AWS_CA_BUNDLE: undefined },
       signal,
       windowsHide: true,
     });
     child.stdin.on('error', () => undefined);
     let lastLine = '';
     readLines(child.stderr, (line) => {
+      onLog?.(line);
       const [, done] = STATS.exec(line) ?? [];
       if (done !== undefined) percent?.(Number(done));
       else if (line.trim() !== '') lastLine = line;
@@ -84,9 +88,9 @@ export class RcloneProgram {
   async run(
     args: readonly string[],
     signal: AbortSignal,
-    { input = '', percent }: RcloneOptions = {},
+    { input = '', ...listeners }: RcloneOptions = {},
   ): Promise<RcloneResult & { out: string }> {
-    const { child, ended } = this.start(args, signal, percent);
+    const { child, ended } = this.start(args, signal, listeners);
     child.stdin.end(input);
     const chunks: Buffer[] = [];
     let bytes = 0;

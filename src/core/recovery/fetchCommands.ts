@@ -19,7 +19,7 @@ export const block = (commands: readonly string[]): string => ['{', ...commands,
 const USE_VERSIONS = 'Use the step for older versions';
 const MISMATCH = 'The file does not match its manifest.';
 const EMPTY = 'This location has no complete backup.';
-const NOT_LISTED = stop('rclone failed. Look up its error under If a command fails.');
+const NOT_LISTED = stop('rclone failed. Look up its error at the end of the sheet.');
 
 /** Matches a manifest's checksum of the file, with its quotes. */
 const checksumOf = (file: string): string => `"\\"$(sha256sum <${file} | cut -c-64)\\""`;

@@ -38,6 +38,10 @@ describe('Copies made with rclone', function () {
       'type = crypt',
       `remote = ${join(folder, 'crypt')}`,
       `password = ${password}`,
+      '[wrong]',
+      'type = crypt',
+      `remote = ${join(folder, 'crypt')}`,
+      `password = ${(await run('rclone', ['obscure', 'another'])).trim()}`,
     ];
     await writeFile(join(folder, 'rclone.conf'), `${config.join('\n')}\n`);
     process.env['RCLONE_CONFIG'] = join(folder, 'rclone.conf');
@@ -86,6 +90,7 @@ describe('Copies made with rclone', function () {
       await assert.rejects(missing, code('copies.notThere'));
       const encrypted = openRcloneStore(`crypt:${inner}`);
       assert.equal(await encrypted.put('prod/one.snap', file, context), 'readBack');
+      await assert.rejects(openRcloneStore(`wrong:${inner}`).list('', signal), /decrypts none/);
     });
   }
 

@@ -130,7 +130,7 @@ describe('The backup commands in the editor', function () {
     services.ui = { ...scriptedUi({}), saveFile: () => Promise.resolve(file) };
     await vscode.commands.executeCommand(commands.saveRecoverySheet);
     const text = await readFile(file.fsPath, 'utf8');
-    assert.match(text, /## prod[\s\S]*consul snapshot restore/);
+    assert.match(text, /## What you need[\s\S]*## prod[\s\S]*consul snapshot restore/);
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
   });
 
