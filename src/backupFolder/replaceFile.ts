@@ -3,7 +3,7 @@ import { rm } from './fs/retryingFs';
 import { newOwner } from './locks/processOwner';
 import { TEMP_SUFFIX } from './names';
 
-/** Replaces a small file of a cluster's folder atomically. */
+/** Replaces a small file of a backup folder atomically. */
 export async function replaceFile(path: string, text: string): Promise<void> {
   const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
   try {

@@ -7,6 +7,7 @@ import type { RunContext } from '../../core/ports';
 import { listCopies } from '../../backupFolder/copies/listCopies';
 import { withKnownDamage } from '../../core/operations/verify/knownCopies';
 import { openCopyChecks } from '../../backupFolder/copies/copyChecksFile';
+import { openExpectedCopies } from '../../backupFolder/copies/expectedCopies';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
@@ -66,6 +67,7 @@ export function createCopyOperations({ record }: Runtime) {
                 return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
               },
               list: listWithKnownDamage(backupFolder, parts.cluster),
+              expectedAt: (to) => openExpectedCopies(backupFolder, parts.cluster, to),
             },
             c,
           ),

@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { copyChecksSchema } from '../../core/schedule/copyVerificationDue';
 import type { CopyChecks } from '../../core/schedule/copyVerificationDue';
 import { backupFolderError, errnoOf } from '../errors';
-import { renameSynced, writeNewFile } from '../fs/files';
-import { rm } from '../fs/retryingFs';
 import { readSmallText } from '../fs/smallFile';
-import { newOwner } from '../locks/processOwner';
-import { LAST_SCHEDULED_FILE, TEMP_SUFFIX, assertValidClusterName } from '../names';
+import { LAST_SCHEDULED_FILE, assertValidClusterName } from '../names';
+import { replaceFile } from '../replaceFile';
 
 /** Opens the file in a backup folder that records the verification of a cluster's copies at one location. */
 export function openCopyChecks(backupFolder: string, cluster: string, to: string) {
@@ -29,12 +27,9 @@ export function openCopyChecks(backupFolder: string, cluster: string, to: string
 
     /** Replaces the file atomically. The caller has the lock for verifying at this location. */
     async write(checks: CopyChecks): Promise<void> {
-      const temp = `${path}.${newOwner().token}${TEMP_SUFFIX}`;
       try {
-        await writeNewFile(temp, `${JSON.stringify(checks)}\n`);
-        await renameSynced(temp, path);
+        await replaceFile(path, `${JSON.stringify(checks)}\n`);
       } catch (error) {
-        await rm(temp, { force: true }).catch(() => undefined);
         throw backupFolderError(error, 'Saving the verifications of copies', path, 'write');
       }
     },

@@ -75,6 +75,12 @@ export interface CopyListing {
   versionsError?: ErrorInfo;
 }
 
+/** The IDs of the backups that had a copy to keep at the last run. A record that can't be read counts as empty. */
+export interface ExpectedCopies {
+  read(): Promise<string[]>;
+  write(ids: readonly string[]): Promise<void>;
+}
+
 export interface CopyDependencies {
   backupFolder: BackupFolder;
   cluster: string;
@@ -88,12 +94,17 @@ export interface CopyDependencies {
     where: { to: string; folders: readonly string[] },
     context: RunContext,
   ) => Promise<CopyListing>;
+  /** Without it, the loss of a copy is only noticed while the backup folder has its backup. */
+  expectedAt?: (to: string) => ExpectedCopies;
   /** Called with the result for each location as soon as it is known; the slowest one may take hours. */
   onReport?: ((report: CopyReport) => void | Promise<void>) | undefined;
 }
 
 /** One cluster at one open location. */
-export interface OpenLocation extends Pick<CopyDependencies, 'backupFolder' | 'cluster' | 'list'> {
+export interface OpenLocation extends Pick<
+  CopyDependencies,
+  'backupFolder' | 'cluster' | 'list' | 'expectedAt'
+> {
   to: string;
   store: CopyStore;
 }

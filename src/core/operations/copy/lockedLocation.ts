@@ -2,7 +2,10 @@ import type { RunContext } from '../../ports';
 import { isUnwritable, runWithLock } from '../optionalWrite';
 import type { CopyDependencies, OpenLocation } from './copyTypes';
 
-export type LocationAccess = Pick<CopyDependencies, 'backupFolder' | 'cluster' | 'open' | 'list'>;
+export type LocationAccess = Pick<
+  CopyDependencies,
+  'backupFolder' | 'cluster' | 'open' | 'list' | 'expectedAt'
+>;
 
 /**
  * Opens a location for work that changes a cluster's copies, and keeps other processes from changing them.

@@ -12,6 +12,7 @@ import type { CopyDefect, CopyReport, OpenLocation, UnreadableCopy } from './cop
 import { hasIntactCopy, readLocation, recordOf } from './locationState';
 import type { LocatedBackup } from './locationState';
 import { lockCopy } from './lockCopy';
+import { findLostCopies } from './lostCopies';
 import { moveRenamed } from './moveRenamed';
 import { deletableBackups, lastIntactBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
@@ -27,10 +28,8 @@ export async function updateLocation(
   report: CopyReport,
   context: RunContext,
 ): Promise<void> {
-  const { backups, unreadable, allUnreadable, isReadDenied } = await readLocation(
-    location,
-    context,
-  );
+  const state = await readLocation(location, context);
+  const { backups, unreadable, allUnreadable, isReadDenied } = state;
   const { signal, clock } = context;
   const forEach = <T>(items: Iterable<T>, work: (item: T) => Promise<unknown>) =>
     forEachItem(items, report, signal, work);
@@ -38,6 +37,7 @@ export async function updateLocation(
   const keptOf = (candidates: LocatedBackup[]) =>
     keptAtLocation(retention, candidates, clock.now());
   const defects = new Map<LocatedBackup, CopyDefect['cause']>();
+  let lost: string[] = [];
   const withOldPin = new Set(backups.filter(({ backup }) => backup.copyOnly === undefined));
   try {
     await forEach(withOldPin, (one) =>
@@ -53,6 +53,9 @@ export async function updateLocation(
       const cause = isExpected ? defectOf(one, location.to) : undefined;
       if (cause !== undefined) defects.set(one, cause);
     }
+    const expected = location.expectedAt?.(location.to);
+    if (expected !== undefined)
+      lost = await findLostCopies(expected, state, wanted.byPolicy, context);
     const makeRoom = once(async () => {
       const last = lastIntactBackups(backups, retention, clock.now());
       const expired = deletableBackups(backups).filter(

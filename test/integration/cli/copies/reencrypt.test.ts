@@ -10,6 +10,7 @@ import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
 import { allowAllBut, startMinio } from '../../../programs/storage/minio';
 import type { RunningMinio } from '../../../programs/storage/minio';
+import { waitFor } from '../../../programs/wait';
 import { startFaultProxy } from '../../../support/faultProxy';
 import { startPrograms } from '../../gpg/programs';
 import type { Programs } from '../../gpg/programs';
@@ -101,9 +102,19 @@ describe('Re-encrypting on the command line', function () {
 
       await configure({ copies, encryption: WITH_PASSPHRASE });
       const { child, result } = at.start(ENCRYPT);
-      const isKilled = (method: string, path: string) =>
-        method === 'DELETE' && path.includes(older.manifest.file) && child.kill('SIGKILL');
-      proxy.inject({ kind: 'reset' }, { when: isKilled });
+      let isDeleting = false;
+      const isHeld = (method: string, path: string) =>
+        method === 'DELETE' && path.includes(older.manifest.file) && (isDeleting = true);
+      proxy.inject({ kind: 'silent' }, { when: isHeld });
+      // The other location works at the same time, and must not be killed at a random step.
+      const isDiskDone = async () =>
+        !(await readdir(join(disk, 'prod'))).some((name) =>
+          /\.snap(\.manifest\.json)?$/.test(name),
+        );
+      await waitFor('the deletion', async () => (isDeleting && (await isDiskDone())) || undefined, {
+        timeoutMs: 100_000,
+      });
+      child.kill('SIGKILL');
       await result;
       assert.equal(child.signalCode, 'SIGKILL');
       proxy.inject(undefined);

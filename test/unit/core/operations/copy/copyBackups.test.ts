@@ -12,6 +12,7 @@ import type { Manifest } from '../../../../../src/core/model';
 import { AS_STORED } from '../../../../../src/core/ports';
 import { listCopies } from '../../../../../src/backupFolder/copies/listCopies';
 import { copyErrors } from '../../../../../src/backupFolder/copies/errors';
+import { openExpectedCopies } from '../../../../../src/backupFolder/copies/expectedCopies';
 import { openCopies } from '../../../../../src/backupFolder/copies/openCopies';
 import type { LocalBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { someManifest, temporaryBackupFolder } from '../../../backupFolder/fixtures';
@@ -161,6 +162,20 @@ describe('copies of backups', () => {
     refuse('put');
     assert.deepEqual((await copyToOne()).defects, [{ id, cause: 'missing', repaired: false }]);
     assert.equal(await notes(id), undefined);
+  });
+
+  it('are reported once if they disappear after their backup was pruned, but not if they expire', async () => {
+    const expectedAt = (to: string) => openExpectedCopies(backupFolder.location, 'prod', to);
+    const run = (count: number) =>
+      copyToOne({ expectedAt, policy: { schedules: [{ interval: '1d', count }] } });
+    const [expiring, lost] = [await make(3), await make(2), await make(1)];
+    await run(3);
+    for (const id of [expiring, lost]) await backupFolder.remove(id);
+    assert.deepEqual((await run(2)).removed, [expiring]);
+    for (const name of stores.a.files.keys())
+      if (name.includes(lost.slice(-6).toLowerCase())) stores.a.files.delete(name);
+    assert.deepEqual((await run(2)).defects, [{ id: lost, cause: 'missing', repaired: false }]);
+    assert.equal((await run(2)).defects, undefined);
   });
 
   it('are made and deleted although the requests for one of them fail', async () => {
