@@ -387,6 +387,9 @@ describe('The service definition that "agent unit" prints', function () {
       assert.ok(stack.includes(line), `${line} in ${stack.join('\n')}`);
     }
     assert.ok(!stack.some((line) => line.includes('a server on the same machine')));
+    const notices = [{ webhook: 'https://ann:password@chat.example' }];
+    await shell.configure({ apps: { system: 'swarm', policy: { ...policy, notices } } });
+    assert.match((await shell.run(['agent', 'unit', 'kubernetes'])).err, /address of a webhook/);
     await shell.configure({ apps: { system: 'swarm', policy, drill: { every: '1M' } } });
     assert.ok(
       !(await unit('systemd')).includes('RestrictNamespaces=yes'),

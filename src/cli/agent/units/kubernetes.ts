@@ -16,6 +16,9 @@ export interface KubernetesOptions extends ContainerOptions {
   storage: string;
 }
 
+export const WEBHOOK_ADDRESS_WARNING =
+  'The ConfigMap contains the address of a webhook. If it has a password or a token, write {"secret": "NAME"} in the configuration instead.';
+
 const NAME = 'cluster-backup-agent';
 const FILES_SECRET_NAME = 'cluster-backup-files';
 
@@ -44,7 +47,7 @@ function headerComment(options: KubernetesOptions): string {
           ...secrets.map(({ variable, title }) => `#        ${variable}: ${commentText(title)}`),
           `#        kubectl create secret generic ${NAME} \\`,
           `#          ${secrets.map(({ variable }) => `--from-file=${variable}=FILE`).join(' ')}`,
-          '#      This file does not contain them, so you can store it anywhere.',
+          '#      This file does not contain them.',
         ]),
     ...(files.length === 0
       ? []
@@ -54,6 +57,7 @@ function headerComment(options: KubernetesOptions): string {
           `#          ${files.map(({ name, here: hostPath }) => `--from-file=${commentText(shellWord(`${name}=${hostPath}`))}`).join(' ')}`,
         ]),
     '#   3. kubectl apply -f THIS-FILE; print and apply it again after each change of the configuration.',
+    ...(needs.hasWebhookAddress ? [`# ${WEBHOOK_ADDRESS_WARNING}`] : []),
     ...clusterCommentLines(needs),
   ].join('\n')}\n`;
 }

@@ -33,6 +33,8 @@ export interface AgentRequirements {
   /** The locations for copies that are folders. */
   copyFolders: string[];
   usesRclone: boolean;
+  /** The configuration itself contains the address of a webhook, which may be a secret. */
+  hasWebhookAddress: boolean;
   /** A scheduled rehearsal needs all the rights of root. */
   rehearsesAsRoot: boolean;
   shell: ShellVariables;
@@ -91,6 +93,9 @@ export function agentRequirements(
     backupFolders: [...new Set(relevantClusters.map(({ backupFolder }) => backupFolder))],
     copyFolders: [...new Set(folders)],
     usesRclone: kinds.includes('rclone'),
+    hasWebhookAddress: clusters
+      .flatMap(hooksOf)
+      .some((hook) => 'webhook' in hook && typeof hook.webhook === 'string'),
     rehearsesAsRoot,
     shell,
     files,
@@ -107,6 +112,10 @@ export function agentRequirements(
 export function isAmongSecrets(name: string, { secrets }: AgentRequirements): boolean {
   const variable = BUCKET_KEYS.includes(name) ? BUCKET_SECRET : name.replace(/_FILE$/, '');
   return secrets.some((one) => one.variable === variable);
+}
+
+function hooksOf({ policy = {} }: ClusterConfig) {
+  return [...(policy.before ?? []), ...(policy.after ?? []), ...(policy.notices ?? [])];
 }
 
 function copyLocations({ policy }: ClusterConfig): (CopyAddress & { to: string })[] {
@@ -174,10 +183,11 @@ const ADDRESS_FIELDS = ['address', 'host', 'context', 'clientBundle'];
  * @param inShell the addresses that apply if the configuration has none
  */
 function hostOnlyRequirements(cluster: ClusterConfig, inShell: readonly string[]): string[] {
-  const { connection, policy = {} } = cluster;
+  const { connection } = cluster;
   const remotes = copyLocations(cluster).filter(({ kind }) => kind === 'rclone');
-  const hooks = [...(policy.before ?? []), ...(policy.after ?? []), ...(policy.notices ?? [])];
-  const programs = hooks.flatMap((hook) => ('command' in hook ? [hook.command[0] ?? ''] : []));
+  const programs = hooksOf(cluster).flatMap((hook) =>
+    'command' in hook ? [hook.command[0] ?? ''] : [],
+  );
   const isConfigured = ADDRESS_FIELDS.some((field) => connection[field] !== undefined);
   const values = [...nestedStrings(connection), ...(isConfigured ? [] : inShell)];
   const hasAddress =

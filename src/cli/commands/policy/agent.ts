@@ -12,7 +12,7 @@ import {
 import type { ListenAddress } from '../../agent/listenAddress';
 import { programFile } from '../../agent/programFile';
 import { readContainerOptions, renderDockerfile } from '../../agent/units/container';
-import { renderKubernetesManifests } from '../../agent/units/kubernetes';
+import { renderKubernetesManifests, WEBHOOK_ADDRESS_WARNING } from '../../agent/units/kubernetes';
 import { agentRequirements } from '../../agent/units/requirements';
 import { programFolders, userFolderVariables } from '../../agent/units/shellVariables';
 import { renderSwarmStack } from '../../agent/units/swarm';
@@ -145,6 +145,7 @@ export function unitCommand(agent: Command, withCli: WithCli): void {
           });
         }
         const containerOptions = await readContainerOptions(cli);
+        if (containerOptions.needs.hasWebhookAddress) cli.out.warn(WEBHOOK_ADDRESS_WARNING);
         cli.out.raw(renderKubernetesManifests({ ...containerOptions, image, storage }));
         assertAllClustersValid(cli.out, await cli.configuration());
       }),

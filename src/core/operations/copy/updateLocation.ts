@@ -100,13 +100,14 @@ export async function updateLocation(
     const left = unreadable.filter(({ id = '' }) => !report.copied.includes(id));
     if (isReadDenied) report.readDenied = { onlyCopies: countOnlyCopies(left, backups) };
     else if (left.length > 0) report.unreadable = left;
-    if (defects.size > 0)
-      report.defects = Array.from(defects, ([one, cause]) => ({
-        id: one.backup.id,
-        cause,
-        repaired: isStored(one),
-        ...(one.source === undefined && { noSource: true }),
-      }));
+    const found: CopyDefect[] = Array.from(defects, ([one, cause]) => ({
+      id: one.backup.id,
+      cause,
+      repaired: isStored(one),
+      ...(one.source === undefined && { noSource: true }),
+    }));
+    for (const id of lost) found.push({ id, cause: 'missing', repaired: false, noSource: true });
+    if (found.length > 0) report.defects = found;
   }
   // Only a deletion shows whether the location keeps old versions.
   const rule = await location.store.rule?.(signal);

@@ -174,7 +174,9 @@ describe('copies of backups', () => {
     assert.deepEqual((await run(2)).removed, [expiring]);
     for (const name of stores.a.files.keys())
       if (name.includes(lost.slice(-6).toLowerCase())) stores.a.files.delete(name);
-    assert.deepEqual((await run(2)).defects, [{ id: lost, cause: 'missing', repaired: false }]);
+    assert.deepEqual((await run(2)).defects, [
+      { id: lost, cause: 'missing', repaired: false, noSource: true },
+    ]);
     assert.equal((await run(2)).defects, undefined);
   });
 
