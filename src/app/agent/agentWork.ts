@@ -21,6 +21,7 @@ import type { ResolvedCluster } from '../config/resolvedCluster';
 import { schedulesExports, verdictSourcesOf } from '../verdictSources';
 import type { AgentConfiguration } from './agentConfiguration';
 import { ListingGuard } from './listingGuard';
+import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
 import type { RunnerKind } from '../../backupFolder/runners';
 import { recordRunner } from '../../backupFolder/runners';
 
@@ -192,6 +193,19 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       for (const report of reports) onReport?.(report);
       if (error !== undefined) throw fromErrorInfo(error);
       return true;
+    },
+
+    async takeCopyDefects({ key, unread }) {
+      const config = configuration.find(key);
+      if (config === undefined || unread) return [];
+      const { backupFolder, name, policy } = config;
+      const locations = policy?.copies ?? [];
+      return Promise.all(
+        locations.map(async ({ to }) => ({
+          to,
+          defects: await takeDefects(backupFolder, name, to),
+        })),
+      );
     },
 
     async verifyCopies(cluster, request, signal, reportProgress) {

@@ -1,6 +1,6 @@
 import type { AgentHooks } from '../../core/agent/ports';
 import { isCalledFor } from '../../core/config/hooks';
-import { isCancellation, toErrorInfo } from '../../core/errors';
+import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { Notifications } from '../notifications/notifications';
 import type { NotificationOptions } from '../notifications/notifications';
 import { hooksOf, runHook } from './runHook';
@@ -19,7 +19,14 @@ export function createHooks(options: HooksOptions): Required<AgentHooks> {
 
   return {
     async before(cluster, event, signal) {
-      for (const hook of hooksOf(cluster, 'before')) await runHook(options, hook, event, signal);
+      for (const one of hooksOf(cluster, 'before')) {
+        await runHook(options, one, event, signal).catch((error: unknown) => {
+          if (isCancellation(error)) throw error;
+          const info = toErrorInfo(error);
+          const message = `The hook ${one.field} failed, so no backup was made. ${info.message}`;
+          throw fromErrorInfo({ ...info, message });
+        });
+      }
     },
 
     // These are never repeated later: a dead man's switch would take that as a new success.

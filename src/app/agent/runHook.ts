@@ -133,6 +133,7 @@ export function hookEnvironment(
     CLUSTER_BACKUP_ERROR_CODE: event.error?.code ?? '',
     CLUSTER_BACKUP_VERDICT: event.verdict?.state ?? '',
     CLUSTER_BACKUP_VERDICT_BACKUP_ID: event.verdict?.backupId ?? '',
+    CLUSTER_BACKUP_SOLVES: event.solves?.join(' ') ?? '',
     CLUSTER_BACKUP_MESSAGE: messageText(event.text),
   };
 }

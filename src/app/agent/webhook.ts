@@ -123,6 +123,7 @@ function statusAdvice(status: number): string | undefined {
   if (status === 401 || status === 403) return 'Check the address in "webhook", and the "token".';
   if (status === 404 || status === 410)
     return 'Correct the address in "webhook". The webhook may have been deleted.';
+  if (status >= 500) return 'The service has a problem. Check its status page or its log.';
   return status === 429 ? 'Wait: the service limits the number of messages.' : undefined;
 }
 

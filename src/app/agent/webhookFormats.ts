@@ -1,4 +1,5 @@
 import type { AgentEvent } from '../../core/agent/ports';
+import { withoutRepeatedError } from '../../core/agent/verdictTracker';
 import { verdictHeadline, verdictText } from '../../core/backups/verdictReport';
 import type { EventKind, Webhook } from '../../core/config/hooks';
 import { defined } from '../../core/util/defined';
@@ -19,13 +20,13 @@ export function webhookContent(event: AgentEvent, format: Webhook['format']): We
 }
 
 function jsonMessage(event: AgentEvent) {
-  const { kind, cluster, at, text, schedule, backupId, incomplete, error, verdict } = event;
+  const { kind, cluster, at, text, schedule, backupId, incomplete, error, verdict, solves } = event;
   return {
     event: kind,
     cluster,
     at,
     text: messageText(text),
-    ...defined({ schedule, backupId, incomplete: incomplete?.map(messageText) }),
+    ...defined({ solves, schedule, backupId, incomplete: incomplete?.map(messageText) }),
     ...(error !== undefined && {
       error: {
         code: error.code,
@@ -68,9 +69,13 @@ const TITLES: Readonly<Record<EventKind, string>> = {
   recovered: 'problem solved',
 };
 
+function titleOf({ kind, schedule }: AgentEvent): string {
+  return kind === 'failed' && schedule === undefined ? 'the agent has a problem' : TITLES[kind];
+}
+
 /** Uses only `text`, which all Slack-compatible services show. */
 function slackMessage(event: AgentEvent) {
-  const text = `\`${event.cluster}\`: ${TITLES[event.kind]}\n${chatBlock(readableText(event))}`;
+  const text = `\`${event.cluster}\`: ${titleOf(event)}\n${chatBlock(readableText(event))}`;
   return { text, unfurl_links: false, unfurl_media: false };
 }
 
@@ -81,7 +86,7 @@ function ntfyContent(event: AgentEvent): WebhookContent {
   return {
     body: readableText(event),
     contentType: 'text/plain; charset=utf-8',
-    headers: { title: `${cluster}: ${TITLES[kind]}`, priority, tags: `${emoji},${kind}` },
+    headers: { title: `${cluster}: ${titleOf(event)}`, priority, tags: `${emoji},${kind}` },
   };
 }
 
@@ -95,9 +100,11 @@ function ntfyUrgency({ kind, verdict }: AgentEvent): [priority: string, emoji: s
  * Each line has its own limit, so that a long error never hides the next step. Together they stay below Discord's 2,000
  * characters, and the 4,096 bytes above which ntfy makes a message an attachment.
  */
-function readableText({ text, error, verdict, at }: AgentEvent): string {
+function readableText(event: AgentEvent): string {
+  const { text, error, at } = event;
+  const verdict = event.verdict && withoutRepeatedError(event.verdict, event);
   const happened = verdict ? text.replace(` Verdict: ${verdictText(verdict)}`, '') : text;
-  const reasons = verdict?.reasons.map((reason) => reason.text) ?? [];
+  const reasons = verdict?.reasons.map((reason) => reason.text).filter(Boolean) ?? [];
   const next = [error?.next, verdict?.reasons[0]?.next].find(Boolean);
   const lines = [
     shortened(happened, 800),

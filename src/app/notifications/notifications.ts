@@ -2,14 +2,13 @@ import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { monotonicFactory } from 'ulid';
 import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
-import { isCalledFor } from '../../core/config/hooks';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { counted } from '../../text/figures';
 import { deliver } from './delivery';
 import type { Delivery, DeliveryOptions } from './delivery';
 import { Outbox } from './outbox';
-import { distinct, hashOf, recipientFor, recipientsOf } from './recipients';
+import { distinct, hashOf, recipientFor, recipientsOf, wants } from './recipients';
 import type { Recipient } from './recipients';
 import { UndeliveredRecorder } from './undeliveredRecorder';
 import type { RecorderOptions } from './undeliveredRecorder';
@@ -58,7 +57,7 @@ export class Notifications {
     const mailbox = this.mailboxOf(cluster);
     const all = recipientsOf(cluster);
     const configured = distinct(all).map(({ id }) => id);
-    const recipients = distinct(all.filter(({ hook }) => isCalledFor(hook, event.kind)));
+    const recipients = distinct(all.filter((one) => wants(one, event)));
     await Promise.all(
       recipients.map(({ id: to }) => mailbox.outbox.save({ id: nextId(), event, to, configured })),
     );

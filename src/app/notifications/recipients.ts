@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { AgentCluster } from '../../core/agent/ports';
+import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
 import { isCalledFor } from '../../core/config/hooks';
 import { hooksOf } from '../agent/runHook';
 import type { ClusterHook } from '../agent/runHook';
@@ -23,6 +23,13 @@ export function recipientsOf(cluster: AgentCluster): Recipient[] {
   });
 }
 
+/** A hook that gets only some problems gets `recovered` only for these. */
+export function wants({ hook }: Recipient, { kind, solves }: AgentEvent): boolean {
+  if (!isCalledFor(hook, kind)) return false;
+  const problems = hook.on?.filter((one) => one !== 'recovered') ?? [];
+  return solves === undefined || problems.length === 0 || problems.some((p) => solves.includes(p));
+}
+
 /** Returns the first of the recipients with each ID. */
 export function distinct(recipients: readonly Recipient[]): Recipient[] {
   return recipients.filter(({ id }, at) => recipients.findIndex((one) => one.id === id) === at);
@@ -40,5 +47,5 @@ export function recipientFor(
   const gone = configured.filter((id) => !ids.includes(id));
   const added = ids.filter((id) => !configured.includes(id));
   const id = ids.includes(to) ? to : added[gone.indexOf(to)];
-  return recipients.find((one) => one.id === id && isCalledFor(one.hook, event.kind));
+  return recipients.find((one) => one.id === id && wants(one, event));
 }

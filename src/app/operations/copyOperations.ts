@@ -8,6 +8,8 @@ import { listCopies } from '../../backupFolder/copies/listCopies';
 import { withKnownDamage } from '../../core/operations/verify/knownCopies';
 import { openCopyChecks } from '../../backupFolder/copies/copyChecksFile';
 import { openExpectedCopies } from '../../backupFolder/copies/expectedCopies';
+import { leaveDefects } from '../../backupFolder/copies/unnotifiedDefects';
+import { writeIfPossible } from '../../core/operations/optionalWrite';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
@@ -67,6 +69,13 @@ export function createCopyOperations({ record }: Runtime) {
                 return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
               },
               list: listWithKnownDamage(backupFolder, parts.cluster),
+              onReport: async (report) => {
+                if (scheduled !== true && parts.policy !== undefined) {
+                  const leaving = leaveDefects(backupFolder, parts.cluster, report);
+                  await writeIfPossible(leaving, 'The lost copies are not notified.', c.log);
+                }
+                await parts.onReport?.(report);
+              },
               expectedAt: (to) => openExpectedCopies(backupFolder, parts.cluster, to),
             },
             c,

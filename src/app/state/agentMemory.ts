@@ -24,6 +24,7 @@ const schema = z.object({
       failures: z.number(),
       needs: z.array(z.string()),
     }),
+    z.object({ type: z.literal('backup'), at: z.number() }),
     z.object({
       type: z.literal('verdict'),
       state: z.enum(['restorable', 'atRisk', 'notRestorable', 'unknown']),

@@ -57,7 +57,7 @@ export class ProgramFileWatcher {
       this.missingError = undefined;
       const text = 'The program file of the agent is back.';
       log.info(text);
-      void this.notify({ kind: 'recovered', text });
+      void this.notify({ kind: 'recovered', text, solves: ['programGone'] });
       return;
     }
     this.missedChecks += 1;

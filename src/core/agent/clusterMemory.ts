@@ -39,6 +39,8 @@ export interface LastCopyRun {
 export type MemoryEntry =
   | OpenProblem
   | LastCopyRun
+  /** When the newest scheduled backup was started, in milliseconds since 1970. */
+  | { type: 'backup'; at: number }
   /** The verdict that the recipients of notifications can assume. */
   | { type: 'verdict'; state: Verdict['state'] };
 

@@ -6,10 +6,8 @@ import { isCalledFor } from '../config/hooks';
 import type { EventKind, Hook } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
-import { defectTexts } from '../copies/copyText';
 import type { ErrorInfo } from '../errors';
 import { missingObjectsText } from '../model';
-import type { CopyDefect, CopyReport } from '../operations/copy/copyTypes';
 import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { copyScheduleOf } from '../schedule/copyVerificationDue';
@@ -158,19 +156,21 @@ export class ClusterNotifier {
 
   /** Reports a problem that blocks the agent. */
   blocked(error: Failure, key: 'blocked' | 'noClusters' = 'blocked'): void {
-    const text = `The agent has a problem with "${this.name}": ${error.message}`;
+    const text = this.blockedPrefix + error.message;
     this.problems.open(key, { kind: 'failed', text, error }, { items: [error.code] });
   }
 
   unblocked(): void {
-    this.problems.solve(['blocked'], `The agent's problem with "${this.name}" is solved.`);
+    const was = this.problems.get('blocked')?.text.replace(this.blockedPrefix, '') ?? '';
+    const text = `The agent's problem with "${this.name}" is solved. It was: ${was}`;
+    this.problems.solve(['blocked'], text);
   }
 
   /** @param wasEmpty this process has reported an empty configuration, perhaps through another cluster */
   configured(wasEmpty: boolean): void {
     const text = `The configuration has a cluster with a policy again: "${this.name}".`;
     if (this.problems.get('noClusters') !== undefined) this.problems.solve(['noClusters'], text);
-    else if (wasEmpty) this.problems.tell({ kind: 'recovered', text });
+    else if (wasEmpty) this.problems.tell({ kind: 'recovered', text, solves: ['failed'] });
   }
 
   /** Reports an incomplete backup, unless the previous one was missing these objects too. */
@@ -200,7 +200,8 @@ export class ClusterNotifier {
       return;
     }
     const skipped = hooks.filter((hook) => !isCalledFor(hook, kind));
-    if (!skipped.some(({ on }) => on?.some((event) => failedAfter.includes(event))))
+    const isUntried = skipped.some(({ on }) => on?.some((event) => failedAfter.includes(event)));
+    if (!isUntried || (kind === 'done' && failedAfter.includes(kind)))
       this.problems.solve(['hook'], `The hooks after a backup of "${this.name}" have succeeded.`);
     // A hook for failed backups may never be called again.
     else if (kind === 'done') this.problems.forget('hook');
@@ -246,33 +247,6 @@ export class ClusterNotifier {
     this.problems.solve([`copy ${to}`], text);
   }
 
-  /** Reports each copy that a run has found lost or damaged once. Those that were not made again stay a problem. */
-  copiesCompared({ to, defects = [], error }: Pick<CopyReport, 'to' | 'defects' | 'error'>): void {
-    const key = `copyLost ${to}`;
-    const itemOf = ({ id, cause }: CopyDefect) => `${id} ${cause}`;
-    const textOf = (some: CopyDefect[]) =>
-      [`Copies of "${this.name}" were lost.`, ...defectTexts({ to, defects: some })].join(' ');
-    const unreported = new Set(this.problems.unreported(key, defects.map(itemOf)));
-    const news = defects.filter((defect) => unreported.has(itemOf(defect)));
-    const notice = {
-      kind: 'copyLost',
-      text: textOf(news),
-      ...defined({ backupId: news[0]?.id }),
-    } as const;
-    const lasting = defects.filter(({ repaired }) => !repaired);
-    // A run that has failed may not have seen every copy.
-    const unseen = error === undefined ? [] : (this.problems.get(key)?.items ?? []);
-    if (lasting.length > 0) {
-      const items = [...new Set([...unseen, ...lasting.map(itemOf)])];
-      this.problems.open(key, notice, { items, isNews: news.length > 0, text: textOf(lasting) });
-      return;
-    }
-    if (news.length > 0) this.problems.tell(notice);
-    if (error !== undefined) return;
-    const text = `The lost copies of "${this.name}" at ${locationText(to)} were made again, or are no longer kept.`;
-    this.problems.solve([key], text);
-  }
-
   /** A location that can't be copied to either is one problem. */
   copyCheckFailed(to: string, error: Failure): void {
     if (this.problems.get(`copy ${to}`) !== undefined) return;
@@ -298,6 +272,10 @@ export class ClusterNotifier {
   private workFailed(key: string, notice: ClusterNotice & { error: Failure }): void {
     if (this.problems.get('blocked')?.items.includes(notice.error.code) !== true)
       this.problems.open(key, notice);
+  }
+
+  private get blockedPrefix(): string {
+    return `The agent has a problem with "${this.name}": `;
   }
 
   private get retryText(): string {

@@ -16,6 +16,7 @@ import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import { ClusterMemory } from './clusterMemory';
 import type { Announcement } from './clusterMemory';
+import { CopyLossNotifier } from './copyLossNotifier';
 import { NextCopy } from './nextCopy';
 import type { CopyFacts } from './nextCopy';
 import { OpenProblems } from './openProblems';
@@ -65,6 +66,7 @@ export class ClusterRunner {
   readonly verdict: VerdictTracker;
   readonly memory: ClusterMemory;
   readonly notices: ClusterNotifier;
+  readonly copyLosses: CopyLossNotifier;
   readonly copies: NextCopy;
   private readonly openProblems: OpenProblems;
   private readonly next: NextBackup;
@@ -80,13 +82,14 @@ export class ClusterRunner {
     private readonly deps: AgentDependencies,
     private readonly agent: RunnerDependencies,
   ) {
-    this.next = new NextBackup(agent.isOnce);
     this.verdict = new VerdictTracker(() => this.cluster, deps, agent.track);
     this.memory = new ClusterMemory(() => this.cluster, deps, agent.waitFor);
+    this.next = new NextBackup(agent.isOnce, this.memory);
     this.openProblems = new OpenProblems(this.memory, deps.clock, (one) =>
       this.announcementOf(one),
     );
     this.notices = new ClusterNotifier(cluster.name, this.openProblems, this.memory, agent.isOnce);
+    this.copyLosses = new CopyLossNotifier(cluster.name, this.openProblems);
     this.copies = new NextCopy(this.memory, () => this.copyFacts(), agent.isOnce);
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
     this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
@@ -197,6 +200,7 @@ export class ClusterRunner {
       list = await this.deps.work.backups(this.cluster);
       this.verdict.listed(list);
       this.backups = scheduleBackupsOf(list, this.cluster.schedulesMake === 'platformBackups');
+      this.next.listed(this.backups, this.now());
       this.problem.listError = undefined;
     } catch (thrown) {
       // Keep the previous list. If a backup is due, its run reports the problem.
@@ -218,6 +222,8 @@ export class ClusterRunner {
     this.notices.backupsListed(this.backups);
     this.copies.backupsListed(this.now());
     this.detectOtherBackup();
+    for (const found of (await this.deps.work.takeCopyDefects?.(this.cluster)) ?? [])
+      this.copyLosses.tell(found);
   }
 
   /** Clears the failure if another process has made the backup in the meantime. */

@@ -65,7 +65,7 @@ export class CopyQueues {
           return this.deps.work.copy(run.cluster, to, signal, reportProgress, (report) => {
             // The notification must not call a copy damaged that was just made again.
             run.verdict.markOutdated();
-            run.notices.copiesCompared(report);
+            run.copyLosses.compared(report);
           });
         },
         failed: (run, error) => {

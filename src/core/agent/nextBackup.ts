@@ -1,8 +1,9 @@
 import type { ErrorCategory } from '../errors';
 import type { PolicyBackup } from '../policy/policyBackup';
-import { backupDueOf } from '../schedule/backupDue';
+import { backupDueOf, newestScheduled } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { BackupAttempts } from './backOff';
+import type { ClusterMemory } from './clusterMemory';
 import type { AgentCluster } from './ports';
 
 const DEFAULT_RETRIES = 5;
@@ -13,15 +14,28 @@ const DEFAULT_RETRIES = 5;
  */
 export class NextBackup {
   private readonly attempts: BackupAttempts;
+  private wasListed = false;
 
   /** @param isOnce attempts only one backup, even if another becomes due */
-  constructor(isOnce: boolean) {
+  constructor(
+    isOnce: boolean,
+    private readonly memory: ClusterMemory,
+  ) {
     this.attempts = new BackupAttempts(isOnce);
   }
 
   /** Returns the current scheduled time, or undefined if the policy has no schedule. */
   due(cluster: AgentCluster, backups: readonly PolicyBackup[], now: Date): BackupDue | undefined {
-    return backupDueOf(cluster.policy, cluster.key, backups, now);
+    const last = this.wasListed ? undefined : this.memory.all.get('lastBackup');
+    const known = last?.type === 'backup' ? [{ scheduled: true, created: last.at }] : backups;
+    return backupDueOf(cluster.policy, cluster.key, known, now);
+  }
+
+  /** Remembers the newest scheduled backup, so that a later process that can't list the backups knows when one is due. */
+  listed(backups: readonly PolicyBackup[], now: number): void {
+    this.wasListed = true;
+    const at = newestScheduled(backups, now);
+    this.memory.set('lastBackup', at === undefined ? undefined : { type: 'backup', at });
   }
 
   isDue(due: BackupDue | undefined, now: number): boolean {

@@ -6,18 +6,19 @@ import type { AgentEvent } from './ports';
 export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
 
 /** How a `recovered` notification names the problems that remain, by their event. */
-const STILL_OPEN: Readonly<Record<string, (count: number) => string>> = {
+const STILL_OPEN: Readonly<Record<string, (items: readonly string[]) => string | undefined>> = {
   failed: () => 'a backup is missing',
   missed: () => 'a backup is missing',
-  damaged: (count) => `${count} damaged`,
-  vanished: (count) => `${count} vanished`,
+  damaged: ({ length }) => `${length} damaged`,
+  vanished: ({ length }) => `${length} vanished`,
   incomplete: () => 'the last backup is incomplete',
-  checkFailed: (count) => `${count} not verified`,
+  checkFailed: ({ length }) => `${length} not verified`,
   copyFailed: () => 'copying fails',
   copyLost: () => 'copies are lost',
   pruneFailed: () => 'pruning fails',
   rehearsalFailed: () => 'a restore rehearsal failed',
-  hookFailed: () => 'a hook fails',
+  // The next successful backup ends the problem of other hooks without a notification.
+  hookFailed: (results) => (results.includes('done') ? 'a hook fails' : undefined),
 };
 
 /** A cluster's open problems, by key. Each is notified when it opens, when it affects more, and when it is solved. */
@@ -91,10 +92,11 @@ export class OpenProblems {
     const remaining = this.all
       .filter(([key]) => !solved.includes(key))
       .flatMap(([key, { kind, items }]) =>
-        key === 'blocked' ? 'the agent has a problem' : (STILL_OPEN[kind]?.(items.length) ?? []),
+        key === 'blocked' ? 'the agent has a problem' : (STILL_OPEN[kind]?.(items) ?? []),
       );
     const still =
       remaining.length === 0 ? '' : ` Still open: ${[...new Set(remaining)].join(', ')}.`;
-    return { kind: 'recovered', text: text + still };
+    const solves = [...new Set(solved.flatMap((key) => this.get(key)?.kind ?? []))];
+    return { kind: 'recovered', text: text + still, solves };
   }
 }

@@ -100,6 +100,8 @@ export interface AgentWork {
     reportProgress?: () => void,
     onReport?: (report: CopyReport) => void,
   ): Promise<boolean>;
+  /** Returns the defects that runs by hand have found, and that no later run can find. Each is returned once. Never throws. */
+  takeCopyDefects?(cluster: AgentCluster): Promise<Pick<CopyReport, 'to' | 'defects'>[]>;
   /** Verifies the copies that are due at a location. If none is, the location is not contacted. */
   verifyCopies(
     cluster: AgentCluster,
@@ -133,6 +135,8 @@ export interface AgentEvent {
   text: string;
   /** Set in notifications. */
   verdict?: VerdictReport;
+  /** Set in `recovered`: the events that had reported the solved problems. */
+  solves?: readonly string[];
   schedule?: string;
   backupId?: string;
   /** The requested objects that the backup lacks. */

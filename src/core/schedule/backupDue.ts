@@ -9,6 +9,8 @@ import type { LastScheduled } from '../ports/backupFolder';
  */
 const MAX_GRACE_MS = 3_600_000;
 
+type DatedBackup = Pick<PolicyBackup, 'scheduled' | 'failed' | 'created'>;
+
 /** The state of a cluster's schedule with the shortest interval. */
 export interface BackupDue {
   /** The schedule's interval as written: kept in the manifest as `origin.schedule`. */
@@ -40,7 +42,7 @@ export interface BackupDue {
 export function backupDueOf(
   settings: ScheduleSettings,
   key: string,
-  backups: readonly PolicyBackup[],
+  backups: readonly DatedBackup[],
   now: Date,
 ): BackupDue | undefined {
   const times = scheduledTimesFor(settings, key);
@@ -58,7 +60,7 @@ export function backupDueOf(
 }
 
 /** Backups with a future date were made with a wrong clock, and are ignored. */
-function newestScheduled(backups: readonly PolicyBackup[], now: number): number | undefined {
+export function newestScheduled(backups: readonly DatedBackup[], now: number): number | undefined {
   let newest: number | undefined;
   for (const { scheduled, failed, created } of backups) {
     if (scheduled && !failed && created <= now && (newest === undefined || created > newest))

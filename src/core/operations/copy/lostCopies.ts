@@ -1,7 +1,7 @@
 import { idsOf } from '../../backups/backup';
 import type { RunContext } from '../../ports';
 import { writeIfPossible } from '../optionalWrite';
-import type { ExpectedCopies } from './copyTypes';
+import type { CopyDefect, ExpectedCopies } from './copyTypes';
 import type { LocatedBackup, LocationState } from './locationState';
 
 /**
@@ -28,4 +28,9 @@ export async function findLostCopies(
   if (now.join() !== before.join())
     await writeIfPossible(expected.write(now), 'The loss of a copy may not be noticed.', log);
   return before.filter((id) => !known.has(id) && !mayExist(id));
+}
+
+/** Whether a defect is of a copy that `findLostCopies` has returned, and that so no later run reports. */
+export function isGoneForGood({ cause, noSource }: CopyDefect): boolean {
+  return cause === 'missing' && noSource === true;
 }

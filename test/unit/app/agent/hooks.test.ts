@@ -100,6 +100,7 @@ describe('hooks and notifications', function () {
       const error = await failing(call('/T0'));
       assert.equal(error.code, 'agent.webhookFailed');
       assert.match(error.message, new RegExp(`webhook at ${origin} .*status 500`));
+      assert.match(error.next, /^The service has a problem/);
     });
 
     it('does not follow a redirect', async () => {
@@ -211,6 +212,7 @@ describe('hooks and notifications', function () {
     await assert.rejects(tells.before(cluster, event({ kind: 'before' }), never), (error) => {
       assert.ok(isClusterBackupError(error));
       assert.equal(error.code, 'agent.hookFailed');
+      assert.match(error.message, /^The hook policy\.before\.1 failed, so no backup was made\. /);
       return true;
     });
     assert.deepEqual(await noted(), ['one before undefined', 'two before undefined']);

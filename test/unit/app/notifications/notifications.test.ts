@@ -263,6 +263,20 @@ describe('notifications', function () {
     );
   });
 
+  it('of a solved problem go only to the hooks of that problem, or of no problem', async () => {
+    const ons = [
+      ['failed', 'recovered'],
+      ['copyFailed', 'recovered'],
+      ['recovered'],
+      ['copyFailed'],
+    ];
+    const notices = ons.map((on, at) => ({ webhook: `${origin}/${at}`, on }));
+    const { hooks, cluster } = await start({ notices });
+    await hooks.notice(cluster, event({ kind: 'recovered', solves: ['copyFailed'] }));
+    assert.deepEqual(requests.map(({ path }) => path).sort(), ['/1', '/2']);
+    assert.match(requests[0]?.body ?? '', /"solves":\["copyFailed"\]/);
+  });
+
   it('are tested once for all clusters, after the waiting ones, without other hooks and without keeping the test', async () => {
     const pings = to('/ping').notices;
     const policy = { ...to('/chat', '/wrong'), before: pings, after: pings };
@@ -302,6 +316,7 @@ describe('notifications', function () {
     }
     const next = 'Free some space.';
     const hostile = event({
+      schedule: '1d',
       text: `<!channel> @all \`\`\` <https://x.test|Größe> ${'€'.repeat(5000)}`,
       error: { code: 'vault.diskFull', message: '', next },
       verdict: { state: 'notRestorable', reasons: [] },
@@ -327,6 +342,13 @@ describe('notifications', function () {
         ['prod: backup failed', 'urgent', 'rotating_light,failed', 'Bearer tk_1'],
       );
       assert.ok(body.includes('Größe') && body.includes(next) && Buffer.byteLength(body) < 4096);
+    });
+
+    it('do not call a problem of the agent a failed backup', async () => {
+      secrets = { ntfy: 'tk_1' };
+      const { hooks, cluster } = await startExample('ntfy');
+      await hooks.notice(cluster, event());
+      assert.equal(requests[0]?.headers['title'], 'prod: the agent has a problem');
     });
 
     it('call Healthchecks after a success, and /fail otherwise', async () => {

@@ -99,4 +99,28 @@ describe('runs at a location that has the newest backup', () => {
       ['copyLost a', 'copyLost b', 'recovered undefined'],
     );
   });
+
+  it('do not recover from the loss of a copy that only one run reports', async () => {
+    defects = [{ id: 'a', cause: 'missing', repaired: false, noSource: true }];
+    await cronEachMinute(1);
+    assert.equal(world.state().openProblems?.length, 1);
+    defects = [];
+    await cronEachMinute(61);
+    assert.deepEqual([runs, kinds(), world.state().openProblems], [2, ['copyLost'], []]);
+  });
+
+  it('report what a run by hand has found, unless that is known', async () => {
+    defects = [{ id: 'a', cause: 'missing', repaired: false }];
+    await cronEachMinute(1);
+    const left = ['a', 'b'].map((id) => ({
+      to: NAS,
+      defects: [{ id, cause: 'missing', repaired: true } as const],
+    }));
+    world.work.takeCopyDefects = () => Promise.resolve(left.splice(0));
+    await cronEachMinute(2);
+    assert.deepEqual(
+      world.notices.map(({ kind, backupId }) => `${kind} ${backupId}`),
+      ['copyLost a', 'copyLost b'],
+    );
+  });
 });

@@ -168,6 +168,42 @@ describe('open problems', () => {
     });
   }
 
+  for (const results of [['failed'], ['done', 'failed']]) {
+    it(`of a hook are only called still open if "recovered" follows: ${results.join()}`, async () => {
+      const after = (['done', 'failed'] as const).map((on) => ({ command: ['ping'], on: [on] }));
+      const world = worldWith({ ...HOURLY, after });
+      for (const [hour, result] of [...results, 'done'].entries()) {
+        await world.clock.advance(HOUR);
+        world.afterHookFails = hour < results.length;
+        if (result === 'failed') world.fails.backUp.push(BROKEN);
+        await cron(world);
+      }
+      const [first, second] = world.notices.filter(({ kind }) => kind === 'recovered');
+      assert.equal(first?.text.includes('Still open: a hook fails'), results.includes('done'));
+      assert.deepEqual(second?.solves, results.includes('done') ? ['hookFailed'] : undefined);
+    });
+  }
+
+  it('include an unreadable backup folder, for which cron calls no hook until a backup is due', async () => {
+    const world = worldWith(HOURLY);
+    let isBroken = false;
+    for (const name of ['backups', 'backUp', 'prune'] as const)
+      failing(name)(world, () => isBroken);
+    await cron(world);
+    for (isBroken of [true, false, true]) await cron(world);
+    assert.deepEqual([kindsOf(world), world.hooks], [['failed', 'recovered', 'failed'], []]);
+    const [failed, recovered] = world.notices;
+    assert.equal(failed?.text.split(BROKEN.message).length, 2, 'the error is named once');
+    assert.match(recovered?.text ?? '', /is solved\. It was: It is test\.broken\./);
+    assert.deepEqual(recovered?.solves, ['failed']);
+    await world.clock.advance(MINUTE);
+    await cron(world);
+    assert.deepEqual(
+      world.hooks.map(({ kind }) => kind),
+      ['failed'],
+    );
+  });
+
   it('are solved by a later rehearsal or verification of another process', async () => {
     const world = worldWith({ drill: { every: '1w' }, verify: { every: '1h' } });
     world.backups.set('prod', [NINE]);

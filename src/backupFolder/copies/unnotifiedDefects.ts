@@ -1,0 +1,62 @@
+import { createHash } from 'node:crypto';
+import { dirname, join } from 'node:path';
+import * as z from 'zod';
+import type { CopyDefect, CopyReport } from '../../core/operations/copy/copyTypes';
+import { isGoneForGood } from '../../core/operations/copy/lostCopies';
+import { backupFolderError } from '../errors';
+import { makeFolder } from '../fs/files';
+import { rm } from '../fs/retryingFs';
+import { readSmallText, withFileTimeout } from '../fs/smallFile';
+import { KNOWN_IDS_FOLDER } from '../names';
+import { replaceFile } from '../replaceFile';
+
+const defectsSchema = z.array(
+  z.object({
+    id: z.string(),
+    cause: z.enum(['missing', 'damaged', 'deleted', 'overwritten']),
+    repaired: z.boolean(),
+    noSource: z.literal(true).exactOptional(),
+  }),
+);
+
+/** Leaves those defects of a run for the agent that its own runs can't find any more. */
+export async function leaveDefects(
+  backupFolder: string,
+  cluster: string,
+  { to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>,
+): Promise<void> {
+  const found = defects.filter((defect) => defect.repaired || isGoneForGood(defect));
+  if (found.length === 0) return;
+  const path = pathOf(backupFolder, cluster, to);
+  const earlier = await read(path).catch(() => []);
+  const byId = new Map([...earlier, ...found].map((defect) => [defect.id, defect]));
+  try {
+    await makeFolder(dirname(path));
+    await replaceFile(path, `${JSON.stringify([...byId.values()])}\n`);
+  } catch (error) {
+    throw backupFolderError(error, 'Recording the lost copies', path, 'write');
+  }
+}
+
+/** Returns the defects that were left, and deletes their record. Returns none if that fails, so that none is repeated. */
+export function takeDefects(
+  backupFolder: string,
+  cluster: string,
+  to: string,
+): Promise<CopyDefect[]> {
+  const path = pathOf(backupFolder, cluster, to);
+  return withFileTimeout(path, async () => {
+    const defects = await read(path);
+    await rm(path);
+    return defects;
+  }).catch(() => []);
+}
+
+async function read(path: string): Promise<CopyDefect[]> {
+  return defectsSchema.parse(JSON.parse(await readSmallText(path)));
+}
+
+function pathOf(backupFolder: string, cluster: string, to: string): string {
+  const hash = createHash('sha256').update(`${cluster}\n${to}`).digest('hex').slice(0, 16);
+  return join(backupFolder, KNOWN_IDS_FOLDER, `.defects-${hash}.json`);
+}
