@@ -2,7 +2,7 @@ import type { LockSetting } from '../core/copies/copyLock';
 import { copyFolders } from '../core/copies/copyNames';
 import type { ErrorInfo } from '../core/errors';
 import type { BackupFile } from '../core/model';
-import { isVisibleCopy } from '../core/operations/copy/copyFiles';
+import { isIntactCopy, isVisibleCopy } from '../core/operations/copy/copyFiles';
 import { isRemote, locationText } from '../core/copies/copyAddress';
 import type { CopyStore, Log, BackupFolder } from '../core/ports';
 import { openCopiesAsBackupFolder } from '../backupFolder/copies/copiesAsBackupFolder';
@@ -37,7 +37,7 @@ export async function copyStatusAt(
   cluster: string,
   backup: BackupFile | undefined,
   signal: AbortSignal,
-): Promise<'present' | 'missing' | ErrorInfo> {
+): Promise<'present' | 'hidden' | 'missing' | ErrorInfo> {
   const store = withCopyTimeouts(await openCopyLocation(to), locationText(to));
   try {
     if (backup === undefined) {
@@ -47,7 +47,8 @@ export async function copyStatusAt(
     const { id, file } = backup.manifest;
     const folders = copyFolders(cluster, [backup]);
     const { copies, unreadable } = await listCopies(store, { address: to, folders, file, signal });
-    if (copies.some((one) => one.backup.manifest.id === id && isVisibleCopy(one))) return 'present';
+    const intact = copies.filter((one) => one.backup.manifest.id === id && isIntactCopy(one));
+    if (intact.length > 0) return intact.some(isVisibleCopy) ? 'present' : 'hidden';
     const [copy] = unreadable;
     const isIncomplete =
       copy?.error.code === 'copies.denied' && copy.bytes !== backup.manifest.bytes;

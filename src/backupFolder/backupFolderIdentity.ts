@@ -37,8 +37,8 @@ export class BackupFolderIdentity {
   constructor(
     private readonly root: string,
     private readonly known: KnownBackupFolders | undefined,
-    /** Replaces the usual advice for a folder that is not mounted. */
-    private readonly next?: string,
+    /** For a location of copies: the advice if it is not mounted. */
+    private readonly locationAdvice?: string,
   ) {}
 
   /**
@@ -58,10 +58,11 @@ export class BackupFolderIdentity {
     if (id !== undefined && ids.includes(id)) return true;
     // A damaged identity file still counts, because an unmounted folder has none. `remember` repairs it.
     if (id === undefined && (await this.hasIdentityFile())) return false;
-    const state = id === undefined ? 'missing' : 'a different backup folder than before';
+    const noun = this.locationAdvice === undefined ? 'backup folder' : 'folder';
+    const state = id === undefined ? 'missing' : `a different ${noun} than before`;
     throw backupFolderErrors.notMounted({
-      message: `The backup folder ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
-      ...defined({ next: this.next }),
+      message: `The ${noun} ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
+      ...defined({ next: this.locationAdvice }),
     });
   }
 

@@ -44,6 +44,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'vscode/editors/': ['compose'],
   // The stack of an `Error`.
   'core/errors.ts': ['stack'],
+  // The AWS client's `middlewareStack`.
+  'backupFolder/copies/s3/objectLock.ts': ['stack'],
 };
 
 /** Returns the words of a file's code and texts, with names split at capitals. Comments may give examples. */

@@ -1,20 +1,21 @@
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { isStored } from '../../core/backups/backup';
 import type { UnknownPart } from '../../core/backups/backupList';
-import { fromErrorInfo } from '../../core/errors';
+import { fromErrorInfo, messageOf, throwIfCancelled } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { refill } from '../../core/operations/refill/refill';
 import type { RefillDependencies } from '../../core/operations/refill/refill';
 import { intactCopiesOf, planRefill } from '../../core/operations/refill/refillPlan';
 import type { RefillPlan } from '../../core/operations/refill/refillPlan';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
-import type { RunContext } from '../../core/ports';
+import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { backupFolderOptions } from '../backupFolderOptions';
 import { backupsOfCluster } from '../clusterBackups';
 import type { ListedCluster } from '../clusterBackups';
 import { listLocation } from '../listLocation';
 import { openCopy } from '../reading/backupFiles';
 import { recordCopyResult } from '../reading/copyResults';
+import { createPolicyOperations } from './policyOperations';
 import type { ActivityParams, Runtime } from './runtime';
 
 export interface FolderRefillPlan extends RefillPlan {
@@ -24,7 +25,9 @@ export interface FolderRefillPlan extends RefillPlan {
   notMounted: ErrorInfo | undefined;
 }
 
-export function createRefillOperations({ record }: Runtime) {
+export function createRefillOperations(runtime: Runtime) {
+  const { record } = runtime;
+  const policyOperations = createPolicyOperations(runtime);
   return {
     /** Changes nothing. Throws if the backup folder exists, but can't be read. */
     async planRefill(
@@ -47,10 +50,14 @@ export function createRefillOperations({ record }: Runtime) {
 
     /** If the plan has `notMounted`, the user must have confirmed a new backup folder. */
     refill(
-      params: ActivityParams & { cluster: ListedCluster; plan: FolderRefillPlan },
+      params: ActivityParams & {
+        cluster: ListedCluster;
+        plan: FolderRefillPlan;
+        decryption: DecryptionSecrets;
+      },
       context: RunContext,
     ) {
-      const { activityId: id, plan } = params;
+      const { activityId: id, plan, decryption } = params;
       const { name: cluster, backupFolder: folder } = params.cluster;
       const run = async (c: RunContext) => {
         const backupFolder = openBackupFolder(backupFolderOptions(folder, c.log));
@@ -61,6 +68,16 @@ export function createRefillOperations({ record }: Runtime) {
           backupFolder,
           cluster,
           open: (copy) => openCopy(copy.location, copy),
+          verify: (backupId, inner) =>
+            policyOperations
+              .scheduledCheck({ backupFolder: folder, cluster, id: backupId, decryption }, inner)
+              .catch((error: unknown) => {
+                throwIfCancelled(inner.signal);
+                inner.log.warn(
+                  `Backup ${backupId} was only compared by checksum: ${messageOf(error)}`,
+                );
+                return undefined;
+              }),
           onDamage: (backup, damage) =>
             recordCopyResult(
               { backup, copy: backup.location },

@@ -51,6 +51,11 @@ export async function checkCopies(
             next: `Run "cluster-backup create ${name}".`,
           };
         }
+        if (copyStatus === 'hidden') {
+          const message = `Someone has deleted or overwritten the newest backup at ${location}. The bucket has kept a hidden version.`;
+          const next = `Find out who has the keys of the bucket. Then run "cluster-backup copy ${name}" with a key that may write.`;
+          return { ...check, state: 'warning', message, next };
+        }
         if (copyStatus === 'missing') {
           const message = `${location} responds, but does not have the newest backup.`;
           const next = `Run "cluster-backup copy ${name}", or start the agent.`;

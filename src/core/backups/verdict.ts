@@ -88,7 +88,7 @@ export function verdictOf<B extends PolicyBackup>(
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
-    onlyCopyReason(backup, backUp),
+    onlyCopyReason(backup, cluster, backUp),
     rehearsalReason(backup),
     incompleteReason(backup) ?? (newer && incompleteReason(newer)),
     lacksParts(backup, cluster) && partialReason(backup, backUp),
@@ -187,10 +187,16 @@ function unverifiedReason(backup: PolicyBackup): VerdictReason {
   };
 }
 
-function onlyCopyReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+function onlyCopyReason(
+  backup: PolicyBackup,
+  { name }: JudgedCluster,
+  backUp: string,
+): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
   const text = `The backup folder has no intact file of ${nameOf(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
+  const isLost = backup.missing || backup.copyOnly !== undefined;
+  const next = isLost ? `To get it back, run "cluster-backup refill ${name}". ${backUp}` : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, next };
 }
 

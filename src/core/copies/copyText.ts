@@ -48,6 +48,11 @@ export function locationRemarks(report: CopyReport): string[] {
       : [
           `"keep" of this location leaves out ${counted(notKept, 'older backup')} of the backup folder.`,
         ]),
+    ...(report.leftBehind === undefined
+      ? []
+      : [
+          `Delete these copies of the cluster's previous name by hand when you no longer need them: ${truncatedListText(report.leftBehind)}.`,
+        ]),
     ...(rule === undefined ? [] : [rule]),
     ...(notRemoved === undefined
       ? []

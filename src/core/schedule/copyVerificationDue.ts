@@ -27,7 +27,8 @@ const knownCopySchema = z.object({
   created: z.number(),
   /** When it was last found intact, also while it was copied. */
   verified: z.number().optional(),
-  damage: findingSchema.optional(),
+  /** `isRepairable`: a later run may have made the copy again. */
+  damage: findingSchema.extend({ isRepairable: z.boolean().optional() }).optional(),
   /** Why the last attempt could not read it. */
   problem: findingSchema.optional(),
 });

@@ -345,6 +345,7 @@ describe('The service definition that "agent unit" prints', function () {
       PASS_FILE: '/etc/passphrase',
       PASS_FORMER: 'hidden',
       XDG_DATA_HOME: '/data',
+      NODE_OPTIONS: '--use-openssl-ca',
       UNRELATED: 'hidden',
     });
     const copies = ['s3://box', 'rclone:az:a'];
@@ -373,6 +374,7 @@ describe('The service definition that "agent unit" prints', function () {
       'Environment=AWS_PROFILE=backups',
       'Environment=PASS_FILE=/etc/passphrase',
       'Environment=XDG_DATA_HOME=/data',
+      'Environment=NODE_OPTIONS=--use-openssl-ca',
       'ReadWritePaths=-/etc/rclone',
       '# AWS_SESSION_TOKEN of this shell expires. Give the agent keys of its own, or a role.',
       ...secrets.map((name) => `#   ${name}: as in this shell`),

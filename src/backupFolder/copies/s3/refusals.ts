@@ -63,6 +63,13 @@ const CAUSES: readonly Cause[] = [
     pattern: /RequestTimeTooSkewed/,
     explain: () => ({ next: "Set this machine's clock." }),
   },
+  {
+    reason: 'denied',
+    pattern: /InvalidAccessKeyId|SignatureDoesNotMatch/,
+    explain: () => ({
+      next: 'The key or its secret is wrong. Correct AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the profile.',
+    }),
+  },
   { reason: 'denied', pattern: CREDENTIAL_ERRORS },
   {
     reason: 'failed',

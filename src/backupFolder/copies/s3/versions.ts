@@ -87,7 +87,8 @@ export class S3Versions {
     const versions = await this.versionsOf(Key, signal);
     if (versions?.some(({ id }) => id !== NO_VERSION) === true) {
       try {
-        return await this.removeVersions(versions, signal);
+        await this.removeVersions(versions, signal);
+        return;
       } catch (error) {
         const isVisible = versions.some(({ isCurrent, content }) => isCurrent && content);
         if (!isVisible || !hasCode(error, 'copies.denied')) throw error;
@@ -136,13 +137,11 @@ export class S3Versions {
     return until !== undefined && until.getTime() > Date.now() ? until : undefined;
   }
 
-  /** Those that are locked are deleted with the file, when it expires. */
+  /** Those that can't be deleted now are deleted with the file, when it expires. */
   private async removeOld(current: string | undefined, Key: string, signal: AbortSignal) {
     const old = (await this.versionsOf(Key, signal))?.filter(({ id }) => id !== current) ?? [];
     await this.removeVersions(old, signal).catch((error: unknown) => {
-      if (hasCode(error, 'copies.locked')) return;
-      unlessRefused(error);
-      this.hasUndeletedVersions = true;
+      if (!hasCode(error, 'copies.locked')) unlessRefused(error);
     });
   }
 

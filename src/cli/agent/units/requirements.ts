@@ -33,6 +33,7 @@ export interface AgentRequirements {
   /** The locations for copies that are folders. */
   copyFolders: string[];
   usesRclone: boolean;
+  hasHookCommands: boolean;
   /** The configuration itself contains the address of a webhook, which may be a secret. */
   hasWebhookAddress: boolean;
   /** A scheduled rehearsal needs all the rights of root. */
@@ -93,6 +94,7 @@ export function agentRequirements(
     backupFolders: [...new Set(relevantClusters.map(({ backupFolder }) => backupFolder))],
     copyFolders: [...new Set(folders)],
     usesRclone: kinds.includes('rclone'),
+    hasHookCommands: relevantClusters.flatMap(hooksOf).some((hook) => 'command' in hook),
     hasWebhookAddress: clusters
       .flatMap(hooksOf)
       .some((hook) => 'webhook' in hook && typeof hook.webhook === 'string'),

@@ -9,7 +9,7 @@ import type { SystemDefinition } from '../../../core/ports';
 export interface ShellVariables {
   /** They contain no secret, and mean the same on any machine. */
   settings: Record<string, string>;
-  /** They name files or folders of this machine, with absolute paths. */
+  /** They refer to this machine's files, folders or Node.js, with absolute paths. */
   paths: Record<string, string>;
   /** The names of those that may contain a secret. */
   secret: string[];
@@ -25,11 +25,19 @@ export interface UsedParts {
   secrets: readonly string[];
 }
 
-const GENERAL = ['TZ', 'NODE_EXTRA_CA_CERTS', 'SSL_CERT_FILE', 'SSL_CERT_DIR', 'RCLONE_CONFIG'];
+const GENERAL = [
+  'TZ',
+  'NODE_OPTIONS',
+  'NODE_USE_SYSTEM_CA',
+  'NODE_EXTRA_CA_CERTS',
+  'SSL_CERT_FILE',
+  'SSL_CERT_DIR',
+  'RCLONE_CONFIG',
+];
 /** Any other variable of AWS or rclone counts as a secret, because everybody can read a service's definition. */
 const STORAGE_SETTING =
   /^AWS_((DEFAULT_)?REGION|PROFILE|ENDPOINT_URL\w*|CA_BUNDLE|\w+_FILE|ROLE_(ARN|SESSION_NAME)|\w+_(DISABLED|CALCULATION|ENDPOINT_URLS?))$|^RCLONE_(\w+_(FILE|DIR)|CA_CERT)$/;
-const PATH_NAME = /_(FILE|DIR|PATH|CONFIG|BUNDLE|CERTS?|CACERT|CAPATH|CLIENT_KEY)$/;
+const PATH_NAME = /_(FILE|DIR|PATH|CONFIG|BUNDLE|CERTS?|CACERT|CAPATH|CLIENT_KEY)$|^NODE_OPTIONS$/;
 const TEMPORARY = ['AWS_SESSION_TOKEN'];
 
 export function shellVariablesOf(env: Environment, used: UsedParts): ShellVariables {

@@ -82,7 +82,11 @@ function headerComment(options: SystemdOptions): string[] {
 }
 
 function otherUserLines({ needs, runAs, config, program, rcloneFolder }: SystemdOptions): string[] {
-  const read = [config, ...program, ...Object.values(needs.shell.paths)];
+  const read = [
+    config,
+    ...program,
+    ...Object.values(needs.shell.paths).filter((one) => one.startsWith('/')),
+  ];
   const written = [...needs.copyFolders, ...(rcloneFolder === undefined ? [] : [rcloneFolder])];
   return [
     `${runAs} must be able to read ${read.join(', ')}`,

@@ -35,8 +35,14 @@ export function restrictionLines(options: RestrictionOptions): string[] {
   const { needs, user, runAs, folders, config, program } = options;
   if (needs.rehearsesAsRoot)
     return ['# No restrictions: the scheduled rehearsals need all the rights of root.'];
+  const ofHooks = needs.hasHookCommands
+    ? [
+        '# If a hook needs sudo, mount or sendmail, delete the lines from here to the next empty one.',
+      ]
+    : [];
   if (user)
     return [
+      ...ofHooks,
       "# A user's service manager can't restrict more than this on every system.",
       ...COMMON_RESTRICTIONS,
     ];
@@ -51,6 +57,7 @@ export function restrictionLines(options: RestrictionOptions): string[] {
     config,
   ];
   return [
+    ...ofHooks,
     ...writableLines(options),
     ...(paths.some((path) => TEMPORARY_FOLDER.test(path)) ? [] : ['PrivateTmp=yes']),
     'PrivateDevices=yes',

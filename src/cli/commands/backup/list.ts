@@ -206,7 +206,13 @@ async function printCopies(
   if (copies.length > 0) {
     out.sheet({ tables: [backupsTable(copies, services.clock.now())] });
     out.text(`\nTo use a copy, write its address:\n${pathLines(files)}`);
-  } else if (problems.length === 0) out.note('No copies.');
+  } else if (problems.length === 0) {
+    out.note('No copies.');
+    if (/^rclone:/i.test(address))
+      out.note(
+        'rclone lists no hidden versions. To get deleted copies from a bucket with versions, use the recovery sheet.',
+      );
+  }
   if (problems.length > 0) out.text(`Copies that can't be read:\n${pathLines(problems)}`);
 }
 

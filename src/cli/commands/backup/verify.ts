@@ -168,7 +168,7 @@ async function* verifyDueOfCluster(
 }
 
 /** If the decryption secrets are missing, the stored bytes are still verified. */
-async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
+export async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
   try {
     return await resolveDecryptionSecrets(cli, cluster);
   } catch (error) {

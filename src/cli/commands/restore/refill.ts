@@ -10,6 +10,7 @@ import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { unknownTexts } from '../../lookup/allBackups';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
 import { parseLocationOption } from '../backup/copy';
+import { availableDecryption } from '../backup/verify';
 
 interface Options {
   from?: string;
@@ -107,16 +108,18 @@ async function refillCluster(
     assertCanConfirm(cli, yes, 'Creating a new backup folder');
     await confirmByTyping(cli, yes, `To create a new backup folder, type "${name}": `, name);
   }
-  const report = await operations.refill({ cluster, plan }, context);
+  const decryption = await availableDecryption(
+    cli,
+    requireCluster(await cli.configuration(), name),
+  );
+  const report = await operations.refill({ cluster, plan, decryption }, context);
   const failed = report.failed.map(({ id, error: { code, message, next } }) => ({
     id,
     error: { code, message, next },
   }));
   for (const { id, error } of failed)
-    out.warn(`Backup ${id} was not downloaded: ${error.message} ${error.next}`);
-  out.text(
-    `${name}: ${counted(report.refilled.length, 'backup')} downloaded and compared by checksum.\n`,
-  );
+    out.warn(`Backup ${id} is not back: ${error.message} ${error.next}`);
+  out.text(`${name}: ${counted(report.refilled.length, 'backup')} downloaded.\n`);
   return { ...document, refilled: report.refilled, failed };
 }
 

@@ -27,13 +27,18 @@ export function keptAtLocation(
   backups: readonly LocatedBackup[],
   now: Date,
 ): KeptBackups {
+  const inFolder = backups.filter(({ source }) => source !== undefined);
   const kept = keptBy(keep ?? policy, backups, now);
+  // Others can add copies, so those without a backup in the folder displace none that has one.
+  for (const one of keptBy(keep ?? policy, inFolder, now).byPolicy) {
+    kept.all.add(one);
+    kept.byPolicy.add(one);
+  }
   const starts = (keep?.schedules ?? []).flatMap(({ interval }) => {
     const length = parseInterval(interval, 'backupFolder');
     return length === undefined ? [] : addInterval(now, length, -1).getTime();
   });
   if (starts.length === 0) return kept;
-  const inFolder = backups.filter(({ source }) => source !== undefined);
   for (const one of keptBy(policy, inFolder, now).byPolicy) {
     const isRecent = one.backup.scheduled && one.backup.created > Math.max(...starts);
     if (!isRecent || kept.byPolicy.size >= (keep?.maxBackups ?? Infinity)) continue;

@@ -50,6 +50,8 @@ export interface CopyReport {
   notRemoved?: { ids: string[]; error: ErrorInfo };
   /** How many backups of the backup folder the location's own `keep` leaves out. */
   notKept?: number;
+  /** The names of the copies of pruned backups under the cluster's previous name, which are never deleted. */
+  leftBehind?: string[];
   /** The first failure. The other work was still done, unless the location stopped responding. */
   error?: ErrorInfo;
   /** The later failures. */

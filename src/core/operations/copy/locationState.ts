@@ -4,7 +4,7 @@ import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
 import type { BackupFile, Manifest } from '../../model';
 import type { RunContext } from '../../ports';
-import { isIntactCopy } from './copyFiles';
+import { isIntactCopy, isVisibleCopy } from './copyFiles';
 import type { CopyRecord } from './copyRecords';
 import type { OpenLocation, StoredCopy, UnreadableCopy } from './copyTypes';
 
@@ -26,6 +26,8 @@ export interface LocationState {
   backups: LocatedBackup[];
   /** Copies in the cluster's folder that were made from another backup folder or cluster. They are never changed. */
   foreign: StoredCopy[];
+  /** Copies of pruned backups in the folders of the cluster's previous names. They are never changed either. */
+  leftBehind: StoredCopy[];
   /** This cluster's unreadable copies. */
   unreadable: UnreadableCopy[];
   /** Also those of other clusters, in the folders of this cluster's previous names. */
@@ -72,7 +74,18 @@ export async function readLocation(
     listed.length === 0 &&
     unreadable.length > 0 &&
     unreadable.every(({ error }) => error.code === 'copies.denied');
-  return { backups, foreign, unreadable, allUnreadable: listing.unreadable, isReadDenied };
+  const leftBehind = await leftBehindCopies(
+    location,
+    listed.filter((one) => !own.has(one)),
+  );
+  return {
+    backups,
+    foreign,
+    leftBehind,
+    unreadable,
+    allUnreadable: listing.unreadable,
+    isReadDenied,
+  };
 }
 
 /** A copy that matches its own manifest is still damaged if both were replaced. */
@@ -105,6 +118,20 @@ async function ownCopies(
   // Another cluster may now have this cluster's previous name.
   const isOfOtherCluster = isTwinOf(orphans.length === 0 ? [] : await backupFolder.list());
   return new Set([...copies.filter(isKnown), ...orphans.filter((one) => !isOfOtherCluster(one))]);
+}
+
+async function leftBehindCopies(
+  { backupFolder, cluster }: OpenLocation,
+  others: readonly StoredCopy[],
+): Promise<StoredCopy[]> {
+  const folderOf = ({ name }: StoredCopy) => name.slice(0, name.indexOf('/'));
+  const elsewhere = others.filter((one) => folderOf(one) !== cluster && isVisibleCopy(one));
+  if (elsewhere.length === 0) return [];
+  // Another cluster may now have the previous name.
+  const [folderId, clusters] = [await backupFolder.id?.(), await backupFolder.clusters()];
+  return elsewhere.filter(
+    (one) => one.backup.manifest.vault === folderId && !clusters.includes(folderOf(one)),
+  );
 }
 
 /** Matches unreadable copies to the files of the backup folder by name and size. */

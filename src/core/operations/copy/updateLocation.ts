@@ -30,6 +30,7 @@ export async function updateLocation(
 ): Promise<void> {
   const state = await readLocation(location, context);
   const { backups, unreadable, allUnreadable, isReadDenied } = state;
+  if (state.leftBehind.length > 0) report.leftBehind = state.leftBehind.map(({ name }) => name);
   const { signal, clock } = context;
   const forEach = <T>(items: Iterable<T>, work: (item: T) => Promise<unknown>) =>
     forEachItem(items, report, signal, work);

@@ -118,6 +118,16 @@ export async function surveyLocation(
     ),
   ]);
   const left = await unknownFiles({ store, at, cluster }, known, problems, tester, signal);
+  for (const copy of state.leftBehind) {
+    const error = encryptErrors.unknownFile({
+      message: `The copy ${copy.name} is in the folder of the cluster's previous name.`,
+      next: 'Delete it by hand.',
+    });
+    const { outdated } = await testFiles([copy.backup], at, tester, () =>
+      readCopy(store, copy, signal),
+    );
+    left.push(...outdated.map(({ shown }) => leftFile(shown, error)));
+  }
   const replacedIds = state.backups.flatMap(({ backup }) =>
     backup.files.flatMap(({ manifest }) => manifest.previousIds ?? []),
   );

@@ -3,9 +3,9 @@ import type { Readable } from 'node:stream';
 import { filesInFolder } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { locationText } from '../../copies/copyAddress';
-import { throwIfCancelled, toErrorInfo } from '../../errors';
+import { coreErrors, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
-import type { BackupFile, Manifest } from '../../model';
+import type { BackupFile, Manifest, Verification } from '../../model';
 import type { BackupFolder, RunContext } from '../../ports';
 import { runWithLock } from '../optionalWrite';
 import { isDamageCode, verifyErrors } from '../verify/verifySource';
@@ -19,6 +19,8 @@ export interface RefillDependencies {
   cluster: string;
   open(copy: Copy): Promise<Readable>;
   onDamage(copy: Copy, damage: ErrorInfo): Promise<void>;
+  /** Verifies a file of the backup folder, and records the result. Undefined if that is not possible now. */
+  verify(id: string, context: RunContext): Promise<Verification | undefined>;
 }
 
 export interface RefillReport {
@@ -44,7 +46,7 @@ export async function refill(
   const unreachable = new Map<string, ErrorInfo>();
   let done = 0;
 
-  /** @returns why no copy could be downloaded */
+  /** @returns why the backup folder has no intact file of the backup now */
   async function fromAnyCopy(backup: StoredBackup, context: RunContext) {
     let failure: ErrorInfo | undefined;
     const onBytes = (bytes: number) =>
@@ -55,7 +57,7 @@ export async function refill(
         if (error === undefined) {
           await download(deps, backup, copy, onBytes, context);
           done += copy.manifest.bytes;
-          return undefined;
+          return await damageOf(deps, copy, context);
         }
       } catch (cause) {
         throwIfCancelled(context.signal);
@@ -83,6 +85,18 @@ export async function refill(
     }
   });
   return report;
+}
+
+/** A copy's manifest may claim anything, so the file is verified before the verdict or a prune relies on it. */
+async function damageOf(deps: RefillDependencies, { manifest }: Copy, context: RunContext) {
+  const verification = await deps.verify(manifest.id, context);
+  if (verification?.result !== 'damaged') return undefined;
+  return toErrorInfo(
+    coreErrors.notRestorable({
+      message: `${manifest.file} matches its manifest, but is no intact backup: ${verification.message ?? ''}`,
+      next: `It is marked as damaged. To delete it, run "cluster-backup delete ${manifest.id}".`,
+    }),
+  );
 }
 
 /** @throws `verify.storedHash` if the copy differs from its manifest; nothing is left in the backup folder then */

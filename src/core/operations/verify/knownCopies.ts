@@ -61,6 +61,9 @@ export function knownCopyOf(
   const bytes = manifest.bytes * (versions.length > 1 ? versions.length + 1 : 1);
   const before = earlier?.id === id ? earlier : undefined;
   const record = inFolder && recordOf(inFolder, to);
+  // Only the record would show whether the copy was made again, so it is verified again.
+  if (inFolder === undefined && before?.damage?.isRepairable === true)
+    return { path, id, bytes, created: Date.parse(manifest.created) };
   // The record is deleted with the backup. The copy was verified when it was made, which was not before this time.
   const recorded =
     record === undefined ? manifest.finished : (record.checked ?? (record.verified && record.made));
@@ -91,7 +94,8 @@ export function withKnownDamage(
   return copies.map((copy) => {
     const { path, manifest } = copy.backup;
     const { id, damage } = known.get(path) ?? {};
-    if (damage === undefined || id !== manifest.id || ids.has(id)) return copy;
+    if (damage === undefined || damage.isRepairable === true || id !== manifest.id || ids.has(id))
+      return copy;
     const verification = damagedVerification(new Date(damage.at).toISOString(), damage);
     return { ...copy, backup: { ...copy.backup, manifest: { ...manifest, verification } } };
   });

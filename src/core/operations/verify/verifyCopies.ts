@@ -244,6 +244,7 @@ class LocationRun {
         code: damage.code,
         message: `The copy at ${locationText(to)} is damaged: ${damage.message}`,
         next: repairText(cluster, copy.canBeMadeAgain),
+        isRepairable: copy.canBeMadeAgain,
       };
     }
     await this.addResultOf(known);

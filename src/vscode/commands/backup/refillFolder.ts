@@ -3,6 +3,7 @@ import { fromErrorInfo } from '../../../core/errors';
 import { refillBytes } from '../../../core/operations/refill/refillPlan';
 import { bytesText, counted } from '../../../text/figures';
 import { copyTargets } from '../../copyLocations';
+import { configuredDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
@@ -43,8 +44,9 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     accept: 'Download',
   });
   if (!isConfirmed) return;
+  const decryption = await configuredDecryption(services, entry);
   const { refilled, failed } = await store.refreshAfter(
-    runOperation(services, title, 'refill', { cluster, plan }),
+    runOperation(services, title, 'refill', { cluster, plan, decryption }),
   );
   if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
   void ui.info(`Downloaded ${counted(refilled.length, 'backup')} of ${name}.`);

@@ -21,6 +21,8 @@ const listed = z.object({
   unknown: z.array(z.object({ what: z.string(), where: z.string() })),
 });
 
+const snapshotOf = async (created: string) => (await keysContent({ created })).bytes;
+
 describe('The backups of a cluster with copies', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -28,7 +30,10 @@ describe('The backups of a cluster with copies', function () {
   after(() => folder.remove());
 
   /** Makes two backups, and copies them. */
-  async function place(name: string) {
+  async function place(
+    name: string,
+    contentOf = (created: string) => Promise.resolve<Buffer>(Buffer.from(created)),
+  ) {
     const at = new CliWorkspace(join(folder.path, name));
     const there = join(at.folder, 'there');
     // Nothing listens at this address. The test does not need the cluster.
@@ -36,7 +41,7 @@ describe('The backups of a cluster with copies', function () {
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
     const verification = { at: clock.now().toISOString(), by: 'test', result: 'ok' } as const;
     const make = async (created: string) => {
-      const { manifest } = await writeBackup(backupFolder, Buffer.from(created));
+      const { manifest } = await writeBackup(backupFolder, await contentOf(created));
       return backupFolder.update(manifest.id, (one) => ({ ...one, created, verification }));
     };
     const [older, newer] = [
@@ -101,7 +106,7 @@ describe('The backups of a cluster with copies', function () {
   });
 
   it('come back into a lost backup folder as they were, and their copies expire as before', async () => {
-    const { at, there, older, newer } = await place('refilled');
+    const { at, there, older, newer } = await place('refilled', snapshotOf);
     await at.json(['pin', newer.manifest.id]);
     await at.json(['copy']);
     await rm(at.backupFolder, { recursive: true });
@@ -126,8 +131,22 @@ describe('The backups of a cluster with copies', function () {
     assert.match((await at.run(['copy'])).out, /1 copy deleted/);
   });
 
+  it('are not believed to be intact because the manifests of their copies say so', async () => {
+    const { at } = await place('refilled-junk');
+    await rm(at.backupFolder, { recursive: true });
+    const { code, err } = await at.run(['refill', '--yes']);
+    assert.equal(code, 1);
+    assert.match(err, /is no intact backup/);
+    const files = await openBackupFolder({ folder: at.backupFolder, clock }).list('prod');
+    assert.deepEqual(
+      files.map(({ manifest }) => manifest.verification?.result),
+      ['damaged', 'damaged'],
+    );
+  });
+
   it('come back from another location if a copy is damaged, and stay vanished if all are', async () => {
-    const { at, there, older, newer, list } = await place('refilled-damaged');
+    const { at, there, older, newer, list } = await place('refilled-damaged', snapshotOf);
+    const content = await readFile(newer.path);
     const second = join(at.folder, 'second');
     await at.configure({ prod: { system: 'consul', copies: [there, second] } });
     await at.json(['copy']);
@@ -141,8 +160,8 @@ describe('The backups of a cluster with copies', function () {
     await Promise.all([rm(newer.path), rm(older.path), rm(`${older.path}.manifest.json`)]);
     const { code, err } = await at.run(['refill']);
     assert.equal(code, 1);
-    assert.match(err, new RegExp(`${older.manifest.id} was not downloaded`));
-    assert.equal(await readFile(newer.path, 'utf8'), newer.manifest.created);
+    assert.match(err, new RegExp(`${older.manifest.id} is not back`));
+    assert.deepEqual(await readFile(newer.path), content);
     assert.deepEqual(
       (await at.backupFolderFiles()).filter((name) => name.includes(older.manifest.file)),
       [],

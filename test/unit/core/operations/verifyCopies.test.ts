@@ -193,6 +193,17 @@ describe('the verification of copies', () => {
     assert.equal(marked?.backup.manifest.verification?.result, 'damaged');
   });
 
+  it('forgets the damage of a copy that was made again just before its backup was pruned', async () => {
+    const id = await make();
+    damage(id);
+    now += 3 * DAY;
+    assert.deepEqual(results(await verify()), [[id, 'damaged']]);
+    await copy();
+    await backupFolder.remove(id);
+    const again = await verify();
+    assert.deepEqual([results(again), remarks(again)], [[[id, 'ok']], []]);
+  });
+
   it('finds a missing copy and a wrong size without a download', async () => {
     const [gone, short] = [await make(), await make()];
     store.files.delete(nameOf(gone));

@@ -180,6 +180,15 @@ describe('copies of backups', () => {
     assert.equal((await run(2)).defects, undefined);
   });
 
+  it('of backups in the backup folder are not displaced by copies that it does not know', async () => {
+    await make(2);
+    const stranger = await make(1);
+    await copy();
+    await backupFolder.remove(stranger);
+    const { removed } = await copyToOne({ policy: { schedules: [{ interval: '1d', count: 1 }] } });
+    assert.deepEqual([removed, files().length], [[], 2]);
+  });
+
   it('are made and deleted although the requests for one of them fail', async () => {
     const [oldest, old] = [await make(5), await make(4)];
     await copy();
@@ -387,6 +396,13 @@ describe('copies of backups', () => {
       }
       const manifest = stores.a.files.get(moved.find((name) => name.endsWith('.json')) ?? '');
       assert.match(String(manifest), /"cluster": "production"/);
+    });
+
+    it('are named if they stay behind because their backup was pruned', async () => {
+      const [, older] = await backupFolder.list('prod');
+      await backupFolder.remove(older?.manifest.id ?? '');
+      await renameCluster();
+      assert.deepEqual((await production()).leftBehind, [`prod/${older?.manifest.file}`]);
     });
 
     it('stay where they are if the location refuses to move them', async () => {
