@@ -5,7 +5,7 @@ import { defectTexts } from '../core/copies/copyText';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
-import { listText } from '../text/figures';
+import { counted, listText } from '../text/figures';
 import type { Cli } from './cli';
 import { copyBusyText, copyToLocations } from './copyToLocations';
 import { flushStream } from './terminal/terminal';
@@ -74,7 +74,10 @@ async function printCopyResult(
   const retryHint = (await hasActiveAgent(cli, config))
     ? `The agent will try again. To try again now, ${command}.`
     : `To try again, ${command}.`;
-  out.alert(`${result} ${error.message} ${retryHint}`);
+  const { length } = report.removed;
+  const deleted =
+    length === 0 ? '' : ` Deleted there: ${counted(length, 'expired copy', 'expired copies')}.`;
+  out.alert(`${result} ${error.message}${deleted} ${retryHint}`);
 }
 
 /**

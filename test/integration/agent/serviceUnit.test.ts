@@ -152,6 +152,7 @@ describe('The service definition that "agent unit" prints', function () {
         '-/srv/backups',
         `"-${home}/activities"`,
         `"-${home}/state"`,
+        '-/tmp',
       ]);
       assert.equal(line('Environment')[0], `"CLUSTER_BACKUP_HOME=${home}"`);
       assert.doesNotMatch(unit, /^PrivateTmp/m, 'it would hide the configuration');
@@ -190,6 +191,7 @@ describe('The service definition that "agent unit" prints', function () {
           `ReadWritePaths=-${home}/backups`,
           `ReadWritePaths=-${home}/.local/state/cluster-backup/activities`,
           `ReadWritePaths=-${home}/.local/share/cluster-backup/state`,
+          'ReadWritePaths=-/tmp',
         ],
       );
       assert.ok(!unit.out.includes(homedir() + '/.local/s'));

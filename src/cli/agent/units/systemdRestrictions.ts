@@ -11,6 +11,8 @@ export interface RestrictionOptions {
   folders: readonly string[];
   /** The folder of rclone's configuration, if the shell names one. rclone replaces that file when it renews a token. */
   rcloneFolder: string | undefined;
+  /** The shell's `TMPDIR`. */
+  tempFolder: string | undefined;
   /** For the user's own service manager, without root. */
   user: boolean;
   /** The user that a system unit runs as. */
@@ -56,10 +58,13 @@ export function restrictionLines(options: RestrictionOptions): string[] {
     ...program,
     config,
   ];
+  const sharesTmp = [...paths, options.tempFolder ?? ''].some((path) =>
+    TEMPORARY_FOLDER.test(path),
+  );
   return [
     ...ofHooks,
-    ...writableLines(options),
-    ...(paths.some((path) => TEMPORARY_FOLDER.test(path)) ? [] : ['PrivateTmp=yes']),
+    ...writableLines(options, options.tempFolder ?? (sharesTmp ? '/tmp' : undefined)),
+    ...(sharesTmp ? [] : ['PrivateTmp=yes']),
     'PrivateDevices=yes',
     'ProtectClock=yes',
     'ProtectControlGroups=yes',
@@ -81,7 +86,10 @@ export function restrictionLines(options: RestrictionOptions): string[] {
  * systemd makes a folder writable by mounting it at the start, so the service would keep a disk that has been
  * exchanged. Locations are therefore not listed. The "-" lets the agent start without a folder, and report that.
  */
-function writableLines({ needs, folders, rcloneFolder }: RestrictionOptions): string[] {
+function writableLines(
+  { needs, folders, rcloneFolder }: RestrictionOptions,
+  tempFolder: string | undefined,
+): string[] {
   const { backupFolders, copyFolders, usesRclone } = needs;
   const allow = (paths: string[]) =>
     [...new Set(paths)].map((path) => `ReadWritePaths=${systemdWord(`-${path}`)}`);
@@ -89,7 +97,7 @@ function writableLines({ needs, folders, rcloneFolder }: RestrictionOptions): st
     return [
       '# This applies to hooks too: they can write only to these folders.',
       'ProtectSystem=strict',
-      ...allow([...backupFolders, ...folders]),
+      ...allow([...backupFolders, ...folders, ...(tempFolder === undefined ? [] : [tempFolder])]),
     ];
   }
   const written = [...backupFolders, ...folders, ...copyFolders, rcloneFolder ?? ''];

@@ -181,6 +181,8 @@ async function printSystemdUnit(
   const needs = agentRequirements(otherUser?.clusters ?? clusters, systems, env);
   const rcloneConfig = needs.usesRclone ? needs.shell.paths['RCLONE_CONFIG'] : undefined;
   const PATH = programFolders(env);
+  // One below /tmp or /run may belong to this login.
+  const TMPDIR = /^\/(?!tmp|run\/)/.test(env['TMPDIR'] ?? '') ? env['TMPDIR'] : undefined;
   cli.out.raw(
     renderSystemdUnit({
       needs,
@@ -191,8 +193,10 @@ async function printSystemdUnit(
       environment: {
         ...(home && { CLUSTER_BACKUP_HOME: resolve(home) }),
         ...(PATH && { PATH }),
+        ...(TMPDIR && { TMPDIR }),
         ...(otherUser === undefined && userFolderVariables(env, homedir)),
       },
+      tempFolder: TMPDIR,
       rcloneFolder: rcloneConfig && dirname(await realpath(rcloneConfig).catch(() => rcloneConfig)),
       proxyVariables: proxyVariables(env),
       user: options.user === true,

@@ -1,9 +1,7 @@
-import { newestRestorable } from '../../backups/restorable';
 import { toErrorInfo } from '../../errors';
 import type { RunContext } from '../../ports';
-import { isIntactCopy, isManifestOnly, isRefusal, isVisibleCopy, removeCopy } from './copyFiles';
+import { isIntactCopy, isManifestOnly, isRefusal, removeCopy } from './copyFiles';
 import { forgetCopies } from './copyRecords';
-import type { CopyRetention } from './copyRetention';
 import type { CopyReport, OpenLocation } from './copyTypes';
 import { hasIntactCopy } from './locationState';
 import type { LocatedBackup } from './locationState';
@@ -19,20 +17,6 @@ export function deletableBackups(backups: readonly LocatedBackup[]): LocatedBack
   return backups
     .filter((one) => one.copies.length > 0 && !one.hasVanished && isDeletable(one))
     .reverse();
-}
-
-/** Returns the backups that a location must keep while a newer one may not arrive: its newest, and its newest restorable. */
-export function lastIntactBackups(
-  backups: readonly LocatedBackup[],
-  retention: CopyRetention,
-  now: Date,
-): LocatedBackup[] {
-  const visible = backups.filter(({ copies }) => copies.some(isVisibleCopy));
-  const intact = visible.length > 0 ? visible : backups.filter(hasIntactCopy);
-  // Each counts as a copy, whether or not the backup folder still has it.
-  const facts = intact.map(({ backup: { copyOnly: _, ...backup } }) => backup);
-  const restorable = newestRestorable(facts, retention, now);
-  return intact.filter((_, at) => at === 0 || facts[at] === restorable);
 }
 
 /** Deletes copies in the given order. It is no failure if they are locked, or the credentials may not delete. */

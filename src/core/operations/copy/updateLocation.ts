@@ -13,8 +13,9 @@ import { hasIntactCopy, readLocation, recordOf } from './locationState';
 import type { LocatedBackup } from './locationState';
 import { lockCopy } from './lockCopy';
 import { findLostCopies } from './lostCopies';
+import { makeRoom } from './makeRoom';
 import { moveRenamed } from './moveRenamed';
-import { deletableBackups, lastIntactBackups, removeExpired } from './removeExpired';
+import { deletableBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
 import { forEachItem } from './runSteps';
 
@@ -57,22 +58,20 @@ export async function updateLocation(
     const expected = location.expectedAt?.(location.to);
     if (expected !== undefined)
       lost = await findLostCopies(expected, state, wanted.byPolicy, context);
-    const makeRoom = once(async () => {
-      const last = lastIntactBackups(backups, retention, clock.now());
-      const expired = deletableBackups(backups).filter(
-        (one) => !wanted.all.has(one) && !last.includes(one),
-      );
-      await removeExpired(location, expired, report, context);
-      return expired.some(({ copies }) => copies.length === 0);
-    });
+    const room = { backups, wanted: wanted.all, policy: retention.policy };
+    const makeRoomOnce = once(() => makeRoom(location, room, report, context));
+    const copy = (one: LocatedBackup) => copyAndReport(location, one, report, context);
     const lacking = inFolder.filter((one) => wanted.all.has(one) && !isStored(one));
-    await forEach(lacking, async (one) => {
-      const copy = () => copyAndReport(location, one, report, context);
-      await copy().catch(async (error: unknown) => {
-        if (!hasCode(error, 'copies.full') || !(await makeRoom())) throw error;
-        await copy();
-      });
-    });
+    await forEach(lacking, (one) =>
+      copy(one).catch(async (error: unknown) => {
+        if (!hasCode(error, 'copies.full') || !(await makeRoomOnce())) throw error;
+        await copy(one);
+      }),
+    );
+    // If none of these fits, an older backup is better than none.
+    const older =
+      report.error?.code === 'copies.full' ? inFolder.filter((one) => !wanted.all.has(one)) : [];
+    await forEach(older, async (one) => backups.some(isStored) || copy(one));
 
     // An unreadable copy may be damaged, so no deletion relies on it.
     const kept = keptOf(backups.filter(hasIntactCopy)).all;

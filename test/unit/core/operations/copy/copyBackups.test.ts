@@ -246,6 +246,24 @@ describe('copies of backups', () => {
     assert.deepEqual((await copyToOne({ policy: twoDays })).copied, [extra]);
   });
 
+  it('leave a full location with an intact one, also if the newest one there is damaged', async () => {
+    const [intact, damaged] = [await make(3), await make(2)];
+    await copy();
+    const nameOf = (id: string) =>
+      files().find((name) => name.includes(id.slice(-6).toLowerCase())) ?? '';
+    stores.a.files.get(nameOf(damaged))?.fill(0);
+    const large = await make(1);
+    stores.a.answer = (method, name) => {
+      if (method === 'put' && name.includes(large.slice(-6).toLowerCase()))
+        throw copyErrors.full({ message: 'Full.' });
+    };
+    const policy = { schedules: [{ interval: '1d', count: 1 }] };
+    await copy({ policy });
+    assert.deepEqual(files(), [nameOf(intact)]);
+    stores.a.files.clear();
+    assert.deepEqual((await copyToOne({ policy })).copied, [damaged]);
+  });
+
   it('of recent backups are kept although "keep" has only longer intervals', async () => {
     const ids = [await make(45), await make(44), await make(3), await make(2), await make(1)];
     const policy = { schedules: [{ interval: '1d', count: 14 }] };
