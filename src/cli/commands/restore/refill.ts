@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { ListedCluster } from '../../../app/clusterBackups';
 import type { FolderRefillPlan } from '../../../app/operations/refillOperations';
 import { locationText, locationsOf } from '../../../core/copies/copyAddress';
-import { refillBytes } from '../../../core/operations/refill/refillPlan';
+import { refillBytes, refillWarnings } from '../../../core/operations/refill/refillPlan';
 import { bytesText, counted, listText } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
@@ -100,7 +100,7 @@ async function refillCluster(
     unknown: plan.unknown.map(({ where }) => where),
   };
   out.text(planText(cluster, plan));
-  for (const text of unknownTexts(plan.unknown)) out.warn(text);
+  for (const text of [...refillWarnings(plan), ...unknownTexts(plan.unknown)]) out.warn(text);
   for (const id of document.damaged) out.warn(`Backup ${id} has no intact copy.`);
   if (dryRun || plan.wanted.length === 0) return document;
   if (plan.notMounted !== undefined) {

@@ -144,7 +144,7 @@ function manifestInFolder(cluster: string, backup: StoredBackup, copy: Copy, now
   const { vault: _, ...manifest } = copy.manifest;
   const locations = new Set(
     intactCopiesOf(backup)
-      .filter(isSameFile)
+      .filter((one) => isSameFile(one) && one.hidden === undefined)
       .map(({ location }) => location),
   );
   const copies = Array.from(locations, (at) => ({

@@ -1,5 +1,6 @@
 import { filesInFolder, isUsableFile } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
+import { hiddenTexts } from '../../copies/copyText';
 import type { BackupFile } from '../../model';
 
 /** Which backups of a cluster a refill downloads. The lists are newest first. */
@@ -43,6 +44,17 @@ export function intactCopiesOf({ files }: StoredBackup): (BackupFile & { locatio
 /** Returns how many bytes a refill downloads. */
 export function refillBytes({ wanted }: RefillPlan): number {
   return wanted.reduce((sum, one) => sum + (intactCopiesOf(one)[0]?.manifest.bytes ?? 0), 0);
+}
+
+/** Says for each location whether a refill has to use hidden versions there. */
+export function refillWarnings({ wanted }: RefillPlan): string[] {
+  const hidden = wanted.flatMap(intactCopiesOf).filter((copy) => copy.hidden !== undefined);
+  return [...new Set(hidden.map(({ location }) => location))].flatMap((at) =>
+    hiddenTexts(
+      at,
+      hidden.filter(({ location }) => location === at),
+    ),
+  );
 }
 
 function hasFileInFolder(backup: StoredBackup): boolean {

@@ -1,6 +1,6 @@
 import { locationText } from '../../../core/copies/copyAddress';
 import { fromErrorInfo } from '../../../core/errors';
-import { refillBytes } from '../../../core/operations/refill/refillPlan';
+import { refillBytes, refillWarnings } from '../../../core/operations/refill/refillPlan';
 import { bytesText, counted } from '../../../text/figures';
 import { copyTargets } from '../../copyLocations';
 import { configuredDecryption } from '../../secrets/decryption';
@@ -40,7 +40,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     : `Nothing in ${backupFolder} is replaced.`;
   const isConfirmed = await ui.confirm({
     message: `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
-    detail: [target, ...gaps].join(' '),
+    detail: [...refillWarnings(plan), target, ...gaps].join(' '),
     accept: 'Download',
   });
   if (!isConfirmed) return;

@@ -105,7 +105,7 @@ describe('The day on which an intruder destroys all that the agent can reach', f
       clean,
       callsIn(await sectionOf('ransomware.md', 'After an attack')),
     );
-    assert.match(printed, /Someone has overwritten 2 copies/);
+    assert.equal(printed.match(/Someone has overwritten 2 copies/g)?.length, 2, printed);
     assert.match(printed, /prod: 2 backups downloaded/);
     const [older = ''] = (await readdir(join(clean.backupFolder, 'prod')))
       .filter((name) => name.endsWith('.gpg'))
