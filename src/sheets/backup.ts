@@ -88,7 +88,10 @@ export function backupSheet(
   const remarks = applicableEntries([readLive && readLiveText(readLive), ...notes]);
   return {
     title: backupDisplayName(backup.manifest, context.time),
-    verdict: { tone, icon, title, text, code: verification?.code },
+    verdict:
+      backup.hidden && (tone === 'good' || tone === 'info')
+        ? hiddenNotice(backup.hidden.how)
+        : { tone, icon, title, text, code: verification?.code },
     facts: backupFacts(backup, context),
     notices: [
       notUnderstoodNotice(verification?.notUnderstood),
@@ -99,6 +102,17 @@ export function backupSheet(
       { id: 'counts', title: 'Contents', facts: Object.entries(counts) },
     ],
   };
+}
+
+function hiddenNotice(how: string): Notice & { icon: string } {
+  const text = `Someone has ${how} this copy. The bucket has kept a version, which can be restored.`;
+  return { tone: 'warning', icon: 'warning', title: 'Hidden version', text };
+}
+
+function damagedCopyNotices(backup: BackupFile | undefined): Notice[] {
+  return (backup?.manifest.copies ?? [])
+    .filter(({ damaged }) => damaged !== undefined)
+    .map(({ at }) => ({ tone: 'warning', title: `The copy at ${locationText(at)} is damaged.` }));
 }
 
 /** Shown in the tooltip, on the page, and by `show` and `inspect`; with `row` also in the tree and in picks. */
@@ -195,6 +209,7 @@ export function fileSheet(file: InspectedFile, context: BackupContext = {}): She
   const stored = applicableEntries(backup && backupFacts(backup, context));
   return {
     ...sheet,
+    notices: [...damagedCopyNotices(backup), ...applicableEntries(sheet.notices)],
     facts: [...facts, ...stored.filter(([name]) => !names.has(name))],
     tables: applicableEntries(sheet.tables).filter(({ rows }) => rows.length > 0),
   };

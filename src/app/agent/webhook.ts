@@ -119,7 +119,7 @@ function webhookError({ where, proxy }: HttpSettings, error: unknown) {
 
 function statusAdvice(status: number): string | undefined {
   if (REFUSALS.includes(status))
-    return 'Check that "format" suits the service: "slack", "ntfy" or "json".';
+    return 'Check that the address is complete (for ntfy, with the topic), and that "format" suits the service: "slack", "ntfy" or "json".';
   if (status === 401 || status === 403) return 'Check the address in "webhook", and the "token".';
   if (status === 404 || status === 410)
     return 'Correct the address in "webhook". The webhook may have been deleted.';

@@ -1,7 +1,9 @@
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { openCopyChecks } from '../../backupFolder/copies/copyChecksFile';
+import { leaveDefects } from '../../backupFolder/copies/unnotifiedDefects';
 import { locationText } from '../../core/copies/copyAddress';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { writeIfPossible } from '../../core/operations/optionalWrite';
 import {
   inspectCopyVerification,
   statusOfChecks,
@@ -40,6 +42,14 @@ export function createVerifyCopiesOperation({ record }: Runtime) {
       backupFolder,
       checks: openCopyChecks(folder, cluster, to),
       list: (inFolder, signal) => listLocation(to, { cluster, inFolder, isNeeded: true }, signal),
+      onResult: async (one) => {
+        if (scheduled !== true && one.result === 'missing' && one.id !== undefined) {
+          const defects = [{ id: one.id, cause: 'missing', repaired: false } as const];
+          const leaving = leaveDefects(folder, cluster, { to, defects });
+          await writeIfPossible(leaving, 'The agent finds the missing copy later.', context.log);
+        }
+        await params.onResult?.(one);
+      },
       open: (copy) => openCopy(to, copy),
       record: ({ file, inFolder }, verification, c) =>
         recordCopyResult({ backup: file, copy: to, inFolder }, verification, backupFolder, c),

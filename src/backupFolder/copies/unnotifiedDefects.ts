@@ -2,7 +2,6 @@ import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import * as z from 'zod';
 import type { CopyDefect, CopyReport } from '../../core/operations/copy/copyTypes';
-import { isGoneForGood } from '../../core/operations/copy/lostCopies';
 import { backupFolderError } from '../errors';
 import { makeFolder } from '../fs/files';
 import { rm } from '../fs/retryingFs';
@@ -19,17 +18,16 @@ const defectsSchema = z.array(
   }),
 );
 
-/** Leaves those defects of a run for the agent that its own runs can't find any more. */
+/** Leaves what a run by hand has found for the agent. */
 export async function leaveDefects(
   backupFolder: string,
   cluster: string,
   { to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>,
 ): Promise<void> {
-  const found = defects.filter((defect) => defect.repaired || isGoneForGood(defect));
-  if (found.length === 0) return;
+  if (defects.length === 0) return;
   const path = pathOf(backupFolder, cluster, to);
   const earlier = await read(path).catch(() => []);
-  const byId = new Map([...earlier, ...found].map((defect) => [defect.id, defect]));
+  const byId = new Map([...earlier, ...defects].map((defect) => [defect.id, defect]));
   try {
     await makeFolder(dirname(path));
     await replaceFile(path, `${JSON.stringify([...byId.values()])}\n`);

@@ -87,11 +87,13 @@ export class ClusterNotifier {
     const items = damaged.sort((a, b) => b.created - a.created).map(({ id }) => id);
     const unreported = new Set(this.problems.unreported('damaged', items));
     const news = damaged.filter(({ id }) => unreported.has(id));
-    const textOf = ({ created }: PolicyBackup, count: number) => {
+    const textOf = ({ id, created, hosted }: PolicyBackup, count: number) => {
       const made = new Date(created).toISOString();
-      return count === 1
+      const what = count === 1
         ? `The backup of "${this.name}" made ${made} is damaged.`
         : `${count} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
+      if (hosted) return what;
+      return `${what} This is reported until you run "cluster-backup delete ${id}". If it has an intact copy, "cluster-backup refill ${this.name} --all" then gets it back.`;
     };
     const [newest] = damaged;
     if (newest !== undefined) {

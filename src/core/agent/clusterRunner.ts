@@ -223,7 +223,7 @@ export class ClusterRunner {
     this.copies.backupsListed(this.now());
     this.detectOtherBackup();
     for (const found of (await this.deps.work.takeCopyDefects?.(this.cluster)) ?? [])
-      this.copyLosses.tell(found);
+      if (this.copyLosses.foundByHand(found)) this.copies.request(found.to);
   }
 
   /** Clears the failure if another process has made the backup in the meantime. */

@@ -31,15 +31,25 @@ export class CopyLossNotifier {
       this.problems.open(key, this.noticeOf(to, news), { items, isNews: news.length > 0, text });
       return;
     }
-    this.tell({ to, defects });
+    this.tell(to, defects);
     if (error !== undefined) return;
     const text = `The lost copies of "${this.name}" at ${locationText(to)} were made again, or are no longer kept.`;
     if (before.some((item) => item.endsWith(` ${GONE}`))) this.problems.forget(key);
     else this.problems.solve([key], text);
   }
 
-  /** Reports defects without opening a problem. */
-  tell({ to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>): void {
+  /**
+   * Reports those defects of a run by hand that no later run can find.
+   *
+   * @returns whether there are others, which need a run of the agent
+   */
+  foundByHand({ to, defects = [] }: Pick<CopyReport, 'to' | 'defects'>): boolean {
+    const over = defects.filter((defect) => defect.repaired || isGoneForGood(defect));
+    this.tell(to, over);
+    return over.length < defects.length;
+  }
+
+  private tell(to: string, defects: CopyDefect[]): void {
     const news = this.unreported(to, defects);
     if (news.length > 0) this.problems.tell(this.noticeOf(to, news));
   }

@@ -100,7 +100,7 @@ export interface AgentWork {
     reportProgress?: () => void,
     onReport?: (report: CopyReport) => void,
   ): Promise<boolean>;
-  /** Returns the defects that runs by hand have found, and that no later run can find. Each is returned once. Never throws. */
+  /** Returns the defects that runs by hand have found, each once. Never throws. */
   takeCopyDefects?(cluster: AgentCluster): Promise<Pick<CopyReport, 'to' | 'defects'>[]>;
   /** Verifies the copies that are due at a location. If none is, the location is not contacted. */
   verifyCopies(

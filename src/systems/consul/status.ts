@@ -59,8 +59,11 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
     rethrowIfUnreachable,
   );
   assertKnownDatacenter(client, datacenters);
+  const failure: Pick<ClusterStatus, 'reason'> = {};
   const leader =
-    (await unlessDenied(client.json('/v1/status/leader', leaderSchema, { purpose, signal }))) ?? '';
+    (await unlessDenied(client.json('/v1/status/leader', leaderSchema, { purpose, signal }), (error) => {
+      if (error.code === 'consul.serverError') failure.reason = `The request for the leader failed: ${error.message}`;
+    })) ?? '';
   const { agent, health, healthView, missing, denials } = await readAgentAndHealth(
     client,
     leader,
@@ -88,6 +91,7 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
     ...(datacenter !== undefined && { datacenter, site: { kind: 'datacenter', name: datacenter } }),
     ...(leader !== '' && { leader }),
     ...assessHealth(leader, health, servers),
+    ...failure,
     servers,
     ...quorumOf(servers, health),
     warnings: [...warnings],

@@ -4,6 +4,7 @@ import * as vscode from 'vscode';
 import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
 import { applicableEntries } from '../../core/sheet';
 import { locationText } from '../../core/copies/copyAddress';
+import { hiddenTexts } from '../../core/copies/copyText';
 import { backupName } from '../tree/backupItem';
 import { filesInFolder } from '../../core/backups/backup';
 import { labelProblem } from '../../core/model';
@@ -56,7 +57,10 @@ async function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, locat
     ['Export…', commands.exportBackup],
   ]);
   const text = `Backup "${backupName(chosen.backup)}" exists only as a copy at ${locationText(location)}.`;
-  const command = buttons.get(await ui.info(text, ...applicableEntries([...buttons.keys()])));
+  const [hidden] = hiddenTexts(location, chosen.backup.files.slice(0, 1));
+  const titles = applicableEntries([...buttons.keys()]);
+  const answer = hidden === undefined ? ui.info(text, ...titles) : ui.warn(`${text} ${hidden}`, ...titles);
+  const command = buttons.get(await answer);
   if (command !== undefined) await vscode.commands.executeCommand(command, chosen);
 }
 

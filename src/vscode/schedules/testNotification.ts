@@ -42,8 +42,9 @@ export async function sendTestNotification(
   const reports = await withStatusBarProgress(`Sending a test notification for ${name}`, () =>
     store.refreshAfter(testNotifications([entry.config], options)),
   );
-  const text = reports.map(recipientReportText).join(' ');
+  const failed = reports.filter(({ error }) => error !== undefined);
+  const text = [...new Set([...failed, ...reports])].map(recipientReportText).join(' ');
   if (reports.length === 0)
     void ui.warn(`${name} has no recipient of notifications. Add "notices" to its policy.`);
-  else void ui[reports.some(({ error }) => error) ? 'error' : 'info'](text);
+  else void ui[failed.length > 0 ? 'error' : 'info'](text);
 }

@@ -5,6 +5,7 @@ import type { ClusterState } from '../../sheets/clusterState';
 import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { sheetTreeItem } from '../ui/renderSheet';
 import { contextValue } from './nodes';
+import { isFolderMissing } from './problemNodes';
 import type { ClusterNode } from './nodes';
 
 /** The row of a cluster, with the flags of its menu. */
@@ -23,6 +24,7 @@ export function clusterItem(
       leaderless: word === 'no leader',
       unscheduled: state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
       vanished: state.lines.some(({ code }) => code === 'vanished' || code === 'missing'),
+      folderLost: isFolderMissing(entry) || state.lines.some(({ code }) => code === 'onlyCopy'),
       recoverable: PALETTE_CAPABILITIES.recover(entry),
       retention: PALETTE_CAPABILITIES.retention(entry),
       prunes: PALETTE_CAPABILITIES.prune(entry),

@@ -7,14 +7,17 @@ import { commands } from '../../ids';
 import { backupSheet } from '../../sheets/backup';
 import { isCredentialError } from '../../sheets/cluster';
 import { TRY_AGAIN } from '../commands/runCommand';
+import { copyTargets } from '../copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from './nodes';
+import { isFolderMissing } from './problemNodes';
 
 const ENTER_SECRETS = 'Enter Secrets…';
 const OPEN_CONFIGURATION = 'Open Configuration';
 const BACK_UP = 'Back Up Now…';
+const REFILL = 'Refill from Copies…';
 const DELETE = 'Delete Backup…';
 
 /** The command of each button. */
@@ -22,6 +25,7 @@ const BUTTON_COMMANDS: Readonly<Record<string, string>> = {
   [ENTER_SECRETS]: commands.enterSecrets,
   [OPEN_CONFIGURATION]: commands.openConfig,
   [BACK_UP]: commands.createBackup,
+  [REFILL]: commands.refillFolder,
   [DELETE]: commands.deleteBackup,
 };
 
@@ -60,7 +64,8 @@ async function askMissingSecrets(
 async function showError(services: Services, entry: ClusterEntry, error: ErrorInfo): Promise<void> {
   const { message, next, code } = error;
   const canEnter = isCredentialError(code, entry.definition) && storedSecretNeeds(entry).length > 0;
-  const buttons = applicableEntries([canEnter && ENTER_SECRETS, TRY_AGAIN, OPEN_CONFIGURATION]);
+  const canRefill = code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
+  const buttons = applicableEntries([canEnter && ENTER_SECRETS, TRY_AGAIN, canRefill && REFILL, OPEN_CONFIGURATION]);
   const answer = await services.ui.error(`${message} ${next} [${code}]`, ...buttons);
   // The configuration may have changed while the notification was open.
   const current = services.store.entries.find(({ key }) => key === entry.key);

@@ -58,6 +58,10 @@ export function clusterProblemNodes(
   ]);
 }
 
+export function isFolderMissing({ unknown }: ClusterEntry): boolean {
+  return unknown.some(({ what, error }) => what === 'backupFolder' && error.code === 'vault.notMounted');
+}
+
 function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPart): SheetNode {
   // The store imports it within seconds.
   if (what === 'import') return noteNode(entry.key, 'info', `Not imported yet: ${basename(where)}`);

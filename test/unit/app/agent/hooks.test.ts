@@ -103,6 +103,11 @@ describe('hooks and notifications', function () {
       assert.match(error.next, /^The service has a problem/);
     });
 
+    it('advises to check the address too if the message is refused', async () => {
+      answer = (_request, response) => response.writeHead(400).end();
+      assert.match((await failing(call('/'))).next, /address is complete/);
+    });
+
     it('does not follow a redirect', async () => {
       answer = (request, response) => {
         if (request.url === '/elsewhere') response.end();

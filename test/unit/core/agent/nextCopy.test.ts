@@ -123,4 +123,14 @@ describe('runs at a location that has the newest backup', () => {
       ['copyLost a', 'copyLost b'],
     );
   });
+
+  it('start at once for a copy that a verification by hand has missed', async () => {
+    await cronEachMinute(1);
+    const left = [{ to: NAS, defects: [{ id: 'a', cause: 'missing', repaired: false } as const] }];
+    world.work.takeCopyDefects = () => Promise.resolve(left.splice(0));
+    defects = [{ id: 'a', cause: 'missing', repaired: true }];
+    await cronEachMinute(3);
+    assert.deepEqual([runs, kinds()], [2, ['copyLost']]);
+    assert.match(world.notices[0]?.text ?? '', /It was made again/);
+  });
 });

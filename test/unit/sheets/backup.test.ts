@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict';
+import type { InspectedFile } from '../../../src/core/ports';
+import { backupSheet, fileSheet } from '../../../src/sheets/backup';
+import { manifest } from '../cli/mocks';
+
+describe('the sheet of a backup', () => {
+  const at = '2026-12-20T12:00:00.000Z';
+  const verification = { at, by: '1', result: 'ok' } as const;
+  const file = { manifest: manifest({ verification }), path: '/a', state: 'present' } as const;
+
+  it('warns of a copy that exists only as a hidden version', () => {
+    const { verdict } = backupSheet({ ...file, hidden: { how: 'deleted', at } });
+    assert.deepEqual([verdict.tone, verdict.title], ['warning', 'Hidden version']);
+    assert.match(verdict.text ?? '', /^Someone has deleted this copy/);
+  });
+
+  it('warns of a damaged copy of an intact file', () => {
+    const copies = [{ at: '/nas', made: at, damaged: { id: 'a', at, code: 'a.b', message: 'Cut off.' } }];
+    const backup = { ...file, manifest: { ...file.manifest, copies } };
+    const { encryption } = file.manifest;
+    const { notices } = fileSheet({ sheet: { title: '' }, backup, encryption } as InspectedFile);
+    assert.match(JSON.stringify(notices), /"warning".*The copy at \/nas is damaged/);
+  });
+});
