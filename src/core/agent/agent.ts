@@ -6,7 +6,7 @@ import { BackgroundQueue } from './backgroundQueue';
 import { VerificationQueue } from './verificationQueue';
 import { ClusterRunner } from './clusterRunner';
 import type { StopSignals } from './clusterRunner';
-import { CopyQueues } from './copyQueues';
+import { CopyQueues } from './copies/copyQueues';
 import { EmptyConfiguration } from './emptyConfiguration';
 import type { Failure } from './clusterNotifier';
 import { RunSlots } from './runSlots';

@@ -89,9 +89,10 @@ export class ClusterNotifier {
     const news = damaged.filter(({ id }) => unreported.has(id));
     const textOf = ({ id, created, hosted }: PolicyBackup, count: number) => {
       const made = new Date(created).toISOString();
-      const what = count === 1
-        ? `The backup of "${this.name}" made ${made} is damaged.`
-        : `${count} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
+      const what =
+        count === 1
+          ? `The backup of "${this.name}" made ${made} is damaged.`
+          : `${count} backups of "${this.name}" are damaged. The newest of them was made ${made}.`;
       if (hosted) return what;
       return `${what} This is reported until you run "cluster-backup delete ${id}". If it has an intact copy, "cluster-backup refill ${this.name} --all" then gets it back.`;
     };

@@ -126,5 +126,8 @@ export const agentErrors = errorTable('agent', {
    * missing, another run had the cluster's lock, backups have vanished, or a notification is not delivered.
    * The message names each case.
    */
-  runsFailed: { category: 'failed', next: 'Fix each problem that is named. Without --quiet, the log has details.' },
+  runsFailed: {
+    category: 'failed',
+    next: 'Fix each problem that is named. Without --quiet, the log has details.',
+  },
 });

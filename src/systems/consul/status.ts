@@ -61,9 +61,13 @@ export async function readStatus(client: ConsulClient, signal: AbortSignal): Pro
   assertKnownDatacenter(client, datacenters);
   const failure: Pick<ClusterStatus, 'reason'> = {};
   const leader =
-    (await unlessDenied(client.json('/v1/status/leader', leaderSchema, { purpose, signal }), (error) => {
-      if (error.code === 'consul.serverError') failure.reason = `The request for the leader failed: ${error.message}`;
-    })) ?? '';
+    (await unlessDenied(
+      client.json('/v1/status/leader', leaderSchema, { purpose, signal }),
+      (error) => {
+        if (error.code === 'consul.serverError')
+          failure.reason = `The request for the leader failed: ${error.message}`;
+      },
+    )) ?? '';
   const { agent, health, healthView, missing, denials } = await readAgentAndHealth(
     client,
     leader,

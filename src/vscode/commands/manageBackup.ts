@@ -59,7 +59,8 @@ async function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, locat
   const text = `Backup "${backupName(chosen.backup)}" exists only as a copy at ${locationText(location)}.`;
   const [hidden] = hiddenTexts(location, chosen.backup.files.slice(0, 1));
   const titles = applicableEntries([...buttons.keys()]);
-  const answer = hidden === undefined ? ui.info(text, ...titles) : ui.warn(`${text} ${hidden}`, ...titles);
+  const answer =
+    hidden === undefined ? ui.info(text, ...titles) : ui.warn(`${text} ${hidden}`, ...titles);
   const command = buttons.get(await answer);
   if (command !== undefined) await vscode.commands.executeCommand(command, chosen);
 }

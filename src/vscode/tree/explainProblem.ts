@@ -64,8 +64,14 @@ async function askMissingSecrets(
 async function showError(services: Services, entry: ClusterEntry, error: ErrorInfo): Promise<void> {
   const { message, next, code } = error;
   const canEnter = isCredentialError(code, entry.definition) && storedSecretNeeds(entry).length > 0;
-  const canRefill = code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
-  const buttons = applicableEntries([canEnter && ENTER_SECRETS, TRY_AGAIN, canRefill && REFILL, OPEN_CONFIGURATION]);
+  const canRefill =
+    code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
+  const buttons = applicableEntries([
+    canEnter && ENTER_SECRETS,
+    TRY_AGAIN,
+    canRefill && REFILL,
+    OPEN_CONFIGURATION,
+  ]);
   const answer = await services.ui.error(`${message} ${next} [${code}]`, ...buttons);
   // The configuration may have changed while the notification was open.
   const current = services.store.entries.find(({ key }) => key === entry.key);

@@ -59,7 +59,9 @@ export function clusterProblemNodes(
 }
 
 export function isFolderMissing({ unknown }: ClusterEntry): boolean {
-  return unknown.some(({ what, error }) => what === 'backupFolder' && error.code === 'vault.notMounted');
+  return unknown.some(
+    ({ what, error }) => what === 'backupFolder' && error.code === 'vault.notMounted',
+  );
 }
 
 function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPart): SheetNode {

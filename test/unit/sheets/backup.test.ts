@@ -15,7 +15,9 @@ describe('the sheet of a backup', () => {
   });
 
   it('warns of a damaged copy of an intact file', () => {
-    const copies = [{ at: '/nas', made: at, damaged: { id: 'a', at, code: 'a.b', message: 'Cut off.' } }];
+    const copies = [
+      { at: '/nas', made: at, damaged: { id: 'a', at, code: 'a.b', message: 'Cut off.' } },
+    ];
     const backup = { ...file, manifest: { ...file.manifest, copies } };
     const { encryption } = file.manifest;
     const { notices } = fileSheet({ sheet: { title: '' }, backup, encryption } as InspectedFile);

@@ -30,7 +30,10 @@ describe('the defects that a run by hand leaves for the agent', () => {
     const operations = createOperations({ activities: state, state, by: 'a test', env: {} });
     const cluster = { backupFolder, cluster: 'prod' };
     const copy = (scheduled: boolean) =>
-      operations.copyBackups({ ...cluster, targets: [{ to }], policy: {}, scheduled }, coreContext());
+      operations.copyBackups(
+        { ...cluster, targets: [{ to }], policy: {}, scheduled },
+        coreContext(),
+      );
     const lose = () => rm(join(to, 'prod'), { recursive: true });
     const take = () => takeDefects(backupFolder, 'prod', to);
     const missing = { id: manifest.id, cause: 'missing' };

@@ -1,7 +1,7 @@
-import type { PolicyConfig } from '../config/policy';
-import { locationsWithoutNewest } from '../policy/copyDue';
-import type { PolicyBackup } from '../policy/policyBackup';
-import type { ClusterMemory, LastCopyRun } from './clusterMemory';
+import type { PolicyConfig } from '../../config/policy';
+import { locationsWithoutNewest } from '../../policy/copyDue';
+import type { PolicyBackup } from '../../policy/policyBackup';
+import type { ClusterMemory, LastCopyRun } from '../clusterMemory';
 
 const MINUTE = 60_000;
 const HOUR = 60 * MINUTE;

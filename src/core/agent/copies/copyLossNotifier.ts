@@ -1,9 +1,9 @@
-import { locationText } from '../copies/copyAddress';
-import { defectTexts } from '../copies/copyText';
-import type { CopyDefect, CopyReport } from '../operations/copy/copyTypes';
-import { isGoneForGood } from '../operations/copy/lostCopies';
-import { defined } from '../util/defined';
-import type { ClusterNotice, OpenProblems } from './openProblems';
+import { locationText } from '../../copies/copyAddress';
+import { defectTexts } from '../../copies/copyText';
+import type { CopyDefect, CopyReport } from '../../operations/copy/copyTypes';
+import { isGoneForGood } from '../../operations/copy/lostCopies';
+import { defined } from '../../util/defined';
+import type { ClusterNotice, OpenProblems } from '../openProblems';
 
 const GONE = 'gone';
 

@@ -1,9 +1,9 @@
-import { defined } from '../util/defined';
-import { locationText } from '../copies/copyAddress';
-import { BackgroundQueue } from './backgroundQueue';
-import type { ClusterRunner } from './clusterRunner';
+import { defined } from '../../util/defined';
+import { locationText } from '../../copies/copyAddress';
+import { BackgroundQueue } from '../backgroundQueue';
+import type { ClusterRunner } from '../clusterRunner';
 import { CopyVerificationJob } from './copyVerificationJob';
-import type { AgentCluster, AgentClusterState, AgentDependencies } from './ports';
+import type { AgentCluster, AgentClusterState, AgentDependencies } from '../ports';
 
 /** The work at one location. Verifying has its own queue, so that a long download delays no copy. */
 interface LocationQueues {

@@ -1,12 +1,12 @@
-import { locationText } from '../copies/copyAddress';
-import { fromErrorInfo } from '../errors';
-import type { CopyResult, CopyVerificationReport } from '../operations/verify/verifyCopies';
-import { copyScheduleOf } from '../schedule/copyVerificationDue';
-import type { CopySchedule } from '../schedule/copyVerificationDue';
-import type { BackgroundJob } from './backgroundQueue';
-import type { Failure } from './clusterNotifier';
-import type { ClusterRunner } from './clusterRunner';
-import type { AgentCluster, AgentDependencies } from './ports';
+import { locationText } from '../../copies/copyAddress';
+import { fromErrorInfo } from '../../errors';
+import type { CopyResult, CopyVerificationReport } from '../../operations/verify/verifyCopies';
+import { copyScheduleOf } from '../../schedule/copyVerificationDue';
+import type { CopySchedule } from '../../schedule/copyVerificationDue';
+import type { BackgroundJob } from '../backgroundQueue';
+import type { Failure } from '../clusterNotifier';
+import type { ClusterRunner } from '../clusterRunner';
+import type { AgentCluster, AgentDependencies } from '../ports';
 
 /** Verifies the copies at one location, for each cluster that has some there. */
 export class CopyVerificationJob implements BackgroundJob {
