@@ -43,7 +43,8 @@ export function rcloneCommands(
   const next = mayHaveVersions ? `${USE_VERSIONS}, or another location.` : 'Try another location.';
   return [
     // rclone would retry an untrusted certificate for minutes. It exits with 3 if the folder does not exist.
-    `files=$(rclone lsf --low-level-retries 1 "$from") || [ $? = 3 ] || ${NOT_LISTED}`,
+    // Without the slash, it takes a folder of SeaweedFS for a file.
+    `files=$(rclone lsf --low-level-retries 1 "$from/") || [ $? = 3 ] || ${NOT_LISTED}`,
     // A wrong password causes no error: rclone skips all names, and older versions only log that.
     ...crypts.map(
       (name) =>
@@ -53,7 +54,7 @@ export function rcloneCommands(
     ...(mayHaveVersions
       ? [
           // rclone adds `-vDATE-TIME` to the names of older versions. Before 1.60, it ignores the variable.
-          `old=$(RCLONE_S3_VERSIONS=true rclone lsf "$from" | sed -nE '/json$/d; s/-v[0-9-]{21}//p' | sort | tail -n 1)`,
+          `old=$(RCLONE_S3_VERSIONS=true rclone lsf "$from/" | sed -nE '/json$/d; s/-v[0-9-]{21}//p' | sort | tail -n 1)`,
           `[[ ! $old || $old < $name ]] || ${stop(`Backups were deleted or overwritten. ${USE_VERSIONS}.`)}`,
         ]
       : []),
@@ -76,7 +77,7 @@ export function versionCommands(wanted: WantedBackup): string[] {
     'before=off',
     // In this locale, the older of two versions from the same second sorts first.
     'export LC_ALL=C TZ=UTC; good=',
-    'all=(--s3-versions --use-server-modtime --min-age "$before" "$from")',
+    'all=(--s3-versions --use-server-modtime --min-age "$before" "$from/")',
     `files=$(rclone lsf --format tp "\${all[@]}") || ${NOT_LISTED}`,
     'files=$(sort <<<"$files"); tail -n 20 <<<"$files"',
     `for name in ${names}; do`,

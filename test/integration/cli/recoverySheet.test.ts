@@ -17,6 +17,7 @@ import { run } from '../../programs/processes';
 import { startMinio } from '../../programs/storage/minio';
 import { ensureRcloneOf } from '../../programs/storage/rclone';
 import { ADMIN_KEYS } from '../../programs/storage/s3Server';
+import { startSeaweed } from '../../programs/storage/seaweed';
 import { startSshServer } from '../../programs/storage/sshServer';
 import { waitFor } from '../../programs/wait';
 import { shellWord } from '../../../src/text/escape';
@@ -249,6 +250,34 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     assert.match(out, /This page lacks the settings.*RCLONE_CONFIG_PASS/);
     assert.match(out, /"unread":[^]*"copies\.rclonePassword"/);
     assert.match((await at.run(['doctor'])).out, /^WARN .*sheet: .*lacks the settings/m);
+  });
+
+  it('gets a backup from a locked bucket of SeaweedFS, also after it was deleted', async () => {
+    const seaweed = await startSeaweed();
+    try {
+      const Bucket = 'locked';
+      await seaweed.client.send(
+        new CreateBucketCommand({ Bucket, ObjectLockEnabledForBucket: true }),
+      );
+      const at = new CliWorkspace(join(folder.path, 'seaweed'), { ...seaweed.env });
+      const { sheet, newer } = await backUpTwice(at, [
+        `s3://${Bucket}/c?endpoint=${seaweed.endpoint}`,
+      ]);
+      const reader = {
+        from: 's3://',
+        programs: [],
+        ports: [portOf(seaweed.endpoint)],
+        answers: keyAnswers(ADMIN_KEYS),
+      };
+      assert.deepEqual(await fetchedBy(sheet, reader), newer.content);
+      for (const suffix of ['', '.manifest.json'])
+        await seaweed.client.send(
+          new DeleteObjectCommand({ Bucket, Key: `c/prod/${newer.name}${suffix}` }),
+        );
+      assert.deepEqual(await fetchedBy(sheet, { ...reader, usesVersions: true }), newer.content);
+    } finally {
+      await seaweed.stop();
+    }
   });
 
   it('gets the newest intact backup from the older versions of a locked bucket with its own CA', async () => {

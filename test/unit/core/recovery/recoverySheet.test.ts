@@ -99,7 +99,7 @@ describe('The recovery sheet', () => {
         'cp "$from/$name" backup.plain',
       ],
     );
-    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nfiles=\$\(rclone lsf .*"\$from"/m);
+    assert.match(usual[2] ?? '', /^from=box:theirs\/prod\nfiles=\$\(rclone lsf .*"\$from\/"/m);
     const named = commands(backup('gift.snap'));
     assert.match(named[1] ?? '', /^name=gift\.snap$/m);
     assert.match(named[3] ?? '', /^from=\/mnt\/usb\/prod\n.*\nname=abc123-gift\.snap$/m);
