@@ -144,7 +144,8 @@ function defectOf(located: LocatedBackup, to: string): CopyDefect['cause'] | und
   const hidden = copies.find(isIntactCopy)?.backup.hidden;
   if (hidden !== undefined) return hidden.how;
   if (unreadable !== undefined || !copies.every(isManifestOnly)) return 'damaged';
-  return recordOf(located, to) === undefined ? undefined : 'missing';
+  const wasMade = recordOf(located, to) !== undefined || located.backup.copies?.includes(to);
+  return wasMade ? 'missing' : undefined;
 }
 
 /**

@@ -189,6 +189,17 @@ describe('copies of backups', () => {
     assert.deepEqual([removed, files().length], [[], 2]);
   });
 
+  it('are reported as missing also if the file of their backup is damaged', async () => {
+    const id = await make(1);
+    await copy();
+    stores.a.files.clear();
+    const verification = { at: NOW.toISOString(), by: '0', result: 'damaged' } as const;
+    await backupFolder.update(id, (manifest) => ({ ...manifest, verification }));
+    assert.deepEqual((await copyToOne()).defects, [
+      { id, cause: 'missing', repaired: false, noSource: true },
+    ]);
+  });
+
   it('are made and deleted although the requests for one of them fail', async () => {
     const [oldest, old] = [await make(5), await make(4)];
     await copy();
