@@ -66,6 +66,16 @@ function page(keys: readonly string[], size: number, next?: number): Buffer {
   );
 }
 
+function versionPage(keys: readonly string[], next?: number): Buffer {
+  const versions = keys.map(
+    (key) => `<Version><Key>prod/${key}</Key><VersionId>1</VersionId><Size>1</Size></Version>`,
+  );
+  const marker = next === undefined ? '' : `<NextKeyMarker>${next}</NextKeyMarker>`;
+  return Buffer.from(
+    `<ListVersionsResult>${versions.join('')}<IsTruncated>${String(marker !== '')}</IsTruncated>${marker}</ListVersionsResult>`,
+  );
+}
+
 /** A program that prints the trial's input, and exits with 1 if that is its error output. */
 async function mockRclone(
   trial: Trial,
@@ -182,6 +192,32 @@ export const readers: Reader[] = [
         return faulty(page(own, 1, next < 20 * scale ? next : undefined), trial, 16 << 20);
       });
       return listing(store);
+    },
+  },
+  {
+    name: 'versions in a bucket',
+    usual: '20,000 versions',
+    timeFactor: 300,
+    expected: {
+      truncated: /^copies.(failed|incompleteList)/,
+      endless: /^copies.incompleteList: .* more than 128 MiB of file names/,
+      slow: /^copies.unreachable/,
+      duplicated: /^copies.incompleteList: .* cut off a list of versions/,
+      oversized: /^copies.failed: .* more than 16 MB/,
+    },
+    async prepare(trial) {
+      const { fault, scale } = trial;
+      const keys = names(1000);
+      const store = await mockBucket(trial, ({ searchParams }) => {
+        const next = Number(searchParams.get('key-marker')) + 1;
+        if (fault === 'duplicated') return [versionPage(keys, 1)];
+        const own = keys.map((key) => `${next}-${key}`.padEnd(fault === 'endless' ? 1000 : 0, 'x'));
+        if (fault === 'endless') return [versionPage(own, next)];
+        return faulty(versionPage(own, next < 20 * scale ? next : undefined), trial, 16 << 20);
+      });
+      const limited = withCopyTimeouts(store, 'box');
+      const { signal } = new AbortController();
+      return async () => `${(await limited.listVersions?.('', signal))?.length} versions`;
     },
   },
   {

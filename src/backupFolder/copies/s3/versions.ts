@@ -53,6 +53,8 @@ export class S3Versions {
         });
       if (page === undefined) return [];
       const { Versions = [], DeleteMarkers = [], NextKeyMarker, NextVersionIdMarker } = page;
+      // A service may ignore the request for versions, and respond with a page of its files.
+      if (pages === 0 && !NextKeyMarker && Versions.length + DeleteMarkers.length === 0) return [];
       for (const entry of [...DeleteMarkers, ...Versions]) {
         const { Key = '', VersionId = NO_VERSION, IsLatest = true, LastModified } = entry;
         const { Size: bytes, ETag: tag = '' } = entry as (typeof Versions)[number];
