@@ -14,6 +14,8 @@ export type Fault =
   | { kind: 'stall'; after: number }
   /** Forwards the request, but never responds. */
   | { kind: 'silent' }
+  /** Neither forwards the request nor responds. */
+  | { kind: 'lost' }
   /** Breaks the connection before anything is answered; the server gets nothing. */
   | { kind: 'reset' }
   /** Changes headers of the answer. */
@@ -55,6 +57,7 @@ export async function startFaultProxy(target: string): Promise<FaultProxy> {
     const { method = 'GET', url = '/' } = incoming;
     requests.push({ method, path: url, headers: incoming.headers });
     const fault = faultFor(method, url);
+    if (fault?.kind === 'lost') return;
     if (fault?.kind === 'reset') {
       incoming.socket.resetAndDestroy();
     } else if (fault?.kind === 'answer') {

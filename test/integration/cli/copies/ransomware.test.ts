@@ -23,6 +23,7 @@ import { keysEnvironment, s3ClientOf } from '../../../programs/storage/s3Server'
 import type { S3Keys } from '../../../programs/storage/s3Server';
 import { letAgentSetLocks, setUpLockedBucket } from '../../../support/lockedBucket';
 import type { LockedBucket } from '../../../support/lockedBucket';
+import { keysContent } from '../../../support/snapshots/inBackupFolder';
 import { clock, writeBackup } from '../../../unit/backupFolder/fixtures';
 import { CliWorkspace } from '../support/cliWorkspace';
 import { callsIn, runPrinted, sectionOf } from '../support/docsCommands';
@@ -59,8 +60,8 @@ describe('The page "Protect backups from ransomware"', function () {
     };
     await configure();
     const backupFolder = openBackupFolder({ folder: at.backupFolder, clock });
-    const backUp = async (bytes = 100) =>
-      (await writeBackup(backupFolder, randomBytes(bytes), { cluster })).manifest;
+    const backUp = async (content: Buffer = randomBytes(1000)) =>
+      (await writeBackup(backupFolder, content, { cluster })).manifest;
     const recordOf = async (id: string) => (await backupFolder.get(id))?.manifest.copies?.[0];
     const copy = async () => {
       const { code, out, err } = await at.run(['copy']);
@@ -118,7 +119,7 @@ describe('The page "Protect backups from ransomware"', function () {
   it('has keys that can’t destroy a copy, and steps that get deleted copies back', async () => {
     const { at, configure, backUp, copy } = await machine('prod', locked.keys.agent);
     await configure(await lockBelow('Lock each copy'));
-    const { id, file } = await backUp();
+    const { id, file } = await backUp((await keysContent({ a: '1' })).bytes);
     await copy();
     assert.match((await at.run(['show', id])).out, /^Copy .*locked until .*\(compliance\)/m);
     for (const keys of Object.values(locked.keys)) await assertIndestructible(keys, 'prod/');
@@ -146,7 +147,11 @@ describe('The page "Protect backups from ransomware"', function () {
 
   it('has a put-and-list key that uploads each backup once, and names the key for a restore', async () => {
     const { at, backupFolder, backUp, recordOf, copy } = await machine('blind', locked.keys.upload);
-    const [pruned, small, large] = [await backUp(), await backUp(), await backUp(9 << 20)];
+    const [pruned, small, large] = [
+      await backUp(),
+      await backUp(),
+      await backUp(randomBytes(9 << 20)),
+    ];
     assert.doesNotMatch(await copy(), /cost money/);
     await backupFolder.remove(pruned.id);
     await backupFolder.update(large.id, (manifest) => ({ ...manifest, pin: true }));

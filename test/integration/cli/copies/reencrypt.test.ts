@@ -105,7 +105,7 @@ describe('Re-encrypting on the command line', function () {
       let isDeleting = false;
       const isHeld = (method: string, path: string) =>
         method === 'DELETE' && path.includes(older.manifest.file) && (isDeleting = true);
-      proxy.inject({ kind: 'silent' }, { when: isHeld });
+      proxy.inject({ kind: 'lost' }, { when: isHeld });
       // The other location works at the same time, and must not be killed at a random step.
       const isDiskDone = async () =>
         !(await readdir(join(disk, 'prod'))).some((name) =>
