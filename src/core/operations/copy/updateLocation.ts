@@ -20,7 +20,7 @@ import { replaceOutdated } from './replaceOutdated';
 import { forEachItem } from './runSteps';
 
 /**
- * Compares what should be at a location with what is there, and removes the differences. `report` is filled step by
+ * Compares the copies that a location should have with its listing, and removes the differences. `report` is filled step by
  * step, so that it is also valid after a failure.
  */
 export async function updateLocation(

@@ -69,7 +69,7 @@ export function knownCopyOf(
     record === undefined ? manifest.finished : (record.checked ?? (record.verified && record.made));
   const times = [before?.verified, recorded && Date.parse(recorded)];
   const verified = Math.max(...times.map((time) => (typeof time === 'number' ? time : -Infinity)));
-  // A copy that was made again, or verified by its address, starts anew.
+  // A copy that was made again, or verified by its address, has no earlier findings.
   const renewed = record ? Date.parse(record.checked ?? record.made) : -Infinity;
   const current = (finding: KnownCopy['damage']) =>
     finding !== undefined && finding.at >= renewed ? finding : undefined;
