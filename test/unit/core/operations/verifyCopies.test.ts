@@ -161,7 +161,7 @@ describe('the verification of copies', () => {
     ]);
   });
 
-  it('reports damage once, and starts anew when the copy was made again', async () => {
+  it('reports damage once, and forgets it when the copy was made again', async () => {
     const id = await make();
     damage(id);
     now += 3 * DAY;
