@@ -3,7 +3,7 @@ import * as vscode from 'vscode';
 import { htmlText } from '../../text/escape';
 
 /** A screen of src/webview, built to dist/webview. */
-export type Screen = 'backup' | 'plan' | 'policy' | 'sheet';
+export type Screen = 'backup' | 'history' | 'overview' | 'plan' | 'policy' | 'sheet';
 
 function webviewFolder(extension: vscode.Uri): vscode.Uri {
   return vscode.Uri.joinPath(extension, 'dist', 'webview');
