@@ -32,6 +32,7 @@ export const commands = {
   verifyFile: 'clusterBackup.file.verify',
   restoreBackup: 'clusterBackup.backup.restore',
   planRestore: 'clusterBackup.backup.planRestore',
+  showHistory: 'clusterBackup.object.history',
   restoreThis: 'clusterBackup.object.restore',
   undoChanges: 'clusterBackup.changes.undo',
   restoreFile: 'clusterBackup.file.restore',

@@ -46,7 +46,6 @@ const loadVerify = () => import('./verifyBackup');
 const loadManageBackup = () => import('./manageBackup');
 const loadManageCluster = () => import('./manageCluster');
 const loadHosted = () => import('./manageBackup');
-const loadBrowse = () => import('./browseContents');
 const loadSearch = () => import('./history/searchBackups');
 const loadReadiness = () => import('./disasterReadiness');
 const loadActivities = () => import('./activities');
@@ -115,15 +114,21 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.openBackup]: clusterCommand(async (s, a) =>
     (await loadManageBackup()).openBackup(s, a),
   ),
-  [commands.lookInside]: clusterCommand(async (s, a) => (await loadBrowse()).browseContents(s, a)),
+  [commands.lookInside]: clusterCommand(async (s, a) =>
+    (await import('./contents/browseContents')).browseContents(s, a),
+  ),
   [commands.compareBackup]: async (s, a, selected) => {
     const [first = a, second] = selected as ClusterArgument[];
-    await (await loadBrowse()).compareBackup(s, first as ClusterArgument | undefined, second);
+    const { compareBackup } = await import('./contents/compareBackups');
+    await compareBackup(s, first as ClusterArgument | undefined, second);
   },
   [commands.openAtTime]: clusterCommand(async (s, a) =>
     (await import('./history/openAtTime')).openAtTime(s, a),
   ),
   [commands.closeAtTime]: async (s, a) => (await import('./history/openAtTime')).closeAtTime(s, a),
+  [commands.showHistory]: clusterCommand(async (s, a) =>
+    (await import('./history/showHistory')).showHistory(s, a),
+  ),
   [commands.searchBackups]: clusterCommand(async (s, a) =>
     (await loadSearch()).searchBackups(s, a),
   ),

@@ -16,7 +16,7 @@ import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { samePath } from '../../core/util/paths';
 import type { DecryptionSecrets } from '../../core/ports';
-import type { BrowsableContents } from '../commands/browseContents';
+import type { BrowsableContents } from '../commands/contents/openContents';
 import { askDecryption, configuredDecryption } from '../secrets/decryption';
 import { findBackupByPath, findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';

@@ -18,7 +18,8 @@ export function revealContents(path: string): void {
 }
 
 /** Loaded on first use, so that it does not delay the page. */
-const loadBrowse = () => import('../commands/browseContents');
+const loadBrowse = () => import('../commands/contents/browseContents');
+const loadObjects = () => import('../commands/contents/objectDocuments');
 
 /**
  * Passes messages between a page and its document. A hidden page does not run, and requests the state again when it
@@ -67,7 +68,7 @@ export function connectPanel(
       run(commands.compareDefinition, async () =>
         (await import('../commands/compareDefinition')).compareArchived(services, document, id),
       ),
-    open: async (path) => (await loadBrowse()).openObject(services, document, path),
+    open: async (path) => (await loadObjects()).openObject(services, document, path),
     objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
     folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
   };

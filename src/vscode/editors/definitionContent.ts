@@ -54,7 +54,7 @@ export async function provideDefinitionText(services: Services, uri: vscode.Uri)
   if (query.of === 'nothing') return '';
   if (query.of === 'retention' || query.of === 'config') return query.text;
   if (query.of === 'object')
-    return (await import('../commands/browseContents')).reloadObjectText(services, query);
+    return (await import('../commands/contents/objectDocuments')).reloadObjectText(services, query);
   if (query.of === 'backup' || query.of === 'export')
     return (await readBackupText(services, query)).text ?? '';
   const entry = services.store.entries.find(({ key }) => key === query.cluster);

@@ -7,7 +7,7 @@ import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { undoConfirmation, undoResultSheet } from '../../sheets/undo';
 import { truncatedListText } from '../../text/figures';
-import { compareBackupObjectWithLive } from '../commands/browseContents';
+import { compareBackupObjectWithLive } from '../commands/contents/compareObject';
 import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import type { BackupChanges } from '../editors/comparisonTabs';

@@ -9,7 +9,7 @@ import { askDecryption, configuredDecryption, withEarlierSecrets } from '../../s
 import type { Services } from '../../services';
 import { withProgress } from '../../ui/progress';
 import { progressText } from '../../ui/progressText';
-import { openObjectOfBackup } from '../browseContents';
+import { openObjectOfBackup } from '../contents/objectDocuments';
 import type { ClusterArgument } from '../choose';
 import { SearchResults } from './searchRows';
 import type { SearchedEntry, SearchRow } from './searchRows';

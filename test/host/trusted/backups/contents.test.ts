@@ -2,11 +2,9 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
-import {
-  showObjectActions,
-  compareBackup,
-  openObject,
-} from '../../../../src/vscode/commands/browseContents';
+import { showObjectActions } from '../../../../src/vscode/commands/contents/browseContents';
+import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
+import { openObject } from '../../../../src/vscode/commands/contents/objectDocuments';
 import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
 import { restoreFile } from '../../../../src/vscode/commands/restoreBackup';
 import { freePort } from '../../../programs/ports';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import { compareBackup } from '../../../../src/vscode/commands/browseContents';
+import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
 import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
 import { undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
 import { commands } from '../../../../src/ids';

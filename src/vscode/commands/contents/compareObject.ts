@@ -1,0 +1,65 @@
+import * as vscode from 'vscode';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { openReadOnlyText } from '../../editors/definitionContent';
+import type { Services } from '../../services';
+import { backupSourceOf } from '../../../app/clusterEntry';
+import type { ClusterEntry, ListedBackup } from '../../store/clusterStore';
+import { backupName } from '../../tree/backupItem';
+import type { BrowsableContents } from './openContents';
+import { readChange } from './objectDocuments';
+import { openSource, openLiveContents, openFileContents } from './openContents';
+
+/** Compares an object in a backup with the object in the cluster. Either may be missing. */
+export async function compareBackupObjectWithLive(
+  services: Services,
+  { entry, backup }: ListedBackup,
+  decryption: DecryptionSecrets,
+  path: string,
+): Promise<void> {
+  const source = backupSourceOf(entry, backup.id);
+  const details = { file: backup.files[0].path, name: backupName(backup), decryption };
+  const contents = await openSource(services, source, details);
+  try {
+    await compareObjectWithLive(services, entry, contents, path);
+  } finally {
+    contents.close();
+  }
+}
+
+/** Compares an object in any backup file with the object in the cluster. Asks for the passphrase if needed. */
+export async function compareFileObjectWithLive(
+  services: Services,
+  entry: ClusterEntry,
+  file: string,
+  path: string,
+  knownSecrets?: DecryptionSecrets,
+): Promise<void> {
+  const contents = await openFileContents(services, file, knownSecrets);
+  try {
+    await compareObjectWithLive(services, entry, contents, path);
+  } finally {
+    contents.close();
+  }
+}
+
+/** Opens the diff of one object between a backup or a file and the cluster. Either side may be missing. */
+export async function compareObjectWithLive(
+  services: Services,
+  entry: ClusterEntry,
+  contents: BrowsableContents,
+  path: string,
+): Promise<void> {
+  const now = await openLiveContents(services, entry);
+  try {
+    const [before, after] = await readChange(services, contents, now, path);
+    const open = (object: typeof before, { name }: BrowsableContents) =>
+      object === undefined
+        ? openReadOnlyText(`${path} (not in ${name})`, { of: 'nothing' }, '')
+        : openReadOnlyText(object.title, object.query, object.text);
+    const [left, right] = [await open(before, contents), await open(after, now)];
+    const title = `${path}: ${contents.name} ↔ ${now.name}`;
+    await vscode.commands.executeCommand('vscode.diff', left, right, title);
+  } finally {
+    now.close();
+  }
+}
