@@ -6,7 +6,7 @@ import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus
 import { applicableEntries } from '../core/sheet';
 import type { Tone } from '../core/sheet';
 import { defined } from '../core/util/defined';
-import { localTimeText, shortTimeText } from '../text/localTime';
+import { timeText, withLocalTimes } from '../text/localTime';
 import { verdictLabel, verdictTone } from './verdict';
 
 /** A problem of a cluster that needs the user's attention. */
@@ -70,7 +70,7 @@ export function clusterState(
   const { policyStatus, idle } = findings;
   const verdict = findings.verdict && {
     ...findings.verdict,
-    reasons: findings.verdict.reasons.map(withLocalTimes),
+    reasons: findings.verdict.reasons.map(localized),
   };
   const severity = verdict?.state === 'notRestorable' ? 'bad' : 'warning';
   const reasons = (verdict?.reasons ?? []).map((reason): ClusterProblem => ({
@@ -135,7 +135,7 @@ export function mostUrgent<T extends { state: ClusterState }>(all: readonly T[])
 
 /** Formats the time of the next scheduled backup. */
 export function nextBackupText(next: number, now: Date): string {
-  return next <= now.getTime() ? 'due now' : shortTimeText(new Date(next).toISOString(), now);
+  return next <= now.getTime() ? 'due now' : timeText(next, now);
 }
 
 /** The code of the problem that a button can fix. */
@@ -145,7 +145,7 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
   const evidence =
     since === undefined
       ? 'none of them has made a backup yet'
-      : `they have made no backup since ${localTimeText(since.toISOString())}`;
+      : `they have made no backup since ${timeText(since)}`;
   return problemFromError(
     since === undefined ? 'warning' : 'bad',
     SCHEDULES_NOT_RUNNING,
@@ -165,12 +165,11 @@ function policyProblem(
   const label = POLICY_LABELS[line.code];
   const code = line.code === 'missed' ? 'overdue' : line.code;
   const isReason = reasons.some((one) => one.code === code && (one.id ?? line.id) === line.id);
-  return label === undefined || isReason ? undefined : { ...withLocalTimes(line), label };
+  return label === undefined || isReason ? undefined : { ...localized(line), label };
 }
 
-/** Converts the core's UTC times to the user's time zone. */
-function withLocalTimes<T extends { text: string }>(problem: T): T {
-  return { ...problem, text: problem.text.replace(/\d{4}-\d\d-\d\dT[\d:.]+Z/g, localTimeText) };
+function localized<T extends { text: string }>(problem: T): T {
+  return { ...problem, text: withLocalTimes(problem.text) };
 }
 
 function problemFromError(
@@ -179,5 +178,5 @@ function problemFromError(
   label: string,
   { message, next }: Pick<ErrorInfo, 'message' | 'next'>,
 ): ClusterProblem {
-  return { severity, code, label, text: message, next };
+  return { severity, code, label, text: withLocalTimes(message), next };
 }

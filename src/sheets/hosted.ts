@@ -5,7 +5,7 @@ import type { RetentionDecision } from '../core/retention/decide';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { ageText, bytesText, spanText } from '../text/figures';
-import { localTimeText } from '../text/localTime';
+import { timeText } from '../text/localTime';
 import { utcTimeText } from '../text/terminal';
 import type { RowSheet } from './row';
 
@@ -55,7 +55,7 @@ const isUnusable = ({ state, restore }: HostedBackup) =>
 /** If a platform has no labels, the time is a better title than the ID. */
 export function hostedLabel({ entry, hosted: { created, name } }: HostedSubject): string {
   const isNameless = entry.definition.capabilities.modes.every(({ unlabelled }) => unlabelled);
-  return isNameless && created !== undefined ? localTimeText(created).slice(0, 16) : name;
+  return isNameless && created !== undefined ? timeText(created) : name;
 }
 
 /**

@@ -5,18 +5,11 @@ import type { RetentionPolicy, RetentionSettings } from '../core/retention/setti
 import { applicableEntries } from '../core/sheet';
 import type { Cell, Table } from '../core/sheet';
 import { counted, spanText } from '../text/figures';
+import { timeText } from '../text/localTime';
 
 type Backups = readonly ForecastBackup[];
 
 export const capitalized = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
-
-let momentFormat: Intl.DateTimeFormat | undefined;
-
-/** Formats a date and time in the user's time zone. */
-export function dateTimeText(date: Date | number): string {
-  momentFormat ??= new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'short' });
-  return momentFormat.format(date);
-}
 
 /** Formats a date in UTC. */
 export const dayText = (date: Date) => date.toISOString().slice(0, 10);
@@ -69,8 +62,7 @@ export const textColumns = (...titles: (string | false | undefined)[]) =>
  */
 export function forecastSummaryText(backups: Backups, at: Date): string {
   const [oldest, newest] = [backups[0], backups.at(-1)];
-  const made = (one: ForecastBackup) =>
-    `made on ${dateTimeText(one.made)} (${ageAt(one.made, at)})`;
+  const made = (one: ForecastBackup) => `made on ${timeText(one.made)} (${ageAt(one.made, at)})`;
   if (!oldest || !newest) return 'no backup';
   if (oldest === newest) return `1 backup, ${made(oldest)}`;
   return `${counted(backups.length, 'backup')}, the oldest ${made(oldest)}, the newest ${made(newest)}`;
@@ -86,7 +78,7 @@ export function forecastDatesTable(
   dates: readonly Date[],
   { compact = false } = {},
 ): Table {
-  const dateText = compact ? dayText : dateTimeText;
+  const dateText = compact ? dayText : timeText;
   const rows = dates.map((at) => {
     const backups = backupsPresentAt(forecast, at);
     const rules = backups.flatMap((backup) => keepReasonsAt(backup, at));
@@ -159,7 +151,7 @@ export function backupsOnDateTable(
       { text: existing ? id : 'future', lines: end && [automated ? 'automatic' : 'by hand'] },
       rules.join(', ') || 'nothing',
       end && {
-        text: until ? dateTimeText(until) : `after ${dateTimeText(end)}`,
+        text: until ? timeText(until) : `after ${timeText(end)}`,
         value: (until ?? end).getTime(),
         lines: applicableEntries([until && why]),
       },

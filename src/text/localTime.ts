@@ -1,24 +1,3 @@
-/** A time in the user's time zone, to the second. */
-export function localTimeText(iso: string): string {
-  const date = new Date(iso);
-  const pad = (n: number) => String(n).padStart(2, '0');
-  return (
-    `${date.getFullYear()}-${pad(date.getMonth() + 1)}-${pad(date.getDate())} ` +
-    `${pad(date.getHours())}:${pad(date.getMinutes())}:${pad(date.getSeconds())}`
-  );
-}
-
-/** A short time for a title, in the user's time zone: "3 May 10:00". The year is added if it is not the current one. */
-export function shortTimeText(iso: string, now: Date): string {
-  const date = new Date(iso);
-  const day = new Intl.DateTimeFormat('en-GB', {
-    day: 'numeric',
-    month: 'short',
-    ...(date.getFullYear() !== now.getFullYear() && { year: 'numeric' }),
-  }).format(date);
-  return `${day} ${localTimeText(iso).slice(11, 16)}`;
-}
-
 const MONTHS = 'Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec'.split(' ');
 
 type Time = string | number | Date;
@@ -47,3 +26,32 @@ export function clockText(time: Time): string {
 export function timeText(time: Time, now = new Date()): string {
   return `${dayText(time, now)} ${clockText(time)}`;
 }
+
+/** The long form of `timeText`, where the second or the zone matters: "3 May 2026 10:00:05 UTC+2". */
+export function fullTimeText(time: Time): string {
+  const date = new Date(time);
+  if (Number.isNaN(date.getTime())) return String(time);
+  const day = `${date.getDate()} ${monthText(date)} ${date.getFullYear()}`;
+  return `${day} ${clockText(date)}:${twoDigits(date.getSeconds())} ${zoneText(date)}`;
+}
+
+function zoneText(date: Date): string {
+  const offset = -date.getTimezoneOffset();
+  if (offset === 0) return 'UTC';
+  const [hours, minutes] = [Math.floor(Math.abs(offset) / 60), Math.abs(offset) % 60];
+  return `UTC${offset < 0 ? '-' : '+'}${hours}${minutes === 0 ? '' : `:${twoDigits(minutes)}`}`;
+}
+
+/** A UTC time as a word of a sentence. A time in quotes, or in a path, is part of somebody's name for something. */
+const UTC_TIME =
+  /"[^"\n]*"|(?<=[ (])(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z| UTC)(?=[.,;:)]*(?:\s|$))/g;
+
+/** Rewrites the UTC times in a sentence that was written for the command line too, such as an error. */
+export function withLocalTimes(sentence: string, now = new Date()): string {
+  return sentence.replace(UTC_TIME, (match, day?: string, clock?: string) => {
+    const time = Date.parse(`${day ?? ''}T${clock ?? ''}Z`);
+    return Number.isNaN(time) ? match : timeText(time, now);
+  });
+}
+
+export { timeText as shortTimeText, fullTimeText as localTimeText };

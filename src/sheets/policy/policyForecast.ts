@@ -12,7 +12,8 @@ import { applicableEntries } from '../../core/sheet';
 import type { Cell, Fact, Section, Table } from '../../core/sheet';
 import { pageText } from '../../text/escape';
 import { ageText, bytesText, copiesText, counted, countText } from '../../text/figures';
-import { capitalized, dateTimeText, textColumns } from '../retention';
+import { timeText } from '../../text/localTime';
+import { capitalized, textColumns } from '../retention';
 
 export type PolicyForecast = ReturnType<typeof forecastPolicy>;
 
@@ -49,7 +50,7 @@ function forecastStorage(
   const peak =
     highest.bytes <= now
       ? `no increase within the ${range.name}`
-      : `highest within the ${range.name}: ${bytesText(highest.bytes)}, on ${dateTimeText(highest.at)}`;
+      : `highest within the ${range.name}: ${bytesText(highest.bytes)}, on ${timeText(highest.at)}`;
   const samples = counted(size.count, size.of === 'scheduled' ? 'scheduled backup' : 'backup');
   const detail = `Estimate for future backups, based on the last ${samples}: ${bytesText(size.bytes)} each.`;
   const locations = forecastCopies(copies, policy, backups, { ...range, key }).map((one) =>
@@ -71,8 +72,8 @@ export function forecastSection(
   changed?: PolicyForecast,
 ): Section {
   const { due, pruned, storage } = changed ?? current;
-  const missed = due?.missedSince && `No backup was made at ${dateTimeText(due.missedSince)}`;
-  const next = due?.due ? 'Due now' : due && dateTimeText(due.next);
+  const missed = due?.missedSince && `No backup was made at ${timeText(due.missedSince)}`;
+  const next = due?.due ? 'Due now' : due && timeText(due.next);
   const stopped = pruned.ids.size > 0 && pruned.stopped;
   const [title, button] = shown.runs?.here
     ? ['This editor runs the schedules while it is open.', 'Open Setting']
@@ -107,7 +108,7 @@ function lastRunFact({ runs, backups = [] }: ShownPolicy): Fact {
   const { at, state } = logged && logged.at >= newest ? logged : { at: newest, state: 'done' };
   if (at === 0) return ['Last scheduled run', 'No runs yet'];
   const result = state === 'done' ? 'Succeeded' : capitalized(state);
-  return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: dateTimeText(at) }];
+  return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: timeText(at) }];
 }
 
 export function prunedTable(
@@ -125,7 +126,7 @@ export function prunedTable(
     .sort((a, b) => b.created - a.created)
     .map(({ id, created, label, bytes }) => {
       const backup = {
-        text: dateTimeText(created),
+        text: timeText(created),
         value: created,
         lines: applicableEntries([label]),
       };
@@ -155,7 +156,7 @@ export function policyChangeText(
     after.next !== before.next &&
       (after.next === undefined
         ? 'No more backups will be made automatically.'
-        : `The next one is made ${dateTimeText(after.next)}.`),
+        : `The next one is made ${timeText(after.next)}.`),
     bytes > 0 &&
       bytes !== previousBytes &&
       `The backups will take ${bytesText(bytes)} at most${comparison}.`,

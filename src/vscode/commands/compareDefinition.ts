@@ -1,13 +1,13 @@
 import * as vscode from 'vscode';
 import type { ContentsItem } from '../../core/model';
 import type { DecryptionSecrets } from '../../core/ports';
+import { timeText } from '../../text/localTime';
 import { openReadOnlyText, readBackupText } from '../editors/definitionContent';
 import { backupObjectTitle, objectNameOf } from '../editors/definitionUris';
 import type { BackupDocument } from '../editors/backupDocument';
 import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { shortTimeText } from '../ui/text';
 import { chooseBackup, chooseItem } from './choose';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { ClusterArgument } from './choose';
@@ -82,7 +82,7 @@ async function openDiff(
           { of: 'live', cluster: entry.key, id },
           live,
         );
-  const when = created === undefined ? noun : `${noun} of ${shortTimeText(created, new Date())}`;
+  const when = created === undefined ? noun : `${noun} of ${timeText(created)}`;
   const title = [
     text === undefined ? `not in the ${when}` : when,
     live === undefined ? `not on ${name} now` : `${name} now`,

@@ -10,13 +10,13 @@ import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
 import { rm } from '../../backupFolder/fs/retryingFs';
+import { fullTimeText } from '../../text/localTime';
 import { planLineText } from './backup/backupPlanText';
 import { editorErrors } from '../editorErrors';
 import { dialogText } from '../ui/renderSheet';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { timeText } from '../ui/text';
 import { chooseAnyBackup } from './choose';
 import type { BackupArgument, ChosenBackup } from './choose';
 
@@ -119,7 +119,7 @@ async function planDeletion(
 
 function backupLabel(entry: ClusterEntry, backup: BackupFile | HostedBackup): string {
   return isInBackupFolder(backup)
-    ? backupDisplayName(backup.manifest, timeText)
+    ? backupDisplayName(backup.manifest, fullTimeText)
     : hostedLabel({ entry, hosted: backup });
 }
 

@@ -13,6 +13,7 @@ import { commands } from '../../ids';
 import { editorOf, isTextFormat, defaultFormatId } from '../../systems/formats';
 import { newBackupSheet } from '../../sheets/result';
 import { spanText } from '../../text/figures';
+import { timeText } from '../../text/localTime';
 import { withDecryption } from '../secrets/decryption';
 import { openReadOnlyText, readBackupText } from '../editors/definitionContent';
 import { editorErrors } from '../editorErrors';
@@ -20,7 +21,6 @@ import { showHostedBackup } from '../panels/hostedPanel';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
-import { shortTimeText } from '../ui/text';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { flashStatusMessage } from '../ui/progress';
@@ -73,7 +73,7 @@ async function openExport(
 ): Promise<void> {
   const { text = '' } = await readBackupText(services, { path });
   const noun = definition.capabilities.exports?.title ?? 'Export';
-  const when = shortTimeText(manifest.created, new Date());
+  const when = timeText(manifest.created);
   const title = `${noun} of ${config.name} (${when}), not a backup`;
   const uri = await openReadOnlyText(title, { of: 'export', path }, text);
   await vscode.window.showTextDocument(uri, { preview: true });

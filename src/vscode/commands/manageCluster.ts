@@ -3,12 +3,12 @@ import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { lostFilesOf } from '../../core/backups/lostBackups';
 import type { ClusterEntry } from '../store/clusterStore';
-import { timeText } from '../ui/text';
 import { counted, truncatedListText } from '../../text/figures';
 import { backupsInFolder } from '../../app/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { settings } from '../../ids';
+import { timeText } from '../../text/localTime';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
 import { enableSchedules } from '../settings';
@@ -98,7 +98,7 @@ export async function acknowledgeLoss(
     void services.ui.info(`No backup of ${name} has vanished.`);
     return;
   }
-  const times = lost.map(({ created }) => timeText(new Date(created).toISOString()));
+  const times = lost.map(({ created }) => timeText(created));
   const isConfirmed = await services.ui.confirm({
     message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
     detail: `Vanished from ${backupFolder}: ${truncatedListText(times)}. If you can put the files back, select Cancel. Otherwise the loss is no longer reported. No backup file or copy is deleted.`,

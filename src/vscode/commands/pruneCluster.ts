@@ -9,7 +9,6 @@ import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../pruning';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
-import { timeText } from '../ui/text';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import {
@@ -22,6 +21,7 @@ import {
   itemsToDelete,
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
+import { fullTimeText, timeText } from '../../text/localTime';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
 const MAX_PICK_ITEMS = 500;
@@ -58,7 +58,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     const uri = await openReadOnlyText(
       `Prune plan of ${name}`,
       query,
-      pruneDocument(shown, timeText),
+      pruneDocument(shown, fullTimeText),
     );
     await vscode.window.showTextDocument(uri, { preview: true });
   };

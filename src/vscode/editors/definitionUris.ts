@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import * as z from 'zod';
 import { DEFINITION_SCHEME } from './definitionDocuments';
-import { shortTimeText } from '../ui/text';
+import { timeText } from '../../text/localTime';
 
 const querySchema = z.discriminatedUnion('of', [
   z.object({
@@ -85,6 +85,6 @@ export function backupObjectTitle(
   created: string | undefined,
   noun = 'backup',
 ): string {
-  const when = created === undefined ? '' : ` of ${shortTimeText(created, new Date())}`;
+  const when = created === undefined ? '' : ` of ${timeText(created)}`;
   return `${objectNameOf(id)} (${noun}${when})`;
 }

@@ -16,8 +16,8 @@ import {
 import type { BackupContext } from '../../sheets/backup';
 import { rowFacts } from '../../sheets/row';
 import { restoresFromBackupFolder, backupFolderLabels } from '../../sheets/backupFolder';
+import { clockText, timeText } from '../../text/localTime';
 import { noticeIcon, sheetTooltip } from '../ui/renderSheet';
-import { timeText } from '../ui/text';
 import { contextValue } from './nodes';
 import type { BackupNode } from './nodes';
 
@@ -38,9 +38,9 @@ export function backupRow(backup: StoredBackup, now: Date, context?: BackupConte
   const sheet = backupSheet(file, { ...context, time: timeText });
   const { title, verdict } = sheet;
   const problem = ['bad', 'warning'].includes(verdict.tone) && verdict.title.toLowerCase();
-  const time = timeText(new Date(backup.created).toISOString());
+  const time = timeText(backup.created);
   // Safety backups share their names, so a narrow view must show their time of day.
-  const name = backup.safety ? `${title}, ${time.slice('YYYY-MM-DD '.length)}` : title;
+  const name = backup.safety ? `${title}, ${clockText(backup.created)}` : title;
   const label = problem ? `${verdict.title}: ${name}` : name;
   const words = [
     backup.copyOnly && 'only a copy',

@@ -7,7 +7,7 @@ import type { ContentsItem, HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { RowSheet } from '../../sheets/row';
-import { localTimeText } from '../../text/localTime';
+import { dayText } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
 
 /** A node of the Clusters tree. Commands get a node as their argument. */
@@ -96,7 +96,7 @@ export function paginate(parent: string, nodes: (BackupNode | SheetNode)[], plur
     const days = [page.at(-1), page[0]].flatMap((node) => {
       const time =
         node?.kind === 'backup' ? takenAtOf(node.backup.files[0].manifest) : node?.hosted?.created;
-      return time === undefined ? [] : localTimeText(time).slice(0, 10);
+      return time === undefined ? [] : dayText(time);
     });
     const title = `${plural} ${from + 1} to ${from + page.length}`;
     const sheet = () => ({ title, words: [days.join(' – ')] });

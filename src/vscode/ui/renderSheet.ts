@@ -2,10 +2,11 @@ import * as vscode from 'vscode';
 import { TONE_ICONS, factsWithValues, applicableEntries, noticeText } from '../../core/sheet';
 import type { Fact, List, Notice, Sheet, Tone } from '../../core/sheet';
 import { bytesText, counted } from '../../text/figures';
-import { markdown, iconMarkdown, markdownTable, timeText } from './text';
+import { markdown, iconMarkdown, markdownTable } from './text';
 import { tooltip } from './tooltip';
 import { rowFacts } from '../../sheets/row';
 import type { RowSheet } from '../../sheets/row';
+import { fullTimeText, withLocalTimes } from '../../text/localTime';
 
 const COLORS: Readonly<Partial<Record<Tone, string>>> = {
   good: 'testing.iconPassed',
@@ -45,7 +46,7 @@ export function noticeIcon({
 
 export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
   const paragraph = (notice: Notice) =>
-    markdown`${iconMarkdown(notice.icon ?? TONE_ICONS[notice.tone])} ${noticeText(notice)}`;
+    markdown`${iconMarkdown(notice.icon ?? TONE_ICONS[notice.tone])} ${withLocalTimes(noticeText(notice))}`;
   const facts = factTexts(sheet.facts);
   return tooltip(
     applicableEntries([
@@ -68,7 +69,7 @@ export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>)
 function factTexts(facts: List<Fact>): [name: string, text: string][] {
   return factsWithValues(facts).map(([name, value, { as, detail }]) => {
     let text = String(value);
-    if (as === 'time') text = `${timeText(text)} (${text})`;
+    if (as === 'time') text = fullTimeText(text);
     if (as === 'bytes') text = `${bytesText(Number(value))} (${counted(Number(value), 'byte')})`;
     return [name, detail ? `${text}; ${detail}` : text];
   });

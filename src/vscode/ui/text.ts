@@ -2,7 +2,7 @@ import { escapeMarkdown } from '../../text/escape';
 
 export { escapeMarkdown };
 
-export { localTimeText as timeText, shortTimeText } from '../../text/localTime';
+export { shortTimeText } from '../../text/localTime';
 
 /** Formats an object's kind as words: `marathonApp` becomes "marathon app". */
 export function kindText(kind: string): string {

@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { editorText, printable } from '../../text/escape';
+import { withLocalTimes } from '../../text/localTime';
 import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
 
@@ -128,7 +129,7 @@ export const editorUi: Ui = {
     // A dialog shows plain text.
     const options = {
       modal: true,
-      ...(detail !== undefined && { detail: printable(detail) }),
+      ...(detail !== undefined && { detail: printable(withLocalTimes(detail)) }),
     };
     const items: vscode.MessageItem[] = buttons.map((title) => ({ title }));
     if (leave !== undefined) items.push({ title: leave, isCloseAffordance: true });
@@ -155,7 +156,7 @@ function createNotifier(
   show: (message: string, ...actions: string[]) => Thenable<string | undefined>,
 ) {
   return async (message: string, ...actions: string[]): Promise<string | undefined> => {
-    const text = editorText(message);
+    const text = editorText(withLocalTimes(message));
     if (actions.length > 0 || message.length <= MAX_ONE_LINE_CHARS) return show(text, ...actions);
     await show(text, 'OK');
     return undefined;

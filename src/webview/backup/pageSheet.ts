@@ -3,7 +3,7 @@ import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Action, Notice, Sheet } from '../../core/sheet';
 import { fileSheet } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
-import { timeTexts } from '../components/format';
+import { timeText } from '../../text/localTime';
 
 const readAction = (title: string): Action => ({
   id: 'read',
@@ -47,7 +47,7 @@ export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sh
   }
   if (state.kind !== 'shown') return { title: name, verdict: unavailableNotice(state) };
   const { notRestorable, browsable, vendor, size } = state.shown;
-  const sheet = fileSheet(state.shown, { time: (iso) => timeTexts(iso).local });
+  const sheet = fileSheet(state.shown, { time: timeText });
   const slowAction = { busy: busy === true, disabled: file === 'deleted' };
   const hasCopy = intactCopy !== undefined;
   const restore =

@@ -3,7 +3,8 @@ import { TONE_ICONS, applicableEntries, sortRows, totalsOf } from '../../core/sh
 import type { Action, Cell, Column, Row, Table } from '../../core/sheet';
 import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
-import { percentText, timeTexts } from './format';
+import { timeText } from '../../text/localTime';
+import { percentText } from './format';
 import { Icon, IconButton, CollapsibleLines, Region, SearchField } from './controls';
 import { announceToScreenReader, useSavedState } from './page';
 
@@ -96,7 +97,7 @@ function cellContent(cell: Cell, { figures }: Column) {
     );
   }
   const { as, tone, lines = [] } = cell;
-  const text = as === 'time' ? timeTexts(cell.text).local : pageText(cell.text);
+  const text = as === 'time' ? timeText(cell.text) : pageText(cell.text);
   return (
     <>
       {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}

@@ -9,10 +9,10 @@ import { applicableEntries } from '../../core/sheet';
 import {
   backupsOnDateTable,
   forecastDatesTable,
-  dateTimeText,
   forecastSummaryText,
 } from '../../sheets/retention';
 import { bytesText } from '../../text/figures';
+import { timeText } from '../../text/localTime';
 import { Expander, Region, Select } from '../components/controls';
 import { TableView } from '../components/table';
 import type { PolicySubject } from './draft';
@@ -139,7 +139,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
         max={max}
         value={position}
         aria-label="Date"
-        aria-valuetext={`${dateTimeText(at)}: ${summaries.join('; with the change: ')}`}
+        aria-valuetext={`${timeText(at)}: ${summaries.join('; with the change: ')}`}
         onInput={(event) => moveTo(event.currentTarget.valueAsNumber)}
         onKeyDown={onKeyDown}
       />
@@ -148,7 +148,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
         date, use the slider, its arrow and page keys, or the chart.
       </p>
       <div id="at">
-        <h3>{dateTimeText(at)}</h3>
+        <h3>{timeText(at)}</h3>
         {versions.map(({ title, sizeText }, index) => (
           <p>
             <strong>{title}:</strong> {summaries[index]}. {sizeText(at)}

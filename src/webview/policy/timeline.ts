@@ -4,8 +4,9 @@ import { addInterval, formatIntervalText } from '../../core/retention/interval';
 import type { Interval } from '../../core/retention/interval';
 import { validSchedules } from '../../core/retention/scheduleRule';
 import type { RetentionPolicy } from '../../core/retention/settings';
-import { capitalized, dateTimeText } from '../../sheets/retention';
+import { capitalized } from '../../sheets/retention';
 import { counted } from '../../text/figures';
+import { timeText } from '../../text/localTime';
 
 const HOUR_MS = 3_600_000;
 /** Enough for one backup per minute for a week. */
@@ -107,7 +108,7 @@ export function chartText(
       ? `${title}: ${counted(length, 'backup')}, at most ${lines} at a time.`
       : `${title}: none.`,
   );
-  const range = `from ${dateTimeText(from)} to ${dateTimeText(until)}`;
+  const range = `from ${timeText(from)} to ${timeText(until)}`;
   return `${name}: which backups there are ${range}. ${texts.join(' ') || 'None.'}`;
 }
 

@@ -10,12 +10,12 @@ import type { ContentsItem, HostedBackup } from '../../../../src/core/model';
 import type { HostedRestorePlan, RemovePlan } from '../../../../src/core/plan';
 import type { BackupPlan } from '../../../../src/core/ports';
 import { commands } from '../../../../src/ids';
+import { timeText } from '../../../../src/text/localTime';
 import { openBackup } from '../../../../src/vscode/commands/manageBackup';
 import { restoreBackup } from '../../../../src/vscode/commands/restoreBackup';
 import { hostedPages } from '../../../../src/vscode/panels/hostedPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
-import { timeText } from '../../../../src/vscode/ui/text';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode } from '../../../../src/vscode/tree/nodes';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -468,7 +468,7 @@ describe('Backups on a platform, in the editor', function () {
 
     it('are offered in the palette only if they can be restored', async () => {
       // Backups without names are identified by their time.
-      const time = (backup: HostedBackup) => timeText(backup.created ?? '').slice(0, 16);
+      const time = (backup: HostedBackup) => timeText(backup.created ?? '');
       await run(commands.planRestore, { picks: ['shop', time(newest)] });
       assert.deepEqual(ran('planRestore')[0]?.params['source'], {
         kind: 'hosted',

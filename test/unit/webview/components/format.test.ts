@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { percentText, timeTexts } from '../../../../src/webview/components/format';
+import { percentText } from '../../../../src/webview/components/format';
 import { pageText } from '../../../../src/text/escape';
 import { counted } from '../../../../src/text/figures';
 
@@ -15,13 +15,6 @@ describe('Figures on a page', () => {
     assert.equal(percentText(1, 1_000_000, 'en'), '< 0.1%');
     assert.equal(percentText(1, 3, 'en'), '33.3%');
     assert.equal(percentText(3, 3, 'en'), '100%');
-  });
-});
-
-describe('Times on a page', () => {
-  it('are shown in UTC beside the local time', () => {
-    assert.equal(timeTexts('2026-11-18T11:04:47+01:00', 'en').utc, '2026-11-18 10:04:47 UTC');
-    assert.deepEqual(timeTexts('x'), { local: 'x', utc: 'x' });
   });
 });
 
