@@ -1,0 +1,124 @@
+import type { Scale } from './axis';
+
+/** In the order of drawing, so that a problem is never covered. Each has its own shape and colour. */
+export const MARK_STYLES = ['minor', 'open', 'info', 'good', 'warning', 'bad'] as const;
+
+/** A diamond, a ring, a square, a dot, a triangle or a cross. */
+export type MarkStyle = (typeof MARK_STYLES)[number];
+
+/** A backup or a version on a timeline. */
+export interface Mark {
+  id: string;
+  /** Milliseconds since 1970. */
+  time: number;
+  style: MarkStyle;
+  /** The facts that follow the time, in the tooltip and for screen readers. */
+  text: string;
+  /** How much changed. It is drawn as a bar. */
+  amount?: number | undefined;
+  /** Sizes are drawn as a line. */
+  size?: number | undefined;
+}
+
+/** In pixels. */
+export const MARK_RADIUS = 4.5;
+const MIN_RADIUS = 1.5;
+/** Marks that are closer than this are drawn as one, so that the drawing does not grow with their number. */
+const RESOLUTION = 2;
+/** A pointer hits the marks within this distance of the nearest one. */
+const HIT_SPREAD = 3;
+const HIT_DISTANCE = 14;
+
+const rounded = (value: number) => Math.round(value * 10) / 10;
+
+export function shapePath(style: MarkStyle, centre: number, y: number, radius: number): string {
+  const [x, r] = [rounded(centre), rounded(radius)];
+  switch (style) {
+    case 'minor':
+      return `M${x - r} ${y}L${x} ${y - r}L${x + r} ${y}L${x} ${y + r}Z`;
+    case 'info':
+      return `M${x - r} ${y - r}h${2 * r}v${2 * r}h${-2 * r}Z`;
+    case 'warning':
+      return `M${x - r - 1} ${y + r}L${x} ${y - r - 1}L${x + r + 1} ${y + r}Z`;
+    case 'bad':
+      return `M${x - r} ${y - r}l${2 * r} ${2 * r}m0 ${-2 * r}l${-2 * r} ${2 * r}`;
+    default:
+      return `M${x - r} ${y}a${r} ${r} 0 1 0 ${2 * r} 0a${r} ${r} 0 1 0 ${-2 * r} 0`;
+  }
+}
+
+/**
+ * Returns the SVG path of the marks of one style. Marks shrink where they are dense, but problems keep their size.
+ *
+ * @param marks oldest first, as everywhere in this file
+ */
+export function marksPath(marks: readonly Mark[], style: MarkStyle, scale: Scale, y: number) {
+  const ofStyle = marks.filter((mark) => mark.style === style && mark.time >= scale.from);
+  const xs = columnsOf(ofStyle, scale).map(({ x }) => x);
+  const isProblem = style === 'bad' || style === 'warning';
+  const radiusAt = (index: number) =>
+    isProblem ? MARK_RADIUS : clamp(gapAt(xs, index) / 2 - 0.5, MIN_RADIUS, MARK_RADIUS);
+  return xs.map((x, index) => shapePath(style, x, y, radiusAt(index))).join('');
+}
+
+/** Returns the SVG path of the bars. Their height grows with the square root, so that a small change is still visible. */
+export function barsPath(marks: readonly Mark[], scale: Scale, height: number): string {
+  const changed = marks.filter(({ amount, time }) => amount && time >= scale.from);
+  const columns = columnsOf(changed, scale);
+  const amounts = columns.map((column) => largest(column.marks.map(({ amount = 0 }) => amount)));
+  const [xs, most] = [columns.map(({ x }) => x), largest(amounts)];
+  const bars = xs.map((x, index) => {
+    const width = rounded(clamp(gapAt(xs, index) - 1, 1, 5));
+    const length = rounded(Math.max(2, height * Math.sqrt((amounts[index] ?? 0) / most)));
+    return `M${rounded(x - width / 2)} ${height}v${-length}h${width}v${length}Z`;
+  });
+  return bars.join('');
+}
+
+/** Returns the SVG paths of the line of sizes and of the area below it, from zero up to the largest size. */
+export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) {
+  const sized = marks.filter(({ size, time }) => size && time >= scale.from);
+  const columns = columnsOf(sized, scale);
+  // The smallest of each column, because a backup that shrank is what needs attention.
+  const sizes = columns.map((column) => -largest(column.marks.map(({ size = 0 }) => -size)));
+  const most = largest(sizes);
+  const points = columns.map(
+    ({ x }, index) =>
+      `${rounded(x)} ${rounded(height - ((height - 1) * (sizes[index] ?? 0)) / most)}`,
+  );
+  const [first, last] = [columns[0], columns.at(-1)];
+  if (first === undefined || last === undefined || first === last) return undefined;
+  const line = `M${points.join('L')}`;
+  return { line, area: `${line}V${height}H${rounded(first.x)}Z` };
+}
+
+/** Returns the marks that a pointer at `x` can't tell apart, newest first. */
+export function marksAt(marks: readonly Mark[], scale: Scale, x: number): Mark[] {
+  const distances = marks.map(({ time }) => Math.abs(scale.x(time) - x));
+  const least = -largest(distances.map((distance) => -distance));
+  const nearest = marks[distances.indexOf(least)];
+  if (nearest === undefined || least > HIT_DISTANCE) return [];
+  const centre = scale.x(nearest.time);
+  return marks.filter(({ time }) => Math.abs(scale.x(time) - centre) <= HIT_SPREAD).reverse();
+}
+
+function columnsOf(marks: readonly Mark[], scale: Scale): { x: number; marks: Mark[] }[] {
+  const columns: { x: number; marks: Mark[] }[] = [];
+  for (const mark of marks) {
+    const x = scale.x(mark.time);
+    const last = columns.at(-1);
+    if (last !== undefined && x - last.x < RESOLUTION) last.marks.push(mark);
+    else columns.push({ x, marks: [mark] });
+  }
+  return columns;
+}
+
+function gapAt(xs: readonly number[], index: number): number {
+  const x = xs[index] ?? 0;
+  return Math.min(x - (xs[index - 1] ?? -Infinity), (xs[index + 1] ?? Infinity) - x);
+}
+
+const clamp = (value: number, min: number, max: number) => Math.min(max, Math.max(min, value));
+
+/** `Math.max(...values)` overflows the stack for long lists. */
+const largest = (values: readonly number[]) => values.reduce((a, b) => Math.max(a, b), -Infinity);

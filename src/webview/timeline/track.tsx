@@ -1,0 +1,231 @@
+import { useId, useMemo, useState } from 'preact/hooks';
+import { countText } from '../../text/figures';
+import { timeText } from '../../text/localTime';
+import type { Scale, Tick } from './axis';
+import {
+  MARK_RADIUS,
+  MARK_STYLES,
+  barsPath,
+  marksAt,
+  marksPath,
+  shapePath,
+  sizePaths,
+} from './shapes';
+import type { Mark, MarkStyle } from './shapes';
+
+export interface TrackProps {
+  /** For screen readers: "Backups of prod". */
+  label: string;
+  /** Oldest first. */
+  marks: readonly Mark[];
+  scale: Scale;
+  ticks: readonly Tick[];
+  /** A time that is drawn as a line. */
+  cursor?: number | undefined;
+  /** The IDs of the selected marks. */
+  selected?: readonly string[] | undefined;
+  /** Leaves room above the marks for their amounts and sizes. */
+  hasChart?: boolean | undefined;
+  /** @param adds the mark was chosen with Space, or with a modifier key */
+  onChoose?: ((mark: Mark, adds: boolean) => void) | undefined;
+}
+
+/** Heights in pixels. */
+const [CHART_PX, MARKS_PX] = [26, 22];
+/** How many marks a page key skips, and how many more a list shows when it is scrolled to its end. */
+const [PAGE_MARKS, LIST_PAGE_MARKS] = [10, 100];
+
+const markText = ({ time, text }: Mark) => [timeText(time), text].filter(Boolean).join(' · ');
+
+/** The marks of one lane. To the keyboard and to screen readers, it is a list box. */
+export function Track(props: TrackProps) {
+  const { label, marks, scale, ticks, cursor, selected = [], hasChart, onChoose } = props;
+  const [activeId, setActiveId] = useState<string>();
+  const [isFocusVisible, setFocusVisible] = useState(false);
+  const [hovered, setHovered] = useState<readonly Mark[]>([]);
+  const [listed, setListed] = useState<readonly Mark[]>([]);
+  const optionId = useId();
+  const found = marks.findIndex(({ id }) => id === activeId);
+  const index = found < 0 ? marks.length - 1 : found;
+  const active = marks[index];
+  const chartHeight = hasChart ? CHART_PX : 0;
+  const [y, height] = [chartHeight + MARKS_PX / 2, chartHeight + MARKS_PX];
+  const drawing = useMemo(
+    () => <Drawing {...{ marks, scale, chartHeight, y }} />,
+    [marks, scale, chartHeight],
+  );
+
+  const choose = (mark: Mark, adds: boolean) => {
+    setActiveId(mark.id);
+    setListed([]);
+    setHovered([]);
+    onChoose?.(mark, adds);
+  };
+  const pointedAt = (event: MouseEvent & { currentTarget: Element }) =>
+    marksAt(marks, scale, event.clientX - event.currentTarget.getBoundingClientRect().left);
+  const onClick = (event: MouseEvent & { currentTarget: Element }) => {
+    const pointed = pointedAt(event);
+    if (pointed.length === 1 && pointed[0]) choose(pointed[0], hasModifier(event));
+    else setListed(pointed);
+  };
+  const onKeyDown = (event: KeyboardEvent) => {
+    const target = {
+      ArrowLeft: index - 1,
+      ArrowRight: index + 1,
+      PageUp: index - PAGE_MARKS,
+      PageDown: index + PAGE_MARKS,
+      Home: 0,
+      End: Infinity,
+    }[event.key];
+    const chooses = event.key === 'Enter' || event.key === ' ';
+    setListed((before) => (target !== undefined || event.key === 'Escape' ? [] : before));
+    // With a modifier, these keys are the editor's shortcuts.
+    if (event.altKey || (!chooses && (target === undefined || hasModifier(event)))) return;
+    event.preventDefault();
+    setFocusVisible(true);
+    if (target !== undefined)
+      setActiveId(marks[Math.max(0, Math.min(marks.length - 1, target))]?.id);
+    else if (active) choose(active, event.key === ' ' || hasModifier(event));
+  };
+  const ring = (mark: Mark, name: string) => (
+    <circle class={`ring ${name}`} cx={scale.x(mark.time)} cy={y} r={MARK_RADIUS + 4} />
+  );
+  const described = hovered.length > 0 ? hovered : isFocusVisible && active ? [active] : [];
+  return (
+    <div
+      class="track"
+      role={active ? 'listbox' : undefined}
+      tabIndex={active ? 0 : undefined}
+      {...(active && {
+        'aria-label': label,
+        'aria-orientation': 'horizontal',
+        'aria-multiselectable': props.selected !== undefined,
+        'aria-activedescendant': `${optionId}-${index}`,
+      })}
+      onKeyDown={onKeyDown}
+      onFocus={({ currentTarget }) => setFocusVisible(currentTarget.matches(':focus-visible'))}
+      onBlur={() => {
+        setFocusVisible(false);
+        setListed([]);
+      }}
+    >
+      <svg
+        aria-hidden="true"
+        class={hovered.length > 0 ? 'hit' : ''}
+        height={height}
+        onClick={onClick}
+        onMouseMove={(event) => setHovered(pointedAt(event))}
+        onMouseLeave={() => setHovered([])}
+      >
+        <path
+          class="grid"
+          d={ticks.map(({ x }) => `M${Math.round(x) + 0.5} 0V${height}`).join('')}
+        />
+        {cursor !== undefined && <path class="cursor" d={`M${scale.x(cursor)} 0V${height}`} />}
+        {drawing}
+        {marks.filter(({ id }) => selected.includes(id)).map((mark) => ring(mark, 'selected'))}
+        {described[0] && ring(described[0], 'active')}
+      </svg>
+      {active && (
+        <span
+          key={index}
+          id={`${optionId}-${index}`}
+          class="hidden"
+          role="option"
+          aria-posinset={index + 1}
+          aria-setsize={marks.length}
+          aria-selected={selected.includes(active.id)}
+        >
+          {markText(active)}
+        </span>
+      )}
+      {listed.length > 0 ? (
+        <MarkList key={listed[0]?.id} marks={listed} scale={scale} onChoose={choose} />
+      ) : (
+        described.length > 0 && <Tooltip marks={described} scale={scale} />
+      )}
+    </div>
+  );
+}
+
+function hasModifier({ ctrlKey, metaKey, shiftKey }: MouseEvent | KeyboardEvent): boolean {
+  return ctrlKey || metaKey || shiftKey;
+}
+
+function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: number; y: number }) {
+  const { marks, scale, chartHeight, y } = props;
+  const sizes = sizePaths(marks, scale, chartHeight);
+  const older = marks.filter(({ time }) => time < scale.from);
+  const hasOlderProblem = older.some(({ style }) => style === 'bad');
+  return (
+    <g>
+      {sizes && <path class="size-area" d={sizes.area} />}
+      {sizes && <path class="size-line" d={sizes.line} />}
+      <path class="amounts" d={barsPath(marks, scale, chartHeight)} />
+      <path class="base" d={`M${scale.x(scale.from)} ${y}H${scale.x(scale.until)}`} />
+      {MARK_STYLES.map((style) => (
+        <path class={`mark mark-${style}`} d={marksPath(marks, style, scale, y)} />
+      ))}
+      {older.length > 0 && (
+        <text class={hasOlderProblem ? 'older bad' : 'older'} x={scale.x(-Infinity)} y={y + 4}>
+          +{older.length < 1000 ? older.length : `${Math.floor(older.length / 1000)}k`}
+        </text>
+      )}
+    </g>
+  );
+}
+
+/** Shifts a box by a share of its own width, so that it stays inside the track wherever its mark is. */
+function placedAt([mark]: readonly Mark[], scale: Scale) {
+  const share = (100 * scale.x(mark?.time ?? 0)) / scale.width;
+  return { left: `${share}%`, translate: `${-share}%` };
+}
+
+function Tooltip({ marks, scale }: { marks: readonly Mark[]; scale: Scale }) {
+  const [newest] = marks;
+  return (
+    <div class="popup tooltip" aria-hidden="true" style={placedAt(marks, scale)}>
+      {newest && markText(newest)}
+      {marks.length > 1 && <span class="second">and {countText(marks.length - 1)} more</span>}
+    </div>
+  );
+}
+
+/** Lets the pointer choose among marks that overlap. The keyboard reaches each of them on the track. */
+function MarkList(props: {
+  marks: readonly Mark[];
+  scale: Scale;
+  onChoose: (mark: Mark, adds: boolean) => void;
+}) {
+  const { marks, scale, onChoose } = props;
+  const [count, setCount] = useState(LIST_PAGE_MARKS);
+  const onScroll = ({ currentTarget: list }: { currentTarget: Element }) => {
+    if (list.scrollTop + 2 * list.clientHeight > list.scrollHeight)
+      setCount(count + LIST_PAGE_MARKS);
+  };
+  return (
+    <div
+      class="popup mark-list"
+      aria-hidden="true"
+      style={placedAt(marks, scale)}
+      onScroll={onScroll}
+      // Keeps the focus on the track.
+      onMouseDown={(event) => event.preventDefault()}
+    >
+      {marks.slice(0, count).map((mark) => (
+        <div onClick={(event) => onChoose(mark, hasModifier(event))}>
+          <Shape style={mark.style} /> {markText(mark)}
+        </div>
+      ))}
+    </div>
+  );
+}
+
+/** The shape of a style, for a legend or a list. */
+export function Shape({ style }: { style: MarkStyle }) {
+  return (
+    <svg class="shape" width="14" height="14" aria-hidden="true">
+      <path class={`mark mark-${style}`} d={shapePath(style, 7, 7, MARK_RADIUS)} />
+    </svg>
+  );
+}
