@@ -93,6 +93,8 @@ export interface Section {
   notices?: List<Notice>;
   questions?: List<Question>;
   actions?: List<Action>;
+  /** A page shows it last, and only its title until the user opens it. */
+  folded?: boolean | undefined;
 }
 
 export interface Table {
@@ -107,6 +109,8 @@ export interface Table {
   sortBy?: number | undefined;
   /** Adds the sum of each column with figures. */
   total?: boolean | undefined;
+  /** A page shows it before the sections. */
+  first?: boolean | undefined;
 }
 
 export interface Column {
@@ -118,6 +122,8 @@ export interface Column {
 
 export interface Row {
   cells: readonly Cell[];
+  /** Makes the first cell a link on a page. */
+  open?: Action | undefined;
   actions?: List<Action>;
 }
 
@@ -148,6 +154,8 @@ export interface Question {
   /** The answer never reaches a page: `value` says whether it is given, and a page answers `file`, `text` or `forget`. */
   secret?: boolean;
   disabled?: boolean | undefined;
+  /** The effect of the current answer, which a page shows below the field. */
+  effect?: string | undefined;
   /** How the command line answers it: `--accept consul.version`. */
   flag?: string | undefined;
 }

@@ -38,6 +38,15 @@ export function IconButton({ icon = 'play', title, disabled, onClick }: ButtonPr
   );
 }
 
+/** A name that opens something. */
+export function Link(props: { hint: string; onClick: () => void; children: ComponentChildren }) {
+  return (
+    <button type="button" class="link" title={props.hint} onClick={props.onClick}>
+      {props.children}
+    </button>
+  );
+}
+
 interface FieldProps<T> {
   name?: string;
   label: ComponentChildren;

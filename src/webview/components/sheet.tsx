@@ -1,4 +1,4 @@
-import { createContext } from 'preact';
+import { Fragment, createContext } from 'preact';
 import type { ComponentChildren } from 'preact';
 import { useContext, useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import { defined } from '../../core/util/defined';
@@ -19,6 +19,7 @@ import {
   Age,
   Button,
   Checkbox,
+  Expander,
   Icon,
   IconButton,
   CollapsibleLines,
@@ -47,6 +48,14 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   // A new value would redraw every field, and a plan can have thousands.
   const { onAction, onAnswer } = props;
   const handlers = useMemo(() => defined({ onAction, onAnswer }), [onAction, onAnswer]);
+  const tableViews = (isFirst: boolean) =>
+    applicableEntries(tables)
+      .filter(({ first = false }) => first === isFirst)
+      .map((table) => <TableView key={table.id} {...{ table, onAction }} />);
+  const sectionViews = (isFolded: boolean) =>
+    applicableEntries(sections)
+      .filter(({ folded = false }) => folded === isFolded)
+      .map((section) => <SectionView key={section.id} {...section} />);
   return (
     <HandlerContext.Provider value={handlers}>
       <header class="head">
@@ -69,19 +78,19 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
         </ul>
       )}
       {props.children}
+      {tableViews(true)}
       <SectionView id="details" title="Details" facts={facts} />
-      {applicableEntries(sections).map((section) => (
-        <SectionView key={section.id} {...section} />
-      ))}
-      {applicableEntries(tables).map((table) => (
-        <TableView key={table.id} table={table} onAction={props.onAction} />
-      ))}
+      {sectionViews(false)}
+      {tableViews(false)}
+      {sectionViews(true)}
     </HandlerContext.Provider>
   );
 }
 
 /** Renders nothing if the section is empty. */
-export function SectionView({ id, title, text, facts, notices, questions, actions }: Section) {
+export function SectionView(section: Section) {
+  const { id, title, text, facts, notices, questions, actions } = section;
+  const Frame = section.folded ? Expander : Region;
   const parts = [
     factsWithValues(facts),
     applicableEntries(notices),
@@ -90,7 +99,7 @@ export function SectionView({ id, title, text, facts, notices, questions, action
   ];
   if (text === undefined && parts.flat().length === 0) return null;
   return (
-    <Region id={id} title={title}>
+    <Frame id={id} title={title}>
       {text && <p class="lead">{text}</p>}
       <Facts facts={facts} />
       <ul class="items">
@@ -106,7 +115,7 @@ export function SectionView({ id, title, text, facts, notices, questions, action
       </ul>
       {applicableEntries(questions).map(questionField)}
       <Actions actions={actions} label={title} />
-    </Region>
+    </Frame>
   );
 }
 
@@ -150,8 +159,13 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
             </div>
           );
         })}
-        {code && <code class="second">{code}</code>}
       </Frame>
+      {code && (
+        <details class="code">
+          <summary aria-label={`Details: ${title}`}>Details</summary>
+          <code>{code}</code>
+        </details>
+      )}
     </>
   );
 }
@@ -207,7 +221,10 @@ function valueLines(value: string | number, as: FactOptions['as']) {
 }
 
 export const questionField = (question: Question) => (
-  <QuestionField key={question.key} question={question} />
+  <Fragment key={question.key}>
+    <QuestionField question={question} />
+    {question.effect && <p class="second effect">{question.effect}</p>}
+  </Fragment>
 );
 
 function QuestionField({ question }: { question: Question }) {

@@ -5,7 +5,7 @@ import { pageText } from '../../text/escape';
 import { bytesText, counted, countText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { percentText } from './format';
-import { Icon, IconButton, CollapsibleLines, Region, SearchField } from './controls';
+import { Icon, IconButton, CollapsibleLines, Link, Region, SearchField } from './controls';
 import { announceToScreenReader, useSavedState } from './page';
 
 /** Further rows can be found with the filter. */
@@ -41,11 +41,19 @@ export function TableView({
   const totals = totalsOf(table);
   const share = table.total ? columns.findIndex(({ figures }) => figures === 'bytes') : -1;
   const hasActions = rows.some(({ actions }) => actions !== undefined);
-  const row = ({ cells, actions }: Row) => (
+  const row = ({ cells, open, actions }: Row) => (
     <tr>
       {columns.map((column, at) =>
         at === 0 ? (
-          <th scope="row">{cellContent(cells[0] ?? '', column)}</th>
+          <th scope="row">
+            {open ? (
+              <Link hint={open.title} onClick={() => onAction?.(open)}>
+                {cellContent(cells[0] ?? '', column)}
+              </Link>
+            ) : (
+              cellContent(cells[0] ?? '', column)
+            )}
+          </th>
         ) : (
           <td class={column.figures && 'number'} data-title={column.title}>
             {cellContent(cells[at] ?? '', column)}
@@ -68,7 +76,7 @@ export function TableView({
       {(rows.length >= MIN_ROWS_FOR_FILTER || filter !== '') && (
         <SearchField label={`Filter ${title.toLowerCase()}`} value={filter} onChange={setFilter} />
       )}
-      <div class="table-frame">
+      <div class={table.first ? 'table-frame limited' : 'table-frame'}>
         <table class="data" aria-labelledby={`${id}-title`}>
           <thead>
             <tr>
