@@ -38,6 +38,7 @@ export const commands = {
   restoreFile: 'clusterBackup.file.restore',
   importFile: 'clusterBackup.file.take',
   rehearseRestore: 'clusterBackup.backup.rehearse',
+  addLocation: 'clusterBackup.cluster.addLocation',
   copyBackups: 'clusterBackup.cluster.copyBackups',
   refillFolder: 'clusterBackup.cluster.refill',
   saveRecoverySheet: 'clusterBackup.sheet.save',

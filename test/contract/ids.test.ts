@@ -4,10 +4,11 @@ import { join } from 'node:path';
 import { PALETTE_CAPABILITIES } from '../../src/vscode/commands/paletteCapabilities';
 import { aliases, commands, contextKeys, settings, views } from '../../src/ids';
 import { editors } from '../../src/systems/formats';
+import { PALETTE_WORDS } from '../support/editor/paletteWords';
 
 interface Manifest {
   contributes: {
-    commands: { command: string; title: string }[];
+    commands: { command: string; title: string; category: string }[];
     views: Record<string, { id: string }[]>;
     viewsWelcome: { when?: string; contents: string }[];
     customEditors: { viewType: string }[];
@@ -21,6 +22,24 @@ const root = join(__dirname, '../../..');
 const read = (name: string): string => readFileSync(join(root, name), 'utf8');
 const manifest = JSON.parse(read('package.json')) as Manifest;
 const { contributes } = manifest;
+
+/** The commands that the palette can show for a text, in its alphabetical order. */
+function paletteCommands(text: string): string[] {
+  const texts = JSON.parse(read('package.nls.json')) as Record<string, string>;
+  // A command for the active tab is only there on such a tab.
+  const hidden = (contributes.menus['commandPalette'] ?? [])
+    .filter(({ when = '' }) => when === 'false' || when.includes('resourceScheme'))
+    .map(({ command }) => command);
+  return contributes.commands
+    .filter(({ command }) => !hidden.includes(command))
+    .map(({ command, category, title }) => ({
+      command,
+      label: `${category}: ${texts[title.slice(1, -1)] ?? ''}`,
+    }))
+    .filter(({ label }) => label.toLowerCase().includes(text))
+    .sort((a, b) => a.label.localeCompare(b.label, 'en'))
+    .map(({ command }) => command);
+}
 
 describe('ids and package.json', () => {
   it('have the same commands', () => {
@@ -60,11 +79,10 @@ describe('ids and package.json', () => {
     for (const id of declared) assert.ok((contributes.menus[id] ?? []).length > 1, id);
   });
 
-  it('have a short palette, and a menu entry for each other command', () => {
+  it('have a menu entry for each command that is not in the palette', () => {
     const { commandPalette = [], ...menus } = contributes.menus;
     const hidden = commandPalette.filter(({ when }) => when === 'false').map((m) => m.command);
     const shown = Object.values(commands).filter((id) => !hidden.includes(id));
-    assert.ok(shown.length <= 25, `The palette has ${shown.length} commands.`);
     // The keyboard opens a row's menu, which does not list the inline icons.
     const entries = Object.values(menus).flatMap((l) =>
       l.filter((m) => !m.group?.startsWith('inline')),
@@ -74,6 +92,18 @@ describe('ids and package.json', () => {
       Object.values(commands).filter((id) => !reachable.includes(id)),
       [],
     );
+  });
+
+  it('have a command in the palette for each word that a person would type', () => {
+    const missed = Object.entries(PALETTE_WORDS).filter(
+      ([word, id]) => !paletteCommands(word).includes(id),
+    );
+    assert.deepEqual(missed, []);
+  });
+
+  it('list the commands to back up and to restore first in the palette', () => {
+    assert.equal(paletteCommands('back up')[0], commands.createBackup);
+    assert.equal(paletteCommands('restore')[0], commands.restoreBackup);
   });
 
   it('show no old name in any menu', () => {

@@ -93,7 +93,7 @@ describe('A person with a Consul cluster', function () {
     await consul.request('PUT', '/v1/kv/late', { body: 'written after the backup' });
     await workbench.runCommand('View: Close All Editors');
     const now = workbench.quickPickItem('prod now');
-    await workbench.contextMenu(VIEW, 'before-upgrade', 'Compare Backups…', now);
+    await workbench.contextMenu(VIEW, 'before-upgrade', 'Compare Backups (Diff)…', now);
     await workbench.page.keyboard.press('Enter');
     await workbench.page.getByRole('tab', { name: /before-upgrade ↔ prod now/ }).waitFor();
     await restoreThis().click();
@@ -207,7 +207,7 @@ describe('A person with a Consul cluster', function () {
     await put('app/config/item-3', '{\n  "repaired": true\n}');
 
     const other = workbench.quickPickItem('before-upgrade');
-    await workbench.contextMenu(VIEW, 'after-mistake', 'Compare Backups…', other);
+    await workbench.contextMenu(VIEW, 'after-mistake', 'Compare Backups (Diff)…', other);
     await workbench.pick('before-upgrade');
     await workbench.page.getByRole('tab', { name: /before-upgrade ↔ after-mistake/ }).waitFor();
     await workbench.hideNotifications();

@@ -76,7 +76,7 @@ describe('A person with a policy', function () {
     await workbench.row(VIEW, /^prod.*No backup · healthy/);
     await statusIs('prod: No backup', 'error');
     const nothing = page().getByText('No automatic backups yet.');
-    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy…', nothing);
+    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', nothing);
     await page().getByText('none will be made').waitFor();
     assert.equal(await page().getByRole('textbox').count(), 0, 'no fields before the forecast');
     await page().getByRole('combobox', { name: 'Back up' }).focus();
@@ -102,7 +102,7 @@ describe('A person with a policy', function () {
     // The draft survives closing the editor by mistake.
     await workbench.runCommand('View: Close Editor');
     const again = page().getByRole('heading', { name: 'Not saved yet' });
-    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy…', again);
+    await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', again);
     await page().getByText('Every day, the newest 10 kept').first().waitFor();
   });
 
@@ -167,7 +167,7 @@ describe('A person with a policy', function () {
     assert.deepEqual(await workbench.contextMenuEntries(VIEW, SCHEDULED), [
       'Restore…',
       'Browse Backup…',
-      'Compare Backups…',
+      'Compare Backups (Diff)…',
       'Verify Backup',
       'Test Restore',
       'Manage',

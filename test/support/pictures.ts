@@ -100,7 +100,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
 
     await window.runCommand('View: Close All Editors');
     const forecast = page.getByRole('heading', { name: 'Forecast' });
-    await window.contextMenu(VIEW, /^production/, 'Edit Policy…', forecast);
+    await window.contextMenu(VIEW, /^production/, 'Edit Policy (Schedule, Retention)…', forecast);
     await forecast.evaluate((element) => element.scrollIntoView());
     await shoot(window, 'policy');
 

@@ -4,7 +4,6 @@ import type { StoredBackup } from '../../core/backups/backup';
 import type { ContentsItem, HostedBackup } from '../../core/model';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { Capabilities } from '../../core/ports';
-import { commands } from '../../ids';
 import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
@@ -15,7 +14,8 @@ import { verdictDisplay } from '../../sheets/clusterState';
 import { hostedRow } from '../../sheets/hosted';
 import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
-import * as vscode from 'vscode';
+import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './palette/filters';
+import type { Advice, Filter } from './palette/filters';
 
 const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 
@@ -39,16 +39,14 @@ export async function chooseCluster(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  clusterFilter: (entry: ClusterEntry) => boolean = () => true,
+  clusterFilter: Filter<ClusterEntry> = () => true,
 ): Promise<ClusterEntry | undefined> {
   if (argument?.entry !== undefined) return argument.entry;
   const entries = services.store.entries.filter(clusterFilter);
-  if (services.store.entries.length === 0) {
-    const answer = await services.ui.warn('No cluster is configured yet.', 'Add Cluster…');
-    if (answer !== undefined) await vscode.commands.executeCommand(commands.addCluster);
+  if (entries.length === 0) {
+    showAdvice(services, noClusterAdvice(services, clusterFilter));
     return undefined;
   }
-  assertNotEmpty(entries, 'No configured cluster supports this.');
   const items = entries.map((entry) => {
     const { icon, label } = verdictDisplay(services.policyStatus.of(entry), new Date());
     return {
@@ -62,6 +60,35 @@ export async function chooseCluster(
   return (await services.ui.pick(items, { placeHolder, matchOnDescription: true }))?.entry;
 }
 
+function noClusterAdvice({ store }: Services, { whenNone }: Filter<ClusterEntry>): Advice {
+  if (store.entries.length === 0)
+    return { text: 'No cluster is configured yet.', next: ADD_CLUSTER };
+  return whenNone ?? { text: 'This command applies to none of your clusters.' };
+}
+
+/** Selects the clusters with a backup to offer. What can't be read may contain such a backup. */
+function withBackups(
+  { store }: Services,
+  backupFilter: Filter<StoredBackup>,
+  clusterFilter: Filter<ClusterEntry>,
+): Filter<ClusterEntry> {
+  const candidates = store.entries.filter(clusterFilter);
+  if (candidates.length === 0) return clusterFilter;
+  return filterOf(
+    (entry) =>
+      clusterFilter(entry) && (entry.backups.some(backupFilter) || entry.unknown.length > 0),
+    noBackupAdvice(candidates, backupFilter),
+  );
+}
+
+function noBackupAdvice(entries: readonly ClusterEntry[], filter: Filter<StoredBackup>): Advice {
+  const of = entries.length === 1 ? ` of ${entries.map(({ config }) => config.name).join()}` : '';
+  if (entries.every(({ backups }) => backups.length === 0)) {
+    return { text: `There is no backup${of} in the backup folder.`, next: BACK_UP };
+  }
+  return filter.whenNone ?? { text: `This command applies to no backup${of}.`, next: BACK_UP };
+}
+
 /**
  * Returns the backup that a command was run on, or lets the user pick a cluster and then a backup, newest first.
  *
@@ -72,25 +99,22 @@ export async function chooseBackup(
   services: Services,
   argument: ClusterArgument | undefined,
   placeHolder: string,
-  backupFilter?: (backup: StoredBackup) => boolean,
-  clusterFilter?: (entry: ClusterEntry) => boolean,
+  backupFilter: Filter<StoredBackup> = () => true,
+  clusterFilter: Filter<ClusterEntry> = () => true,
 ): Promise<ListedBackup | undefined> {
   if (argument?.entry !== undefined && argument.backup !== undefined) {
     // The tree may be out of date, so look the backup up again.
     return services.store.entryOfBackup(argument.backup.id);
   }
-  const entry = await chooseCluster(services, argument, 'Select a cluster', clusterFilter);
+  const clusters = withBackups(services, backupFilter, clusterFilter);
+  const entry = await chooseCluster(services, argument, 'Select a cluster', clusters);
   if (entry === undefined) return undefined;
-  if (entry.backups.length === 0) {
-    // What can't be read may contain backups.
-    if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
-    throw editorErrors.noBackups({ message: `Cluster "${entry.config.name}" has no backups.` });
-  }
   const items = backupPicks(entry, backupFilter);
-  assertNotEmpty(
-    items,
-    `None of the backups of cluster "${entry.config.name}" can be used for this.`,
-  );
+  if (items.length === 0) {
+    if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
+    showAdvice(services, noBackupAdvice([entry], backupFilter), entry);
+    return undefined;
+  }
   const picked = await services.ui.pick(items, { placeHolder, ...MATCH_ALL });
   return picked && { entry, backup: picked.backup };
 }
@@ -156,7 +180,12 @@ export async function chooseAnyBackup(
     return { entry: argument.entry, hosted: argument.hosted };
   }
   if (argument?.backup !== undefined) return chooseBackup(services, argument, placeHolder);
-  const entry = await chooseCluster(services, argument, 'Select a cluster');
+  const hasAny = filterOf(
+    (one: ClusterEntry) =>
+      one.backups.length > 0 || one.unknown.length > 0 || hasHostedBackups(one, filter),
+    { text: 'There is no backup yet.', next: BACK_UP },
+  );
+  const entry = await chooseCluster(services, argument, 'Select a cluster', hasAny);
   if (entry === undefined) return undefined;
   if (!hasHostedBackups(entry, filter)) return chooseBackup(services, { entry }, placeHolder);
   if (entry.backups.length === 0) return chooseHosted(services, { entry }, placeHolder, filter);

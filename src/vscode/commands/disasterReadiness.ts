@@ -28,14 +28,13 @@ import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
+import { hasCopies } from './palette/filters';
+import { PALETTE_CAPABILITIES } from './paletteCapabilities';
 
 const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
   definition.capabilities.hosted?.rehearse !== undefined;
-const canRehearse = (entry: ClusterEntry): boolean =>
-  entry.definition.loadRehearsal !== undefined || rehearsesOnPlatform(entry);
-const hasCopies = (entry: ClusterEntry): boolean => copyTargets(entry).length > 0;
 
-/** *Rehearse Restore…*: rehearses the selected backup, or a cluster's newest one. */
+/** *Test Restore (Rehearse)…*: rehearses the selected backup, or a cluster's newest one. */
 export async function rehearseRestore(
   services: Services,
   argument?: BackupArgument,
@@ -44,7 +43,7 @@ export async function rehearseRestore(
     services,
     argument,
     'Select a cluster to rehearse a restore for',
-    canRehearse,
+    PALETTE_CAPABILITIES.rehearse,
   );
   if (cluster === undefined) return;
   if (rehearsesOnPlatform(cluster)) {
@@ -60,7 +59,6 @@ export async function rehearseRestore(
     { entry: cluster, ...(preselected && { backup: preselected }) },
     'Select a backup to rehearse with',
     (backup) => backup.files.some(isUsableFile),
-    canRehearse,
   );
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
@@ -133,7 +131,7 @@ async function rehearseHosted(
 }
 
 /**
- * *Update Backup Copies Now*: copies missing backups to the configured locations. Failures are shown as they happen.
+ * *Copy Backups Now*: copies missing backups to the configured locations. Failures are shown as they happen.
  */
 export async function copyBackupsNow(
   services: Services,
@@ -144,7 +142,7 @@ export async function copyBackupsNow(
   const entry = await chooseCluster(
     services,
     argument,
-    'Select a cluster to update its backup copies',
+    'Select a cluster to copy its backups',
     hasCopies,
   );
   if (entry === undefined) return;

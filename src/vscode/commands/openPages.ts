@@ -9,6 +9,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
+import { PALETTE_CAPABILITIES } from './paletteCapabilities';
 
 /**
  * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
@@ -37,7 +38,7 @@ export async function revealProblem(services: Services, argument?: ClusterArgume
 
 const RUN_HERE = 'Run in This Editor';
 
-/** *Edit Policy…*: opens the form for a cluster's schedules, retention and verification. */
+/** *Edit Policy (Schedule, Retention)…*: opens the form for a cluster's schedules, retention and verification. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to edit its policy');
   if (entry !== undefined) await policyPanels.show(services, entry);
@@ -65,14 +66,17 @@ export async function recoverCluster(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const recoverable = services.store.entries.filter(
-    (e) => e.definition.capabilities.recovery !== undefined,
-  );
+  const recoverable = services.store.entries.filter(PALETTE_CAPABILITIES.recover);
   const [only] = recoverable;
   const entry =
     argument?.entry === undefined && recoverable.length === 1 && only !== undefined
       ? only
-      : await chooseCluster(services, argument, 'Select a cluster to recover');
+      : await chooseCluster(
+          services,
+          argument,
+          'Select a cluster to recover',
+          PALETTE_CAPABILITIES.recover,
+        );
   if (entry === undefined) return;
   if (entry.definition.capabilities.recovery === undefined) {
     throw coreErrors.unsupported({

@@ -1,9 +1,10 @@
+import { lostFilesOf } from '../../core/backups/lostBackups';
 import { copyTargets } from '../copyLocations';
 import { canPrune } from '../pruning';
 import type { ClusterEntry } from '../store/clusterStore';
-import { restoresFromBackupFolder } from '../../sheets/backupFolder';
+import { backupFolderLabels, restoresFromBackupFolder } from '../../sheets/backupFolder';
 
-type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups'>;
+type ClusterInfo = Pick<ClusterEntry, 'config' | 'definition' | 'backups' | 'vanished'>;
 
 const isSecret = (value: unknown) =>
   typeof value === 'object' && value !== null && 'secret' in value;
@@ -26,7 +27,13 @@ export const PALETTE_CAPABILITIES = {
   inside: ({ definition, backups }) =>
     definition.capabilities.inside !== undefined && backups.length > 0,
   undo: ({ definition }) => definition.capabilities.undo !== undefined,
-  backupFolder: ({ backups }) => backups.length > 0,
+  browse: ({ definition }) => definition.capabilities.inside !== undefined,
+  rehearse: ({ definition }) =>
+    definition.loadRehearsal !== undefined ||
+    definition.capabilities.hosted?.rehearse !== undefined,
+  download: ({ definition }) => definition.capabilities.hosted?.download !== undefined,
+  backupFolder: ({ definition }) => backupFolderLabels(definition) !== undefined,
+  vanished: (entry) => lostFilesOf(entry).length > 0,
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 
 /** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */

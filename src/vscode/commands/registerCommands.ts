@@ -164,6 +164,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.refillFolder]: clusterCommand(async (s, a) =>
     (await import('./backup/refillFolder')).refillFolder(s, a),
   ),
+  [commands.addLocation]: clusterCommand(async (s, a) =>
+    (await import('./addLocation/addLocation')).addLocation(s, a),
+  ),
   [commands.copyBackups]: clusterCommand(async (s, a) =>
     (await loadReadiness()).copyBackupsNow(s, a),
   ),

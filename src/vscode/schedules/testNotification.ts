@@ -2,8 +2,15 @@ import { recipientReportText, testNotifications } from '../../app/notifications/
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
+import { OPEN_CONFIG, filterOf } from '../commands/palette/filters';
 import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
 import { withStatusBarProgress } from '../ui/progress';
+
+const notifies = filterOf(({ config }: ClusterEntry) => (config.policy?.notices ?? []).length > 0, {
+  text: 'No cluster sends notifications: add "notices" to a policy.',
+  next: OPEN_CONFIG,
+});
 
 /** *Send Test Notification*: as the command `notify`, with the secrets of the editor. */
 export async function sendTestNotification(
@@ -15,6 +22,7 @@ export async function sendTestNotification(
     services,
     argument,
     'Select a cluster to test its notifications',
+    notifies,
   );
   if (entry === undefined) return;
   const { name, policy: { notices = [] } = {} } = entry.config;

@@ -7,6 +7,7 @@ import { configuredDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
+import { hasCopies } from '../palette/filters';
 import { runOperation } from '../runOperation';
 
 /** *Refill Backup Folder from Copies…* */
@@ -16,7 +17,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     services,
     argument,
     'Select a cluster to download its copies',
-    (one) => copyTargets(one).length > 0,
+    hasCopies,
   );
   if (entry === undefined) return;
   const { name, system, backupFolder } = entry.config;

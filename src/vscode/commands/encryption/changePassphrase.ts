@@ -7,6 +7,7 @@ import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
+import { filterOf } from '../palette/filters';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
@@ -19,7 +20,10 @@ export async function changePassphrase(
   argument?: ClusterArgument,
 ): Promise<void> {
   const { secrets, store, ui } = services;
-  const hasPassphrase = (one: ClusterEntry) => passphraseNeedOf(one) !== undefined;
+  const hasPassphrase = filterOf((one: ClusterEntry) => passphraseNeedOf(one) !== undefined, {
+    text: 'No cluster encrypts its backups with a passphrase.',
+    next: { button: 'Encrypt Backups…', command: commands.encryptBackups },
+  });
   const entry = await chooseCluster(
     services,
     argument,

@@ -17,13 +17,16 @@ import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
+import { filterOf } from '../palette/filters';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
 
-const usesBackupFolder = ({ definition }: ClusterEntry) =>
-  backupFolderLabels(definition) !== undefined;
+const usesBackupFolder = filterOf(
+  ({ definition }: ClusterEntry) => backupFolderLabels(definition) !== undefined,
+  { text: "The platform stores all backups, so they can't be encrypted here." },
+);
 
 /** *Encrypt Backups…*: turns encryption on for a cluster, and brings its backups and copies to that encryption. */
 export async function encryptBackups(
