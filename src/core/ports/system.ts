@@ -186,6 +186,8 @@ export type StartRehearsalSystem = (
 export interface SystemDefinition {
   id: string;
   title: string;
+  /** The name of a codicon that no other cluster type uses. */
+  icon: string;
   /** Fields of the cluster's entry in cluster-backup.jsonc besides the common ones. */
   schema: z.ZodObject;
   /** Fields of that schema which hold a secret reference. */

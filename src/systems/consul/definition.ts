@@ -111,6 +111,7 @@ export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
 export const consul: SystemDefinition = {
   id: 'consul',
   title: 'HashiCorp Consul',
+  icon: 'radio-tower',
   get schema() {
     return consulConnectionSchema;
   },

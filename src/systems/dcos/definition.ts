@@ -130,6 +130,7 @@ export type DcosConnection = z.infer<typeof dcosConnectionSchema>;
 export const dcos: SystemDefinition = {
   id: 'dcos',
   title: 'DC/OS Enterprise',
+  icon: 'circuit-board',
   get schema() {
     return dcosConnectionSchema;
   },

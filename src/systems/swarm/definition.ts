@@ -93,6 +93,7 @@ export type SwarmConnection = z.infer<typeof swarmConnectionSchema>;
 export const swarm: SystemDefinition = {
   id: 'swarm',
   title: 'Docker Swarm',
+  icon: 'package',
   get schema() {
     return swarmConnectionSchema;
   },

@@ -112,6 +112,7 @@ export const upsunConnectionSchema = z.object({
 export const upsun: SystemDefinition = {
   id: 'upsun',
   title: 'Upsun / Platform.sh',
+  icon: 'cloud',
   get schema() {
     return upsunConnectionSchema;
   },

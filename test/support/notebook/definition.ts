@@ -6,6 +6,7 @@ import { lazy } from '../../../src/systems/shared/lazy';
 export const notebook: SystemDefinition = {
   id: 'notebook',
   title: 'A notebook',
+  icon: 'notebook',
   schema: z.object({ path: z.string().min(1).describe('File with the notes, one a line.') }),
   secretFields: [],
   pathFields: ['path'],

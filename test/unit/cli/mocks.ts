@@ -99,6 +99,7 @@ export function plan(changes: Partial<RestorePlan> = {}): RestorePlan {
 const consul: SystemDefinition = {
   id: 'consul',
   title: 'HashiCorp Consul',
+  icon: 'notebook',
   schema: z.object({}),
   secretFields: ['token'],
   pathFields: [],

@@ -62,6 +62,7 @@ export function lettersSystem(capabilities: Partial<Capabilities> = {}): SystemD
   return {
     id: 'letters',
     title: 'Letters',
+    icon: 'notebook',
     // Not read here.
     schema: undefined as never,
     secretFields: [],
