@@ -65,10 +65,13 @@ export function otherFileError(head: Buffer, name = ''): ClusterBackupError | un
 function genericTitle(head: Buffer): string {
   if (isOpenPgp(head)) return 'second OpenPGP message inside the first';
   if (head.toString('latin1', 0, 4) === 'PK\x03\x04') return 'zip archive';
+  return isText(head) ? 'text file' : detectFileKind(head).title;
+}
+
+function isText(head: Buffer): boolean {
   // The last character may be cut.
-  const isText =
-    !head.includes(0) && isUtf8(head.subarray(0, head.findLastIndex((byte) => byte < 0x80) + 1));
-  return isText && head.some((byte) => byte < 0x80) ? 'text file' : detectFileKind(head).title;
+  const end = head.findLastIndex((byte) => byte < 0x80) + 1;
+  return end > 0 && !head.includes(0) && isUtf8(head.subarray(0, end));
 }
 
 function identifyFormat(
@@ -91,6 +94,13 @@ export async function detectFile(path: string): Promise<FileKind> {
 export async function detectOtherFile(path: string): Promise<ClusterBackupError | undefined> {
   const head = await readHead(path);
   return isOpenPgp(head) ? undefined : otherFileError(head, basename(path));
+}
+
+/** Whether a file is a backup that no text editor can show. It may be encrypted, or damaged. */
+export async function isBinaryBackup(path: string): Promise<boolean> {
+  const head = await readHead(path);
+  if (head.length === 0 || isText(head)) return false;
+  return isOpenPgp(head) || otherFileError(head, basename(path)) === undefined;
 }
 
 async function readHead(path: string): Promise<Buffer> {

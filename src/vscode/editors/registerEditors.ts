@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import { pageHtml, pageOptions } from '../panels/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
+import { watchSnapshotTabs } from './snapshotTabs';
 
 /** The part of package.json that declares the custom editors. */
 interface PackageManifest {
@@ -21,6 +22,7 @@ export function registerEditors(services: Services): vscode.Disposable {
       const editor = createEditorProvider(services, viewType);
       return vscode.window.registerCustomEditorProvider(viewType, editor, options);
     }),
+    watchSnapshotTabs(services),
   );
 }
 

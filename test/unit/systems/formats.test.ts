@@ -3,7 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { DETECT_HEAD_BYTES, detectFileKind, detectFile } from '../../../src/systems/formats';
+import { DETECT_HEAD_BYTES, detectFileKind, detectFile, isBinaryBackup } from '../../../src/systems/formats';
+import { encryptBytes, passphrase } from '../openpgp/fixtures';
 import { membersOf, metaFor, metaJson, snapOf, tarOf } from '../../support/snapshots/archives';
 import { fixture } from '../../support/snapshots/fixtures';
 import { encode } from '../../support/snapshots/msgpack';
@@ -92,5 +93,52 @@ describe('the detection of file formats', () => {
     } finally {
       await rm(folder, { recursive: true });
     }
+  });
+});
+
+describe('a file that ends with .snap', () => {
+  const snapshot = fixture('consul-1.10-mixed.snap');
+  const jest = '// Jest Snapshot v1\n\nexports[`a 1`] = `"ä"`;\n';
+  const utf16 = Buffer.from(`\ufeff${jest}`, 'utf16le');
+  let folder: string;
+  before(async () => (folder = await mkdtemp(join(tmpdir(), 'snap-'))));
+  after(() => rm(folder, { recursive: true }));
+
+  async function backupsAmong(files: Record<string, string | Uint8Array>): Promise<string[]> {
+    const found = [];
+    for (const [name, content] of Object.entries(files)) {
+      await writeFile(join(folder, 'a.snap'), content);
+      if (await isBinaryBackup(join(folder, 'a.snap'))) found.push(name);
+    }
+    return found;
+  }
+
+  it('is a backup if it is a snapshot, also a damaged or encrypted one', async () => {
+    const files = {
+      intact: snapshot,
+      cut: snapshot.subarray(0, 4000),
+      cutInHeader: snapshot.subarray(0, 20),
+      changedAtStart: Buffer.concat([Buffer.from([0]), snapshot.subarray(1)]),
+      encrypted: await encryptBytes(snapshot, { kind: 'passphrase', passphrase }),
+    };
+    assert.deepEqual(await backupsAmong(files), Object.keys(files));
+  });
+
+  it('is no backup if another tool wrote it', async () => {
+    const files = {
+      jest,
+      insta: '---\nsource: src/lib.rs\nexpression: list\n---\n[1]\n',
+      json: '{"id":"/","apps":[],"groups":[],"pods":[]}',
+      empty: '',
+      lineBreak: '\n',
+      withMark: `\ufeff${jest}`,
+      utf16,
+      utf16BigEndian: Buffer.from(utf16).swap16(),
+      latin1: Buffer.from(jest, 'latin1'),
+      squashfs: Buffer.concat([Buffer.from('hsqs'), Buffer.alloc(4092)]),
+      compressedText: gzipSync(jest),
+      nomad: await snapOf(nomad),
+    };
+    assert.deepEqual(await backupsAmong(files), []);
   });
 });
