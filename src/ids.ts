@@ -29,6 +29,7 @@ export const commands = {
   openSearchResult: 'clusterBackup.search.open',
   closeSearch: 'clusterBackup.search.close',
   verifyBackup: 'clusterBackup.backup.verify',
+  openFile: 'clusterBackup.file.open',
   verifyFile: 'clusterBackup.file.verify',
   restoreBackup: 'clusterBackup.backup.restore',
   planRestore: 'clusterBackup.backup.planRestore',
@@ -72,6 +73,9 @@ export const views = {
   search: 'clusterBackup.search',
   activity: 'clusterBackup.activity',
 } as const;
+
+/** The view type that opens a backup of any format. The name is released. */
+export const backupEditor = 'clusterBackup.raftState';
 
 export const settings = {
   healthInterval: 'clusterBackup.health.interval',

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { aliases, commands } from '../../ids';
+import { aliases, backupEditor, commands } from '../../ids';
 import { toErrorInfo } from '../../core/errors';
 import type { CommandId } from '../../ids';
 import { pathOnDisk } from '../editors/pathOnDisk';
@@ -141,6 +141,9 @@ const HANDLERS: Record<CommandId, Handler> = {
     if (selected.length > 1) await verifyBackups(s, selected as ClusterArgument[]);
     else await verifyBackup(s, a as ClusterArgument | undefined);
   },
+  [commands.openFile]: fileCommand(async (_, path) =>
+    vscode.commands.executeCommand('vscode.openWith', vscode.Uri.file(path), backupEditor),
+  ),
   [commands.verifyFile]: fileCommand(async (s, path) => (await loadVerify()).verifyFile(s, path)),
   [commands.restoreBackup]: clusterCommand(async (s, a) =>
     (await loadRestore()).restoreBackup(s, a, { dryRun: false }),
@@ -217,7 +220,11 @@ const HANDLERS: Record<CommandId, Handler> = {
 };
 
 /** Read-only commands, which may run in an untrusted workspace. */
-const ALLOWED_UNTRUSTED = new Set<CommandId>([commands.showLog, commands.showActivityLog]);
+const ALLOWED_UNTRUSTED = new Set<CommandId>([
+  commands.openFile,
+  commands.showLog,
+  commands.showActivityLog,
+]);
 
 export function registerCommands(services: Services): vscode.Disposable {
   prepareSecrets(services);

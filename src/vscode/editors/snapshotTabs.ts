@@ -28,10 +28,15 @@ export function watchSnapshotTabs({ log }: Pick<Services, 'log'>): vscode.Dispos
   function onChange(closed: readonly vscode.Tab[]): void {
     for (const { input, group } of closed) {
       // A preview tab is also replaced by a click on the same file, but then with another preview tab.
-      if (input instanceof vscode.TabInputCustom && textTabOf(group, input.uri)?.isPreview === false)
+      if (
+        input instanceof vscode.TabInputCustom &&
+        textTabOf(group, input.uri)?.isPreview === false
+      )
         keptAsText.add(input.uri.toString());
     }
-    const open = tabGroups.all.flatMap(({ tabs }) => tabs.map((tab) => snapFileOf(tab)?.toString()));
+    const open = tabGroups.all.flatMap(({ tabs }) =>
+      tabs.map((tab) => snapFileOf(tab)?.toString()),
+    );
     for (const uri of keptAsText) if (!open.includes(uri)) keptAsText.delete(uri);
     for (const { activeTab: tab } of tabGroups.all) {
       const uri = tab && snapFileOf(tab);

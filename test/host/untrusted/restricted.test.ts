@@ -22,7 +22,7 @@ describe('An untrusted workspace', () => {
     await services.store.reload();
     assert.equal(services.store.state, 'untrusted');
     assert.deepEqual(services.store.entries, []);
-    const quiet = new Set<string>([commands.showLog, commands.showActivityLog]);
+    const quiet = new Set<string>([commands.openFile, commands.showLog, commands.showActivityLog]);
     for (const command of Object.values(commands).filter((id) => !quiet.has(id))) {
       const ui = scriptedUi({});
       services.ui = ui;
@@ -52,14 +52,18 @@ describe('An untrusted workspace', () => {
     await schedules.update('run', undefined, vscode.ConfigurationTarget.Global);
   });
 
-  it('still opens a snapshot file', async () => {
-    const path = join(workspaceFolder(), 'prod-20260301T021000Z-7k3q9z.snap');
-    await writeFile(path, fixture('consul-1.8-minimal.snap'));
-    await vscode.commands.executeCommand('vscode.open', vscode.Uri.file(path));
-    await until('the editor is open', () =>
-      vscode.window.tabGroups.all
-        .flatMap((group) => group.tabs)
-        .some((tab) => tab.input instanceof vscode.TabInputCustom),
-    );
-  });
+  for (const [name, command] of [
+    ['backup.snap', 'vscode.open'],
+    ['monday', commands.openFile],
+  ] as const) {
+    it(`still opens a snapshot that is named ${name}`, async () => {
+      const uri = vscode.Uri.file(join(workspaceFolder(), name));
+      await writeFile(uri.fsPath, fixture('consul-1.8-minimal.snap'));
+      await vscode.commands.executeCommand(command, uri);
+      await until('the editor is open', () => {
+        const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+        return input instanceof vscode.TabInputCustom && input.uri.path === uri.path;
+      });
+    });
+  }
 });

@@ -3,8 +3,13 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { DETECT_HEAD_BYTES, detectFileKind, detectFile, isBinaryBackup } from '../../../src/systems/formats';
-import { encryptBytes, passphrase } from '../openpgp/fixtures';
+import {
+  DETECT_HEAD_BYTES,
+  detectFileKind,
+  detectFile,
+  isBinaryBackup,
+} from '../../../src/systems/formats';
+import { encryptBytes } from '../openpgp/fixtures';
 import { membersOf, metaFor, metaJson, snapOf, tarOf } from '../../support/snapshots/archives';
 import { fixture } from '../../support/snapshots/fixtures';
 import { encode } from '../../support/snapshots/msgpack';
@@ -119,7 +124,7 @@ describe('a file that ends with .snap', () => {
       cut: snapshot.subarray(0, 4000),
       cutInHeader: snapshot.subarray(0, 20),
       changedAtStart: Buffer.concat([Buffer.from([0]), snapshot.subarray(1)]),
-      encrypted: await encryptBytes(snapshot, { kind: 'passphrase', passphrase }),
+      encrypted: await encryptBytes(snapshot),
     };
     assert.deepEqual(await backupsAmong(files), Object.keys(files));
   });
