@@ -1,7 +1,7 @@
 import { CommanderError } from 'commander';
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
-import { dirname, join, relative, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 import { createProgram } from '../../src/cli/program';
 import { manifestSchema } from '../../src/core/manifest';
@@ -22,6 +22,8 @@ const pages = [
   'SECURITY.md',
   ...filesIn('docs', '.md'),
 ];
+/** Pages that only the editor shows. */
+const editorPages = filesIn('media', '.md');
 
 /** Returns the first group of each match. The pattern needs the flag `g`. */
 function matches(text: string, pattern: RegExp): string[] {
@@ -106,7 +108,7 @@ describe('the documentation', () => {
     for (const page of pages) {
       const text = read(page);
       for (const name of matches(text, /(?:^ {4}|`)npm (?:run )?([a-z][\w:]*)/gm)) {
-        const isOfNpm = ['install', 'pack'].includes(name);
+        const isOfNpm = ['install', 'uninstall', 'pack'].includes(name);
         assert.ok(name in scripts || isOfNpm, `${page}: npm run ${name}`);
       }
       for (const step of matches(text, /node test\/run\.mjs ([a-z0-9 ]+)/g)
@@ -152,7 +154,7 @@ describe('the documentation', () => {
       ...titlesOf('view.'),
     ]);
     let named = 0;
-    for (const page of pages) {
+    for (const page of [...pages, ...editorPages]) {
       for (const title of matches(withoutCode(read(page)), /(?<![\w/])_([^_\n]+)_(?!\w)/g)) {
         named++;
         assert.ok(known.has(title), `${page}: ${title}`);
@@ -162,7 +164,7 @@ describe('the documentation', () => {
   });
 
   it('has no broken links to pages or pictures', () => {
-    const lost = pages.flatMap((page) =>
+    const lost = [...pages, ...editorPages].flatMap((page) =>
       matches(withoutCode(read(page)), /\]\(([^)\s]+)\)/g)
         .filter((target) => !/^https:/.test(target) && !linkResolves(page, target))
         .map((target) => `${page}: ${target}`),
@@ -186,7 +188,7 @@ describe('the documentation', () => {
 
 function linkResolves(page: string, target: string): boolean {
   const [path = '', anchor] = target.split('#');
-  const file = path === '' ? page : relative(root, resolve(root, dirname(page), path));
+  const file = path === '' ? page : join(path.startsWith('/') ? '.' : dirname(page), path);
   if (!existsSync(join(root, file))) return false;
   return anchor === undefined || anchorsOf(file).includes(anchor);
 }

@@ -100,7 +100,12 @@ const sources = [...filesIn('src', '.ts'), ...filesIn('src', '.tsx')].flatMap((f
 
 describe('the texts for users', () => {
   it('have no retired phrases', () => {
-    const pages = ['package.nls.json', 'README.md', ...filesIn('docs', '.md')];
+    const pages = [
+      'package.nls.json',
+      'README.md',
+      ...filesIn('docs', '.md'),
+      ...filesIn('media', '.md'),
+    ];
     const texts = [...sources, ...pages.map((file) => ({ file, line: 1, text: read(file) }))];
     assert.ok(texts.length > 1000);
     const checked = texts.filter(

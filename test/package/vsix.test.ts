@@ -8,10 +8,15 @@ import { namesInZip } from '../support/zip';
 
 describe('The packaged extension', () => {
   let names: string[];
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  const read = (name: string) => readFile(join(folder.path, 'extension', name), 'utf8');
 
   before(async () => {
     names = namesInZip(await readFile(packagedExtension));
+    folder = await temporaryFolder('vsix');
+    await run('unzip', ['-q', packagedExtension, '-d', folder.path]);
   });
+  after(() => folder.remove());
 
   it('contains no source, test or build file', () => {
     const unwanted =
@@ -41,30 +46,39 @@ describe('The packaged extension', () => {
     assert.ok(![...loaded.keys()].some((file) => /openpgp|dockerode/.test(file)));
   });
 
-  it('has an icon, all cluster types by name, and pictures that exist in the repository', async () => {
-    const folder = await temporaryFolder('vsix');
-    try {
-      await run('unzip', ['-q', packagedExtension, '-d', folder.path]);
-      const read = (name: string) => readFile(join(folder.path, 'extension', name), 'utf8');
-      const { icon, repository } = JSON.parse(await read('package.json')) as {
-        icon: string;
-        repository: { url: string };
-      };
-      const size = (await readFile(join(folder.path, 'extension', icon))).readUInt32BE(16);
-      assert.ok(size >= 128, `the icon is ${size} pixels wide`);
-      const { description } = JSON.parse(await read('package.nls.json')) as { description: string };
-      for (const system of ['Consul', 'Swarm', 'UCP', 'DC/OS', 'Upsun']) {
-        assert.ok(description.includes(system), system);
-      }
-      const pictures = [...(await read('readme.md')).matchAll(/!\[[^\]]*\]\(([^)]+)\)/g)];
-      const raw = `${repository.url.replace(/\.git$/, '')}/raw/HEAD/`;
-      assert.ok(pictures.length > 0);
-      for (const [, address = ''] of pictures) {
-        assert.ok(address.startsWith(raw), address);
-        await access(join(repositoryRoot, address.slice(raw.length)));
-      }
-    } finally {
-      await folder.remove();
+  it('has an icon, and names all cluster types', async () => {
+    const { icon } = JSON.parse(await read('package.json')) as { icon: string };
+    const size = (await readFile(join(folder.path, 'extension', icon))).readUInt32BE(16);
+    assert.ok(size >= 128, `the icon is ${size} pixels wide`);
+    const { description } = JSON.parse(await read('package.nls.json')) as { description: string };
+    for (const system of ['Consul', 'Swarm', 'UCP', 'DC/OS', 'Upsun']) {
+      assert.ok(description.includes(system), system);
+    }
+  });
+
+  it('has one README, without the steps for a clone', async () => {
+    assert.deepEqual(
+      names.filter((name) => /(readme|extensionPage)\.md$/i.test(name)),
+      ['extension/readme.md'],
+    );
+    const readme = await read('readme.md');
+    assert.match(readme, /Add Cluster…/);
+    assert.doesNotMatch(readme, /\bnpm\b|clone/);
+  });
+
+  // The extension page removes relative links, and shows neither packaged nor embedded pictures.
+  it('has a README without pictures, whose links lead to pages of the repository', async () => {
+    const { repository } = JSON.parse(await read('package.json')) as {
+      repository: { url: string };
+    };
+    const top = `${repository.url.replace(/\.git$/, '')}/blob/HEAD/`;
+    const readme = await read('readme.md');
+    assert.doesNotMatch(readme, /!\[|<img/);
+    const links = [...readme.matchAll(/\]\(([^)#]+)/g)];
+    assert.ok(links.length > 0);
+    for (const [, address = ''] of links) {
+      assert.ok(address.startsWith(top), address);
+      await access(join(repositoryRoot, address.slice(top.length)));
     }
   });
 

@@ -103,6 +103,10 @@ describe('The program on a server, with the documented commands', function () {
       `cd ${clone}; npm pack; ${install} --prefix ${prefix} --loglevel warn 2>&1`,
     );
     assert.doesNotMatch(output, /npm warn install-scripts/);
+    assert.equal(
+      await readFile(join(prefix, 'lib/node_modules/cluster-backup/README.md'), 'utf8'),
+      await readFile(join(clone, 'README.md'), 'utf8'),
+    );
     assert.match(await sh(`${prefix}/bin/cluster-backup create prod`), /^Backed up "prod"/m);
   });
 
