@@ -75,7 +75,7 @@ export const backupFolderErrors = errorTable('vault', {
    */
   notMounted: {
     category: 'refused',
-    next: 'Mount it and try again. Nothing was written. To create a new backup folder there instead, run: "cluster-backup create CLUSTER --new-vault", or "Back Up Now…" in the editor. If it is lost and has copies, run "cluster-backup refill".',
+    next: 'Mount it and try again. Nothing was written. To create a new backup folder there instead, run "cluster-backup create" with --new-vault, or "Back Up Now…" in the editor. If it is lost and has copies, run "cluster-backup refill".',
   },
   /** The manifest exists, but its file does not. */
   missingFile: {

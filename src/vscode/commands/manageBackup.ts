@@ -2,7 +2,6 @@ import { homedir } from 'node:os';
 import { isAbsolute, join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
-import { applicableEntries } from '../../core/sheet';
 import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/copies/copyText';
 import { backupName } from '../tree/backupItem';
@@ -24,7 +23,8 @@ import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
 import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { flashStatusMessage } from '../ui/progress';
-import { notifyResult } from '../ui/notifyResult';
+import { notify } from '../ui/messages/notify';
+import { resultMessage } from '../ui/messages/resultMessage';
 
 /** Opens a backup in the editor for its format. A backup on a platform opens as a page of details. */
 export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {
@@ -37,8 +37,7 @@ export async function openBackup(services: Services, argument?: BackupArgument):
   const [file] = chosen.backup.files;
   const { path, manifest, location } = file;
   if (location !== undefined && !isAbsolute(path)) {
-    // Not awaited, because the user may never answer.
-    void offerActionsForCopy(services, chosen, location);
+    offerActionsForCopy(services, chosen, location);
     return;
   }
   if (isTextFormat(manifest.format)) {
@@ -51,18 +50,15 @@ export async function openBackup(services: Services, argument?: BackupArgument):
 }
 
 /** A page needs a file on this machine. The other commands read a copy from its location. */
-async function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, location: string) {
-  const buttons = new Map<string | undefined, string>([
-    ['Restore…', commands.restoreBackup],
-    ['Export…', commands.exportBackup],
-  ]);
+function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, location: string): void {
   const text = `Backup "${backupName(chosen.backup)}" exists only as a copy at ${locationText(location)}.`;
   const [hidden] = hiddenTexts(location, chosen.backup.files.slice(0, 1));
-  const titles = applicableEntries([...buttons.keys()]);
-  const answer =
-    hidden === undefined ? ui.info(text, ...titles) : ui.warn(`${text} ${hidden}`, ...titles);
-  const command = buttons.get(await answer);
-  if (command !== undefined) await vscode.commands.executeCommand(command, chosen);
+  notify(
+    hidden === undefined ? ui.info : ui.warn,
+    { text, more: hidden },
+    ['Restore…', commands.restoreBackup, chosen],
+    ['Export…', commands.exportBackup, chosen],
+  );
 }
 
 /** Opens an export as text. The tab's title says that it is not a backup. */
@@ -111,11 +107,11 @@ export async function revealBackup(services: Services, argument?: ClusterArgumen
   );
   if (chosen === undefined) return;
   const uri = vscode.Uri.file(chosen.backup.files[0].path);
-  if (vscode.workspace.getWorkspaceFolder(uri) !== undefined) {
-    await vscode.commands.executeCommand('revealInExplorer', uri);
-  } else {
-    await vscode.commands.executeCommand('revealFileInOS', uri);
-  }
+  await vscode.commands.executeCommand(revealCommandFor(uri), uri);
+}
+
+function revealCommandFor(uri: vscode.Uri): string {
+  return vscode.workspace.getWorkspaceFolder(uri) ? 'revealInExplorer' : 'revealFileInOS';
 }
 
 export async function copyBackupPath(
@@ -146,9 +142,9 @@ export async function exportBackup(services: Services, argument?: ClusterArgumen
     ...backupSourceOf(entry, backup.manifest.id),
     to: target.fsPath,
   });
-  const encryptionNote =
-    backup.manifest.encryption.kind === 'none' ? ' The file is not encrypted.' : '';
-  void services.ui.info(`Exported to ${target.fsPath}.${encryptionNote}`);
+  const state = backup.manifest.encryption.kind === 'none' ? ', not encrypted' : '';
+  const text = `Exported to ${target.fsPath}${state}.`;
+  notify(services.ui.info, text, ['Reveal File', revealCommandFor(target), target]);
 }
 
 /** *Pin* and *Unpin*: no policy deletes a pinned backup. */
@@ -173,19 +169,21 @@ export async function pinBackup(
   await services.store.refreshBackups();
   const name = backupName(chosen.backup);
   if (pin) {
-    void services.ui.info(
-      `Backup "${name}" of ${config.name} is pinned. No policy will delete it.`,
-    );
+    const text = `Pinned "${name}", so no policy will delete it.`;
+    notify(services.ui.info, text, ['Unpin', commands.unpinBackup, chosen]);
     return;
   }
   const { entries } = services.store;
   const entry = entries.find(({ key }) => key === chosen.entry.key) ?? chosen.entry;
   const decision = services.policyStatus.decisionOf(entry, chosen.backup.id);
-  const pruneNote =
+  const message =
     decision?.keep === false
-      ? ` The policy will delete it at the next prune: ${decision.why}.`
-      : '';
-  void services.ui.info(`Backup "${name}" of ${config.name} is no longer pinned.${pruneNote}`);
+      ? {
+          text: `Unpinned "${name}", so the next prune will delete it.`,
+          more: `Reason: ${decision.why}.`,
+        }
+      : `Unpinned "${name}".`;
+  notify(services.ui.info, message, ['Pin Again', commands.pinBackup, chosen]);
 }
 
 /** Downloads a backup from the platform into the backup folder, where it is verified and encrypted like any other. */
@@ -226,10 +224,8 @@ export async function downloadHosted(services: Services, argument?: BackupArgume
   if (backup === undefined) return;
   const took = spanText((performance.now() - start) / 1000);
   const done = `Downloaded ${name} to the backup folder of ${entry.config.name}`;
-  void notifyResult(ui, newBackupSheet(done, backup, took), 'Open').then(async (answer) => {
-    if (answer === undefined) return;
-    await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
-  });
+  const [level, message] = resultMessage(newBackupSheet(done, backup, took));
+  notify(ui[level], message, ['Open', commands.openBackup, { entry, backup: backup.manifest }]);
 }
 
 /** Copies the platform's ID of a backup to the clipboard. */

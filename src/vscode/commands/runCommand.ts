@@ -1,16 +1,14 @@
 import * as vscode from 'vscode';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
+import { applicableEntries } from '../../core/sheet';
 import { editorErrors } from '../editorErrors';
+import { MAY_BE_RESTORED, errorMessage, nextStepOf } from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 
 export const TRY_AGAIN = 'Try Again';
-const SHOW_LOG = 'Show Log';
-
-/** After these errors the cluster has, or may have, the restored state. The user must check that first. */
-const MAY_BE_RESTORED = /\.restore(Unchecked|Unconfirmed)$/;
 
 export interface RunOptions {
   /** Lets a read-only command run in an untrusted workspace. */
@@ -58,7 +56,7 @@ export async function runCommand<T>(
   }
 }
 
-/** Shows an error and what to do next, with buttons to try again and to open the log. */
+/** Shows an error and what to do next, with buttons for the next step and for the details. */
 export async function showCommandError(
   services: Pick<Services, 'log' | 'ui'>,
   id: string,
@@ -68,10 +66,11 @@ export async function showCommandError(
   const { log, ui } = services;
   log.error(`${id}: ${info.code}: ${info.message} ${info.next}`);
   if (info.detail !== undefined) log.debug(info.detail);
-  const text = `${info.message} ${info.next} [${info.code}]`;
-  const buttons = retry !== undefined && canTryAgain(info) ? [TRY_AGAIN, SHOW_LOG] : [SHOW_LOG];
-  const answer = await ui[info.category === 'failed' ? 'error' : 'warn'](text, ...buttons);
-  if (answer === SHOW_LOG) log.show(true);
+  const [step, command] = nextStepOf(info) ?? [];
+  const buttons = applicableEntries([step, retry !== undefined && canTryAgain(info) && TRY_AGAIN]);
+  const level = info.category === 'failed' ? 'error' : 'warn';
+  const answer = await ui[level](errorMessage(info), ...buttons);
+  if (command !== undefined && answer === step) await vscode.commands.executeCommand(command);
   if (answer === TRY_AGAIN) await retry?.();
 }
 

@@ -1,8 +1,13 @@
+import { basename } from 'node:path';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verify/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
-import { notifyResult } from '../ui/notifyResult';
+import { notify } from '../ui/messages/notify';
+import type { CommandButton } from '../ui/messages/notify';
+import { resultMessage } from '../ui/messages/resultMessage';
+import { commands } from '../../ids';
+import { backupName } from '../tree/backupItem';
 import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
@@ -20,9 +25,7 @@ export async function verifyBackup(
   const chosen = await chooseBackup(services, argument, 'Verify which backup?');
   if (chosen === undefined) return undefined;
   const result = await verifyStored(services, chosen, knownSecrets);
-  const { manifest } = chosen.backup.files[0];
-  const name = manifest.label ?? manifest.file;
-  if (result !== undefined) notifyVerifyResult(services, name, result, manifest.incomplete);
+  if (result !== undefined) notifyVerified(services, chosen, result);
   return result;
 }
 
@@ -37,14 +40,14 @@ export async function verifyBackups(
     const chosen = services.store.entryOfBackup(row.id);
     const result = await verifyStored(services, chosen);
     if (result === undefined) return;
-    const { label, file, incomplete } = chosen.backup.files[0].manifest;
+    const { incomplete } = chosen.backup.files[0].manifest;
     if (result.error === undefined && incomplete === undefined) intactCount += 1;
-    else notifyVerifyResult(services, label ?? file, result, incomplete);
+    else notifyVerified(services, chosen, result);
   }
   if (intactCount === 0) return;
   const all =
     intactCount === selected.length ? `All ${intactCount}` : `${intactCount} of ${selected.length}`;
-  void services.ui.info(`${all} backups are intact: all data was read, and the checksums match.`);
+  void services.ui.info(`${all} backups are intact.`);
 }
 
 async function verifyStored(
@@ -80,15 +83,20 @@ export async function verifyFile(
       decryption,
     }),
   );
-  if (result !== undefined) notifyVerifyResult(services, path, result);
+  if (result === undefined) return undefined;
+  const [level, message] = resultMessage(verifyResultSheet(basename(path), result));
+  void services.ui[level](message);
   return result;
 }
 
-function notifyVerifyResult(
-  services: Services,
-  name: string,
-  result: VerifyResult,
-  incomplete?: readonly string[],
-): void {
-  void notifyResult(services.ui, verifyResultSheet(name, result, incomplete));
+function notifyVerified({ ui }: Services, chosen: ListedBackup, result: VerifyResult): void {
+  const { entry, backup } = chosen;
+  const { incomplete } = backup.files[0].manifest;
+  const name = `"${backupName(backup)}"`;
+  const [level, message] = resultMessage(verifyResultSheet(name, result, incomplete));
+  const button: CommandButton =
+    level === 'error'
+      ? ['Back Up Now…', commands.createBackup, { entry }]
+      : ['Open', commands.openBackup, chosen];
+  notify(ui[level], message, button);
 }

@@ -10,6 +10,8 @@ import { TRY_AGAIN } from '../commands/runCommand';
 import { copyTargets } from '../copyLocations';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { errorMessage } from '../ui/messages/errorMessage';
+import { messageFrom } from '../ui/messages/message';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from './nodes';
 import { isFolderMissing } from './problemNodes';
@@ -29,7 +31,7 @@ const BUTTON_COMMANDS: Readonly<Record<string, string>> = {
   [DELETE]: commands.deleteBackup,
 };
 
-/** Handles a click on a red row: asks for a missing secret, or shows the whole message with buttons for what to do. */
+/** Handles a click on a red row: asks for a missing secret, or shows the error with buttons for what to do. */
 export async function explainProblem(
   services: Services,
   { entry, error, backup }: ClusterArgument & Pick<SheetNode, 'error'>,
@@ -62,7 +64,7 @@ async function askMissingSecrets(
 }
 
 async function showError(services: Services, entry: ClusterEntry, error: ErrorInfo): Promise<void> {
-  const { message, next, code } = error;
+  const { code } = error;
   const canEnter = isCredentialError(code, entry.definition) && storedSecretNeeds(entry).length > 0;
   const canRefill =
     code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
@@ -72,7 +74,7 @@ async function showError(services: Services, entry: ClusterEntry, error: ErrorIn
     canRefill && REFILL,
     OPEN_CONFIGURATION,
   ]);
-  const answer = await services.ui.error(`${message} ${next} [${code}]`, ...buttons);
+  const answer = await services.ui.error(errorMessage(error), ...buttons);
   // The configuration may have changed while the notification was open.
   const current = services.store.entries.find(({ key }) => key === entry.key);
   if (current === undefined) return;
@@ -102,7 +104,7 @@ async function recheck({ store, contents, hosted }: Services, entry: ClusterEntr
 }
 
 async function showMissingBackup({ ui }: Services, { entry, backup }: ListedBackup) {
-  const text = noticeText(backupSheet(backup.files[0]).verdict);
+  const text = messageFrom(noticeText(backupSheet(backup.files[0]).verdict));
   await runButton(await ui.warn(text, BACK_UP, DELETE), { entry, backup });
 }
 

@@ -1,21 +1,27 @@
 import * as vscode from 'vscode';
-import { editorText, printable } from '../../text/escape';
-import { withLocalTimes } from '../../text/localTime';
+import { editorText } from '../../text/escape';
+import type { Message } from './messages/message';
+import { showDialog, showNotification } from './messages/showMessage';
 import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
 
-/** A modal dialog with one button to continue. */
-export interface Confirmation {
+/** The text of a modal dialog. `message` and `detail` have up to four lines together. */
+export interface DialogText {
   message: string;
+  /** Includes what is destroyed, and what can't be undone. */
   detail?: string;
+  /** Shown below `detail` after the user selects Details. */
+  more?: string | undefined;
+}
+
+/** A modal dialog with one button to continue. */
+export interface Confirmation extends DialogText {
   /** The label of the button that continues. */
   accept: string;
 }
 
 /** A modal dialog with several ways to continue. */
-export interface Decision {
-  message: string;
-  detail?: string;
+export interface Decision extends DialogText {
   /** The labels of the buttons that continue, the default first. */
   buttons: readonly string[];
   /** Replaces the "Cancel" label if closing the dialog cancels nothing. */
@@ -42,6 +48,9 @@ export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
 
 /** The result of a step when the user selects Back. */
 export const BACK = Symbol('back');
+
+/** Shows one sentence, and returns the selected button. A `Message` can have more behind a Details button. */
+type Notifier = (message: string | Message, ...buttons: string[]) => Promise<string | undefined>;
 
 /**
  * All prompts and notifications. Commands never call VS Code's dialogs directly, so that tests can answer for the user
@@ -92,9 +101,9 @@ export interface Ui {
   decide(decision: Decision): Promise<string | undefined>;
   openFile(options: vscode.OpenDialogOptions): Promise<vscode.Uri | undefined>;
   saveFile(options: vscode.SaveDialogOptions): Promise<vscode.Uri | undefined>;
-  info(message: string, ...actions: string[]): Promise<string | undefined>;
-  warn(message: string, ...actions: string[]): Promise<string | undefined>;
-  error(message: string, ...actions: string[]): Promise<string | undefined>;
+  info: Notifier;
+  warn: Notifier;
+  error: Notifier;
 }
 
 /**
@@ -125,43 +134,13 @@ export const editorUi: Ui = {
   inputStep,
   confirm: async ({ accept, ...question }) =>
     (await editorUi.decide({ ...question, buttons: [accept] })) === accept,
-  async decide({ message, detail, buttons, leave }) {
-    // A dialog shows plain text.
-    const options = {
-      modal: true,
-      ...(detail !== undefined && { detail: printable(withLocalTimes(detail)) }),
-    };
-    const items: vscode.MessageItem[] = buttons.map((title) => ({ title }));
-    if (leave !== undefined) items.push({ title: leave, isCloseAffordance: true });
-    const answer = await vscode.window.showWarningMessage(printable(message), options, ...items);
-    return answer?.isCloseAffordance === true ? undefined : answer?.title;
-  },
+  decide: showDialog,
   openFile: async (options) => (await vscode.window.showOpenDialog(options))?.[0],
   saveFile: async (options) => vscode.window.showSaveDialog(options),
-  info: createNotifier((message, ...actions) =>
-    vscode.window.showInformationMessage(message, ...actions),
-  ),
-  warn: createNotifier((message, ...actions) =>
-    vscode.window.showWarningMessage(message, ...actions),
-  ),
-  error: createNotifier((message, ...actions) =>
-    vscode.window.showErrorMessage(message, ...actions),
-  ),
+  info: (message, ...actions) => showNotification('info', message, actions),
+  warn: (message, ...actions) => showNotification('warning', message, actions),
+  error: (message, ...actions) => showNotification('bad', message, actions),
 };
-
-/** VS Code cuts a message without buttons to one line of about this many characters. */
-const MAX_ONE_LINE_CHARS = 56;
-
-function createNotifier(
-  show: (message: string, ...actions: string[]) => Thenable<string | undefined>,
-) {
-  return async (message: string, ...actions: string[]): Promise<string | undefined> => {
-    const text = editorText(withLocalTimes(message));
-    if (actions.length > 0 || message.length <= MAX_ONE_LINE_CHARS) return show(text, ...actions);
-    await show(text, 'OK');
-    return undefined;
-  };
-}
 
 const escapeOptional = (text: string | undefined) =>
   text === undefined ? undefined : editorText(text);

@@ -4,8 +4,11 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { removeFolder } from '../../programs/folders';
 import type { Services } from '../../../src/vscode/services';
+import { applicableEntries, factsWithValues, noticeText } from '../../../src/core/sheet';
+import { hasDetails } from '../../../src/vscode/ui/messages/message';
+import type { Message } from '../../../src/vscode/ui/messages/message';
 import type { BACK } from '../../../src/vscode/ui/ui';
-import type { Ui } from '../../../src/vscode/ui/ui';
+import type { DialogText, Ui } from '../../../src/vscode/ui/ui';
 
 /** Activates the extension, and returns the services that it exports for tests. */
 export async function activatedServices(): Promise<Services> {
@@ -57,8 +60,33 @@ export interface Answers {
   presses?: string[];
 }
 
+/** What a user has seen. */
+interface Seen {
+  /** The notifications, each with its buttons: `Backed up prod. [Open]`. */
+  told: string[];
+  /** For each notification, all that its Details show, with the code last: `… [consul.denied]`. */
+  details: string[];
+  /** The questions and dialogs. */
+  asked: string[];
+  /** For each dialog, its whole text after Details. */
+  dialogs: string[];
+}
+
+function detailsText({ text, more, next, notices, facts, code }: Message): string {
+  return applicableEntries([
+    text,
+    more,
+    next,
+    ...applicableEntries(notices).map(noticeText),
+    ...factsWithValues(facts).map(([name, value]) => `${name}: ${value}`),
+    code && `[${code}]`,
+  ]).join(' ');
+}
+
 /** Returns a UI that gives the scripted answers, and records the notifications and questions. */
-export function scriptedUi(answers: Answers): Ui & { told: string[]; asked: string[] } {
+export function scriptedUi(answers: Answers): Ui & Seen {
+  const details: string[] = [];
+  const dialogs: string[] = [];
   const told: string[] = [];
   const asked: string[] = [];
   const picks = [...(answers.picks ?? [])];
@@ -84,13 +112,21 @@ export function scriptedUi(answers: Answers): Ui & { told: string[]; asked: stri
   };
   const decisions = [...(answers.decisions ?? [])];
   const presses = [...(answers.presses ?? [])];
-  const notify = (message: string, ...actions: string[]): Promise<string | undefined> => {
-    told.push([message, ...actions.map((action) => `[${action}]`)].join(' '));
+  const notify: Ui['info'] = (shown, ...actions) => {
+    const message = typeof shown === 'string' ? { text: shown } : shown;
+    const buttons = hasDetails(message) ? [...actions, 'Details'] : actions;
+    told.push([message.text, ...buttons.map((button) => `[${button}]`)].join(' '));
+    details.push(detailsText(message));
     const at = presses.findIndex((press) => actions.includes(press));
     return Promise.resolve(at < 0 ? undefined : presses.splice(at, 1)[0]);
   };
+  const showDialog = ({ message, detail, more }: DialogText): void => {
+    dialogs.push(applicableEntries([message, detail, more]).join('\n'));
+  };
   return {
     told,
+    details,
+    dialogs,
     asked,
     pick: async (items, options, later) => {
       asked.push(options.placeHolder ?? '');
@@ -127,12 +163,16 @@ export function scriptedUi(answers: Answers): Ui & { told: string[]; asked: stri
       asked.push(step.title);
       return Promise.resolve(type(options.problem));
     },
-    confirm: ({ message }) => {
+    confirm: (dialog) => {
+      const { message } = dialog;
+      showDialog(dialog);
       asked.push(message);
       assert.ok(answers.confirm !== undefined, `nobody foresaw "${message}"`);
       return Promise.resolve(answers.confirm);
     },
-    decide: ({ message, detail, buttons }) => {
+    decide: (dialog) => {
+      const { message, detail, buttons } = dialog;
+      showDialog(dialog);
       asked.push([message, detail].filter((part) => part !== undefined).join('\n'));
       assert.ok(decisions.length > 0, `nobody foresaw "${message}"`);
       const decision = decisions.shift();

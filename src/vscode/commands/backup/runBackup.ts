@@ -7,7 +7,8 @@ import { applicableEntries } from '../../../core/sheet';
 import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../../sheets/result';
 import { askApproval } from '../../secrets/approvals';
 import { initialProgressText, hasWarnings } from './backupPlanText';
-import { notifyResult } from '../../ui/notifyResult';
+import { notify } from '../../ui/messages/notify';
+import { resultMessage } from '../../ui/messages/resultMessage';
 import { finishWalkthroughStep } from '../../ui/walkthrough';
 import { runCommand } from '../runCommand';
 import { runOperation } from '../runOperation';
@@ -48,9 +49,10 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     const { code, message } = toErrorInfo(error);
     if (code !== 'config.otherPassphrase') throw error;
     const answer = await services.ui.decide({
-      message,
+      message: 'The passphrase does not open the newest encrypted backup.',
       detail:
-        'If the passphrase is mistyped, select Cancel and correct it. A new passphrase applies only to new backups: existing backups still need the previous one.',
+        'If it is mistyped, select Cancel and correct it.\nWith a new passphrase, existing backups still need the previous one.',
+      more: message,
       buttons: [USE_AS_NEW],
     });
     if (answer !== USE_AS_NEW) throw error;
@@ -67,7 +69,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     return;
   }
   notifyBackupDone(services, run, made.backup, took());
-  // Copying gets its own notification, because the backup is already done.
+  // The backup is done, so copying runs in the background.
   void runCommand(services, commands.copyBackups, async () =>
     (await import('../disasterReadiness')).copyNewBackup(services, entry),
   );
@@ -83,7 +85,8 @@ function notifyBackupDone(
   // If there was a warning, its dialog already offered the companion.
   const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
   const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
-  void notifyResult(services.ui, sheet, OPEN, ...offered).then(async (answer) => {
+  const [level, message] = resultMessage(sheet);
+  void services.ui[level](message, OPEN, ...offered).then(async (answer) => {
     if (answer === OPEN) {
       await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
     } else if (answer !== undefined) await companion?.start();
@@ -98,12 +101,16 @@ function notifyHostedBackupDone(
 ): void {
   const downloads = entry.definition.capabilities.hosted?.download !== undefined;
   const context = { cluster: entry.config.name, downloads, took };
-  const sheet = newHostedSheet(backedUpTitle(`${subject} as ${hosted.name}`), hosted, context);
-  const buttons = applicableEntries(sheet.actions).map(({ title }) => title);
-  void notifyResult(services.ui, sheet, ...buttons).then(async (answer) => {
-    if (answer === undefined) return;
-    await vscode.commands.executeCommand(commands.fetchHosted, { entry, hosted });
-  });
+  const title = backedUpTitle(`${subject} as ${hosted.name} on the platform`);
+  const sheet = newHostedSheet(title, hosted, context);
+  const [level, message] = resultMessage(sheet);
+  const [download] = applicableEntries(sheet.actions);
+  const row = { entry, hosted };
+  notify(
+    services.ui[level],
+    message,
+    download ? [download.title, commands.fetchHosted, row] : [OPEN, commands.openBackup, row],
+  );
 }
 
 /**
@@ -120,9 +127,10 @@ export async function confirmNewBackupFolder(
   const backupFolderError = backupFolderErrorOf(entry);
   if (backupFolderError?.code !== 'vault.notMounted') return undefined;
   const isConfirmed = await ui.confirm({
-    message: backupFolderError.message,
+    message: `The backup folder of ${entry.config.name} may not be mounted.`,
     detail:
-      'Cancel, mount the disk or share, and back up again. If you create a new backup folder here now, it will be hidden as soon as the disk or share is mounted.',
+      'Select Cancel, mount the disk or share, and back up again.\nA new backup folder would be hidden as soon as the disk or share is mounted.',
+    more: backupFolderError.message,
     accept: 'Create New Backup Folder',
   });
   if (isConfirmed) return true;

@@ -1,42 +1,41 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../../src/core/model';
 import type { VerifyResult } from '../../../../src/core/operations/verify/verifySource';
+import { applicableEntries } from '../../../../src/core/sheet';
 import type { Sheet } from '../../../../src/core/sheet';
 import { newBackupSheet, newHostedSheet, verifyResultSheet } from '../../../../src/sheets/result';
-import { notifyResult } from '../../../../src/vscode/ui/notifyResult';
+import { resultMessage } from '../../../../src/vscode/ui/messages/resultMessage';
 import { backup, NOW, report } from '../../cli/mocks';
 
-async function shown(sheet: Sheet): Promise<string> {
-  const as = (level: string) => (text: string) => Promise.resolve(`${level}: ${text}`);
-  const ui = { info: as('info'), warn: as('warn'), error: as('error') };
-  return (await notifyResult(ui, sheet)) ?? '';
+/** The level and the sentence, then each part of the details. */
+function shown(sheet: Sheet): string {
+  const [level, { text, more, next, notices, code }] = resultMessage(sheet);
+  const titles = applicableEntries(notices).map(({ title }) => title);
+  return applicableEntries([`${level}: ${text}`, more, next, ...titles, code]).join(' | ');
 }
 
 describe('The notification after a backup', () => {
   const made = (changes = {}) => shown(newBackupSheet('Backed up prod', backup(changes), '2 s'));
 
-  it('has the same facts as the terminal, without ID and path', async () => {
-    assert.equal(
-      await made(),
-      'info: Backed up prod: 36.4 kB, index 3272, verified, encrypted: no, in 2 s.',
-    );
+  it('is one short sentence', () => {
+    assert.equal(made(), 'info: Backed up prod (36.4 kB).');
   });
 
-  it('names what was read live, however many notes there are', async () => {
+  it('names what was read live, however many notes there are', () => {
     const notes = ['One.', 'Two.', 'Three.', 'Four.'];
-    const text = await made({ notes, readLive: ['volume/node1/data'] });
-    assert.match(text, /^warn: .*Read while containers were running.*: volume\/node1\/data\. Back/);
-    assert.match(text, / One\. Two\. Three\. Open .*\b1 more note\b/);
+    const text = made({ notes, readLive: ['volume/node1/data'] });
+    assert.match(text, /^warn: [^|]* not fully consistent\. \| .*: volume\/node1\/data\./);
+    assert.match(text, / One\. \| Two\. \| Three\. \| Four\.$/);
   });
 
-  it('starts with what is missing', async () => {
+  it('starts with what is missing', () => {
     assert.match(
-      await made({ incomplete: ['volume/a'] }),
-      /^warn: [^.]*"prod" is incomplete.* Missing: volume\/a\. Backed up .*INCOMPLETE/,
+      made({ incomplete: ['volume/a'] }),
+      /^warn: [^.]*"prod" is incomplete\. \| .*Missing: volume\/a\./,
     );
   });
 
-  it('says that a backup on the platform is not in the backup folder', async () => {
+  it('says that a backup on the platform is not in the backup folder', () => {
     const hosted: HostedBackup = {
       id: 'a1',
       name: 'nightly',
@@ -49,8 +48,8 @@ describe('The notification after a backup', () => {
     };
     const context = { cluster: 'shop', downloads: false, took: '2 s' };
     assert.match(
-      await shown(newHostedSheet('Backed up shop', hosted, context)),
-      /^info: Backed up shop: ready, main, 2(\.0+)? kB, in 2 s\. .* on the platform, not in the backup folder\.$/,
+      shown(newHostedSheet('Backed up shop', hosted, context)),
+      /^info: Backed up shop \(2(\.0+)? kB\)\. \| .* on the platform, not in the backup folder\.$/,
     );
   });
 });
@@ -64,31 +63,31 @@ describe('The notification after a verification', () => {
     storedBytes: 1,
   };
 
-  it('says what was read, and what is missing', async () => {
+  it('says what was read, and what is missing', () => {
     assert.match(
-      await shown(verifyResultSheet('nightly', intact)),
+      shown(verifyResultSheet('nightly', intact)),
       /^info: nightly is intact.* checksums match.* \d+ records/,
     );
     const { stats: _, ...withoutRecords } = intact.report;
     assert.match(
-      await shown(verifyResultSheet('nightly', { ...intact, report: withoutRecords })),
+      shown(verifyResultSheet('nightly', { ...intact, report: withoutRecords })),
       /checksums match, and all data was read\.$/,
     );
     assert.match(
-      await shown(verifyResultSheet('nightly', intact, ['volume/a'])),
+      shown(verifyResultSheet('nightly', intact, ['volume/a'])),
       /^warn: .*is incomplete.* Missing: volume\/a\. .*rest of nightly is intact/,
     );
   });
 
-  it('is an error with its next step and code if the backup is damaged', async () => {
+  it('is an error with its next step and code if the backup is damaged', () => {
     const damaged: VerifyResult = {
       ...intact,
       verification: { ...intact.verification, result: 'damaged' },
       error: { code: 'a.b', category: 'failed', message: 'It ends early.', next: 'Use a copy.' },
     };
     assert.equal(
-      await shown(verifyResultSheet('nightly', damaged)),
-      'error: nightly is damaged: It ends early. Use a copy. [a.b]',
+      shown(verifyResultSheet('nightly', damaged)),
+      'error: nightly is damaged: It ends early. | Use a copy. | a.b',
     );
   });
 });

@@ -1,0 +1,27 @@
+import { applicableEntries, factsWithValues, noticeText } from '../../../core/sheet';
+import type { Sheet } from '../../../core/sheet';
+import { warningsOf } from '../../../sheets/row';
+import { bytesText } from '../../../text/figures';
+import { editorAdvice } from './errorMessage';
+import { messageFrom } from './message';
+import type { Message } from './message';
+
+/** A result as a notification. Its sentence is the worst news; a plain success has no details. */
+export function resultMessage(sheet: Sheet): [level: 'info' | 'warn' | 'error', Message] {
+  const { title, verdict, facts } = sheet;
+  if (verdict?.tone === 'bad') {
+    const { next, code, ...what } = verdict;
+    return ['error', { ...messageFrom(noticeText(what)), next: next && editorAdvice(next), code }];
+  }
+  const notices = applicableEntries(sheet.notices);
+  const [warning] = warningsOf(sheet);
+  if (warning !== undefined) {
+    const others = notices.filter((notice) => notice.title !== warning);
+    const { next } = notices.find((notice) => notice.title === warning) ?? {};
+    return ['warn', { ...messageFrom(warning), next, notices: [...others, verdict], facts }];
+  }
+  const bytes = factsWithValues(facts).find(([, , { as }]) => as === 'bytes')?.[1];
+  const size = bytes === undefined ? '' : ` (${bytesText(Number(bytes))})`;
+  const text = verdict ? noticeText(verdict) : `${title}${size}.`;
+  return ['info', notices.length === 0 ? { text } : { text, notices, facts }];
+}
