@@ -33,7 +33,7 @@ export const STARTERS: Starters = {
 const CONFIGURATION = 'cluster-backup.jsonc';
 
 /**
- * Starts one cluster of each type that can run here, and writes their configuration below `work`.
+ * Starts one cluster of each type that can run here, gives it a history, and writes their configuration below `work`.
  *
  * @param onStarted receives the function that stops a cluster, as soon as that cluster runs
  */
@@ -43,6 +43,8 @@ export async function startClusters(
   onStarted: (stop: () => Promise<void>) => void,
   starters = STARTERS,
 ): Promise<Sandbox> {
+  const folder = join(work, 'sandbox');
+  await mkdir(join(folder, 'copies'), { recursive: true });
   const missing: string[] = [];
   const started = Object.entries(starters).map(async ([title, start]) => {
     try {
@@ -50,6 +52,7 @@ export async function startClusters(
       onStarted(cluster.stop);
       log(`The cluster ${cluster.name} is at ${cluster.address}`);
       if (cluster.limit !== undefined) missing.push(cluster.limit);
+      await addHistory(cluster, folder, log);
       return [cluster];
     } catch (error) {
       const reason = error instanceof MissingPart ? error.reason : String(error);
@@ -58,22 +61,28 @@ export async function startClusters(
     }
   });
   const clusters = (await Promise.all(started)).flat();
-  const folder = join(work, 'sandbox');
-  await mkdir(join(folder, 'copies'), { recursive: true });
   await writeFile(join(folder, CONFIGURATION), configurationText(clusters));
   const env = {
     ...Object.fromEntries(clusters.flatMap((cluster) => Object.entries(cluster.env))),
     // Keeps the user's own clusters and activity log apart from the sandbox.
-    CLUSTER_BACKUP_HOME: join(work, 'home'),
+    CLUSTER_BACKUP_HOME: homeIn(work),
   };
   return { folder, clusters, env, missing };
+}
+
+/** Returns the sandbox's `CLUSTER_BACKUP_HOME`. */
+export function homeIn(work: string): string {
+  return join(work, 'home');
 }
 
 function configurationText(clusters: readonly SampleCluster[]): string {
   const entries = Object.fromEntries(clusters.map(({ name, entry }) => [name, entry]));
   const configuration = { backupFolder: './backups', copies: ['./copies'], clusters: entries };
   const text = JSON.stringify(configuration, null, 2);
-  return text.replace('{', '{\n  // This folder is deleted when the sandbox stops.');
+  return text.replace(
+    '{',
+    '{\n  // The history of these clusters is made up. This folder is deleted when the sandbox stops.',
+  );
 }
 
 /** Runs the command line in the sandbox, and returns its output. */
@@ -84,17 +93,17 @@ export function runCli({ folder, env }: Sandbox, ...args: string[]): Promise<str
   });
 }
 
-/** Backs up the clusters that have no backups yet, and then changes them. A failure is only logged. */
-export async function createFirstBackups(sandbox: Sandbox, log: Log): Promise<void> {
-  const clusters = sandbox.clusters.filter(({ firstBackup }) => firstBackup);
-  const backups = clusters.map(async ({ name, change }) => {
-    try {
-      await runCli(sandbox, 'create', name, '--label', 'first-backup');
-      await change?.();
-      log(`Backed up ${name}`);
-    } catch (error) {
-      log(`The first backup of ${name} failed: ${String(error)}`);
-    }
-  });
-  await Promise.all(backups);
+/** A failure is only logged, because the cluster is of use without its history. */
+async function addHistory(cluster: SampleCluster, folder: string, log: Log): Promise<void> {
+  const { name } = cluster;
+  try {
+    await cluster.addHistory?.({
+      name,
+      backupFolder: join(folder, 'backups'),
+      copies: [join(folder, 'copies')],
+      env: { ...plainEnvironment(), ...cluster.env },
+    });
+  } catch (error) {
+    log(`The history of ${name} is incomplete: ${String(error)}`);
+  }
 }

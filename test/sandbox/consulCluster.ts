@@ -6,6 +6,8 @@ import { httpRequest } from '../programs/http';
 import type { Log } from '../programs/log';
 import { MissingPart } from '../programs/missingPart';
 import { findOnPath } from '../programs/processes';
+import { addConsulHistory } from '../support/history/consulHistory';
+import { DAILY_POLICY } from '../support/history/pastCluster';
 import type { SampleCluster } from './sampleCluster';
 import { type Put, changeKeys, seed } from './seed';
 
@@ -27,11 +29,13 @@ export async function startConsulCluster(log: Log): Promise<SampleCluster> {
   }
   return {
     ...server,
-    entry: { system: 'consul', address },
+    entry: { system: 'consul', address, policy: DAILY_POLICY },
     // *Add Cluster…* then probes only this address.
     env: { ...server.env, CONSUL_HTTP_ADDR: address },
-    firstBackup: true,
-    change: () => changeKeys(put),
+    addHistory: async (target) => {
+      await addConsulHistory({ ...target, address, rehearse: server.limit === undefined });
+      await changeKeys(put);
+    },
   };
 }
 

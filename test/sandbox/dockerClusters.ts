@@ -8,6 +8,7 @@ import { installUcp } from '../mocks/ucp/image';
 import { type RunningEngine, startEngine } from '../programs/docker/engine';
 import type { Log } from '../programs/log';
 import { startRelay } from '../programs/relay';
+import { DAILY_POLICY, daysAgo, inThePast } from '../support/history/pastCluster';
 import type { SampleCluster } from './sampleCluster';
 
 const IMAGE = 'sandbox/busybox:1';
@@ -74,15 +75,24 @@ export async function startSwarmCluster(log: Log): Promise<SampleCluster> {
     await engine.stop();
     throw error;
   }
+  const entry = { system: 'swarm', host: engine.host, policy: DAILY_POLICY };
+  const update = (...args: string[]) =>
+    engine.docker('service', 'update', '--detach', '--no-resolve-image', ...args);
   return {
     name: 'swarm',
-    entry: { system: 'swarm', host: engine.host },
+    entry,
     address: engine.host,
     env: {},
-    firstBackup: true,
-    change: async () => {
-      await engine.docker('service', 'scale', '--detach', 'shop_web=3');
-    },
+    // The schedule stopped days ago, so the swarm is at risk until it is backed up.
+    addHistory: (target) =>
+      inThePast(target, entry, async (swarm) => {
+        await swarm.backUp(daysAgo(26.3), { label: 'first-deployment' });
+        await update('--label-add', 'release=4.2', 'shop_web');
+        await swarm.backUp(daysAgo(5));
+        await update('--label-add', 'team=reports', 'shop_nightly');
+        await swarm.backUp(daysAgo(4));
+        await update('--replicas', '3', 'shop_web');
+      }),
     stop: engine.stop,
   };
 }
@@ -121,24 +131,29 @@ export async function startUcpMockCluster(log: Log): Promise<SampleCluster> {
     await mkdir(apiFolder);
     // UCP writes its backups as the user "nobody".
     await chmod(apiFolder, 0o777);
+    const entry = {
+      system: 'ucp',
+      host: engine.host,
+      apiAddress: api.address,
+      apiCaFile: api.caFile,
+      apiUser: api.admin.user,
+      apiPassword: { env: 'UCP_MOCK_PASSWORD' },
+      apiFolder,
+      encryption: { passphrase: { env: 'UCP_MOCK_PASSPHRASE' } },
+    };
     return {
       name: 'ucp-mock',
-      entry: {
-        system: 'ucp',
-        host: engine.host,
-        apiAddress: api.address,
-        apiCaFile: api.caFile,
-        apiUser: api.admin.user,
-        apiPassword: { env: 'UCP_MOCK_PASSWORD' },
-        apiFolder,
-        encryption: { passphrase: { env: 'UCP_MOCK_PASSPHRASE' } },
-      },
+      entry,
       address: engine.host,
       env: {
         UCP_MOCK_PASSPHRASE: randomBytes(16).toString('hex'),
         UCP_MOCK_PASSWORD: api.admin.password,
       },
-      firstBackup: true,
+      // UCP dates the files in its backup itself, so its only backup is from today.
+      addHistory: (target) =>
+        inThePast(target, entry, async (ucp) => {
+          await ucp.backUp(new Date(), { label: 'before-upgrade' });
+        }),
       stop,
     };
   } catch (error) {

@@ -1,4 +1,6 @@
 import { startDcosMock } from '../mocks/dcos/server';
+import { makeBackup, platformTimestamp } from '../mocks/upsun/factories';
+import type { ProjectState } from '../mocks/upsun/model';
 import { SHOP } from '../mocks/upsun/sample';
 import { startUpsunMock } from '../mocks/upsun/server';
 import type { SampleCluster } from './sampleCluster';
@@ -11,6 +13,7 @@ export interface MockCluster extends SampleCluster {
 
 /** The time between the five steps of an Upsun activity, long enough to watch the progress. */
 const STEP_MS = 1500;
+const DAY = 86_400_000;
 
 /** Starts a DC/OS mock with backups in different states. Its operations take a few seconds. */
 export async function startDcosMockCluster(): Promise<MockCluster> {
@@ -38,11 +41,9 @@ export async function startDcosMockCluster(): Promise<MockCluster> {
 export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster> {
   const upsun = await startUpsunMock({ step });
   // `main` already has two manual backups, so the next one replaces the older.
+  const schedule = [{ interval: '1d', count: 7 }];
   upsun.project(SHOP).settings.data_retention = {
-    production: {
-      max_backups: 20,
-      default_config: { manual_count: 2, schedule: [{ interval: '1d', count: 7 }] },
-    },
+    production: { max_backups: 20, default_config: { manual_count: 2, schedule } },
   };
   return {
     name: 'upsun-mock',
@@ -55,7 +56,31 @@ export async function startUpsunMockCluster(step = STEP_MS): Promise<MockCluster
     },
     address: upsun.apiAddress,
     env: { UPSUN_MOCK_TOKEN: upsun.apiToken },
+    addHistory: () => {
+      schedule.push({ interval: '1w', count: 5 });
+      addScheduledBackups(upsun.project(SHOP));
+      return Promise.resolve();
+    },
     violations: upsun.violations,
     stop: () => upsun.stop(),
   };
+}
+
+/** Adds the daily and weekly backups of `main` that come before those of the mock's own sample. */
+function addScheduledBackups({ backups }: ProjectState): void {
+  const newest = Date.parse(backups[0]?.created_at ?? '');
+  for (const days of [2, 3, 4, 5, 6, 13, 20, 27, 34]) {
+    const created = newest - days * DAY;
+    backups.push(
+      makeBackup({
+        environment: 'main',
+        created_at: platformTimestamp(created),
+        expires_at: platformTimestamp(created + (days < 6 ? 7 : 35) * DAY),
+        automated: true,
+        safe: false,
+        size_of_volumes: 2048,
+        size_used: 604 - days * 6,
+      }),
+    );
+  }
 }

@@ -1,3 +1,5 @@
+import type { HistoryTarget } from '../support/history/pastCluster';
+
 /** A running cluster of the sandbox. */
 export interface SampleCluster {
   /** The name in the tree. The name of a mock ends with `-mock`. */
@@ -8,10 +10,8 @@ export interface SampleCluster {
   address: string;
   /** The variables that the editor needs for it, so that nothing has to be typed. */
   env: Record<string, string>;
-  /** Whether it is backed up at the start. Mocks of platforms already have backups. */
-  firstBackup?: boolean;
-  /** Changes the cluster after that backup, so that a comparison has something to show. */
-  change?: () => Promise<void>;
+  /** Makes backups with past dates. It ends with a change of the cluster, so that a comparison has something to show. */
+  addHistory?: (target: HistoryTarget) => Promise<void>;
   /** Says what does not work with it on this machine, and why. */
   limit?: string;
   stop: () => Promise<void>;

@@ -8,7 +8,7 @@ import { bareSettings, serveVSCode } from '../programs/editor/codeServer';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
 import { MissingPart } from '../programs/missingPart';
 import { findOnPath, startProcess } from '../programs/processes';
-import { type Sandbox, createFirstBackups, startClusters } from './clusters';
+import { type Sandbox, homeIn, startClusters } from './clusters';
 
 /** Prints a line with the seconds since the start, to show which steps are slow. */
 const log = (text: string) =>
@@ -22,7 +22,7 @@ interface Editor {
   closed: Promise<void>;
 }
 
-/** Writes a small extension that opens the view and the walkthrough at startup, which only an extension can do. */
+/** Writes a small extension that opens the view and the overview at startup, which only an extension can do. */
 async function writeGuide(folder: string): Promise<void> {
   await mkdir(folder, { recursive: true });
   const manifest = {
@@ -30,7 +30,7 @@ async function writeGuide(folder: string): Promise<void> {
     publisher: 'cluster-backup',
     version: '0.0.1',
     license: 'MIT',
-    description: 'Opens the Clusters view.',
+    description: 'Opens the Clusters view and the overview.',
     engines: { vscode: '^1.100.0' },
     main: './main.js',
     activationEvents: ['onStartupFinished'],
@@ -41,10 +41,10 @@ async function writeGuide(folder: string): Promise<void> {
     join(folder, 'main.js'),
     `const { commands } = require('vscode');
 exports.activate = async () => {
-  await commands.executeCommand('workbench.action.openWalkthrough', { category: 'cluster-backup.cluster-backup#start', step: 'backUp' }, false);
   // The sample clusters are added already.
   await commands.executeCommand('setContext', 'clusterBackup:done', 'add');
   await commands.executeCommand('clusterBackup.clusters.focus');
+  await commands.executeCommand('clusterBackup.overview.show');
 };
 `,
   );
@@ -177,9 +177,10 @@ async function startSandbox(
 ): Promise<Editor> {
   const work = await temporaryFolder('sandbox');
   stops.push(work.remove);
+  // This process makes the sample backups, and must not record their folder in the user's own state.
+  process.env['CLUSTER_BACKUP_HOME'] = homeIn(work.path);
   log('Starting the sample clusters');
   const sandbox = await startClusters(work.path, log, (stop) => stops.push(stop));
-  await createFirstBackups(sandbox, log);
   await installed;
   const code = findOnPath('code');
   const editor =
@@ -189,6 +190,7 @@ async function startSandbox(
   stops.push(editor.stop);
   log(`Downloaded ${downloadedBytes().toLocaleString('en-US')} bytes with npm and apt`);
   for (const line of sandbox.missing) log(line);
+  log('The five weeks of history are made up: the backups were just made, with past dates.');
   log(editor.hint);
   return editor;
 }

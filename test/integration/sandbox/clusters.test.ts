@@ -2,40 +2,47 @@ import assert from 'node:assert/strict';
 import { readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'jsonc-parser';
+import { type Manifest, manifestSchema } from '../../../src/core/manifest';
 import { temporaryFolder } from '../../programs/folders';
-import { noLog } from '../../programs/log';
 import { MissingPart } from '../../programs/missingPart';
-import { createFirstBackups, runCli, startClusters } from '../../sandbox/clusters';
+import { runCli, startClusters } from '../../sandbox/clusters';
 import type { Sandbox, Starters } from '../../sandbox/clusters';
 import { startDcosMockCluster } from '../../sandbox/mockClusters';
 
 describe('The clusters of npm start', function () {
   this.timeout(240_000);
   const stops: (() => Promise<void>)[] = [];
+  const lines: string[] = [];
   let sandbox: Sandbox;
 
   async function start(starters?: Starters): Promise<Sandbox> {
     const work = await temporaryFolder('sandbox');
     stops.push(work.remove);
-    return startClusters(work.path, noLog, (stop) => stops.push(stop), starters);
+    return startClusters(
+      work.path,
+      (line) => lines.push(line),
+      (stop) => stops.push(stop),
+      starters,
+    );
   }
 
   before(async () => {
     sandbox = await start();
     assert.deepEqual(sandbox.missing, []);
-    const lines: string[] = [];
-    await createFirstBackups(sandbox, (line) => lines.push(line));
-    assert.deepEqual(lines.sort(), ['Backed up consul', 'Backed up swarm', 'Backed up ucp-mock']);
+    assert.doesNotMatch(lines.join('\n'), /history of .* is incomplete/);
   });
   after(async () => {
     for (const stop of stops.reverse()) await stop();
   });
 
-  /** Returns the file name of a cluster's first backup. */
-  async function firstBackup(cluster: string): Promise<string> {
-    const names = await readdir(join(sandbox.folder, 'backups', cluster));
-    return names.find((name) => /first-backup.*\.(snap|tar|gpg)$/.test(name)) ?? '';
+  /** Returns the manifests of a cluster's backups, oldest first. */
+  async function manifestsOf(cluster: string): Promise<Manifest[]> {
+    const folder = join(sandbox.folder, 'backups', cluster);
+    const names = (await readdir(folder)).filter((name) => name.endsWith('.manifest.json'));
+    const texts = await Promise.all(names.sort().map((one) => readFile(join(folder, one), 'utf8')));
+    return texts.map((text) => manifestSchema.parse(JSON.parse(text)));
   }
+  const newestFile = async (cluster: string) => (await manifestsOf(cluster)).at(-1)?.file ?? '';
 
   it('are one of each type, and each is healthy', async () => {
     const text = await readFile(join(sandbox.folder, 'cluster-backup.jsonc'), 'utf8');
@@ -48,20 +55,53 @@ describe('The clusters of npm start', function () {
     }
   });
 
-  it('can rehearse a restore of Consul', async () => {
-    assert.match(await runCli(sandbox, 'rehearse', 'consul'), /restored and compared/);
+  it('have five weeks of Consul backups that grow, with copies, a pin and a rehearsal', async () => {
+    const backups = await manifestsOf('consul');
+    const [oldest, newest] = [backups[0], backups.at(-1)];
+    assert.ok(oldest && newest);
+    assert.equal(Math.round((Date.now() - Date.parse(oldest.created)) / 86_400_000), 34);
+    assert.ok(newest.bytes > 2 * oldest.bytes);
+    assert.ok(backups.every(({ copies }) => copies?.length === 1));
+    assert.deepEqual(
+      backups.flatMap(({ pin, label }) => (pin ? label : [])),
+      ['before-upgrade'],
+    );
+    assert.deepEqual(
+      backups.flatMap(({ drill }) => drill?.result ?? []),
+      ['ok'],
+    );
+  });
+
+  it('have the same date in the name, the manifest and the content of a backup', async () => {
+    const backups = [...(await manifestsOf('consul')), ...(await manifestsOf('swarm'))];
+    for (const { file, created, snapshot } of backups) {
+      assert.equal(snapshot?.time?.slice(0, 13), created.slice(0, 13));
+      assert.ok(file.includes(created.slice(0, 19).replace(/[-:]/g, '')), file);
+    }
+  });
+
+  it('are restorable, except for the swarm until it is backed up', async () => {
+    const verdicts = async () => {
+      const table = await runCli(sandbox, 'clusters');
+      return sandbox.clusters.flatMap(({ name }) =>
+        new RegExp(`^${name} .*\\bRestorable`, 'im').test(table) ? [] : name,
+      );
+    };
+    assert.deepEqual(await verdicts(), ['swarm']);
+    await runCli(sandbox, 'create', 'swarm');
+    assert.deepEqual(await verdicts(), []);
   });
 
   it('copy a backup that is missing at the location', async () => {
     const copies = join(sandbox.folder, 'copies', 'consul');
     await rm(copies, { recursive: true });
     await runCli(sandbox, 'copy', 'consul');
-    assert.ok((await readdir(copies)).includes(await firstBackup('consul')));
+    assert.ok((await readdir(copies)).includes(await newestFile('consul')));
   });
 
-  it('differ from their first backup', async () => {
+  it('differ from their newest backup', async () => {
     // The command exits with 1 if it finds a difference.
-    const consul = await firstBackup('consul');
+    const consul = await newestFile('consul');
     await assert.rejects(runCli(sandbox, 'diff', consul), /key 1 added, 2 changed/);
   });
 

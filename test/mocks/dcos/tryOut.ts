@@ -12,12 +12,13 @@ export const TRY_OUT: Partial<DcosSettings> = {
   away: { requests: 0, milliseconds: 2 * SECONDS, service: true },
 };
 
-/** Adds an intact backup, a failed one and a restored one. The newest is intact, so the cluster shows no problem. */
+/** Adds weeks of intact backups, a failed one and a restored one. The newest is intact, so the cluster shows no problem. */
 export function fillForTryOut(service: BackupService): void {
   const before = (days: number) => ({
     timestamp: nanosecondTimestamp(new Date(Date.now() - days * DAY), 197_172),
   });
-  service.keep('before-upgrade', before(15), 0);
+  for (const days of [30, 23, 16]) service.keep('weekly', before(days), 0);
+  service.keep('before-upgrade', before(13), 0);
   service.keep(
     'weekly',
     {
