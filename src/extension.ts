@@ -9,7 +9,7 @@ import { registerClusterFolders } from './vscode/editors/clusterFolders';
 import { registerCommands } from './vscode/commands/registerCommands';
 import { registerDefinitionDocuments } from './vscode/editors/definitionDocuments';
 import { registerEditors } from './vscode/editors/registerEditors';
-import { startHealthChecks } from './vscode/tree/healthChecks';
+import { HealthChecks } from './vscode/tree/healthChecks';
 import { resumeInterruptedRuns } from './vscode/resumeInterrupted';
 import { ProblemNotifier } from './vscode/ui/problemNotifier';
 import { Schedules } from './vscode/schedules/schedules';
@@ -71,7 +71,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const hostedPolicyBackups = new HostedPolicyBackups({ store, client, secrets, log });
   const runs = new ScheduledRuns(activityLog);
   const policyStatus = new PolicyStatusStore(store, runs, hostedPolicyBackups, hosted);
-  const changes = new ChangesStore(client, context.globalState, log, async (entry) =>
+  const changes = new ChangesStore(client, log, async (entry) =>
     (await import('./vscode/secrets/decryption')).configuredDecryption(services, entry),
   );
   const tree = new ClusterTree(store, contents, hosted, policyStatus, changes);
@@ -81,6 +81,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     canSelectMany: true,
     dragAndDropController: createDropController(() => services),
   });
+  const healthChecks = new HealthChecks(store);
   const focused = new FocusedRows(view);
   const reveal = async (entry: ClusterEntry, backup?: string) => {
     const options = { select: true, focus: true };
@@ -102,6 +103,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     runs,
     reveal,
     changes,
+    healthChecks,
     focusedRows: () => focused.get(),
     activities: new ActivityTree(activityLog, store),
     statusBar: new StatusBar({ store, policyStatus }),
@@ -134,11 +136,17 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     registerActivityLogs(activityLog),
     registerDefinitionDocuments(services),
     registerClusterFolders(services),
-    startHealthChecks(services, view),
+    healthChecks,
+    view.onDidChangeVisibility(({ visible }) => healthChecks.setVisible(view, visible)),
+    vscode.window.registerWebviewPanelSerializer(views.overview, {
+      deserializeWebviewPanel: async (panel) =>
+        (await import('./vscode/overview/overviewPanel')).reviveOverview(services, panel),
+    }),
     resumeInterruptedRuns(services),
     store.onDidChange(() => updateContextKeys(store)),
     { dispose: () => void client.dispose() },
   );
+  healthChecks.setVisible(view, view.visible);
   updateContextKeys(store);
   void store.reload();
   void runs.refresh();

@@ -13,6 +13,7 @@ export const commands = {
   pruneCluster: 'clusterBackup.cluster.prune',
   acknowledgeLoss: 'clusterBackup.cluster.acknowledge',
   testNotification: 'clusterBackup.cluster.testNotification',
+  showOverview: 'clusterBackup.overview.show',
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
   startSchedules: 'clusterBackup.schedules.start',
@@ -72,6 +73,8 @@ export const views = {
   clusters: 'clusterBackup.clusters',
   search: 'clusterBackup.search',
   activity: 'clusterBackup.activity',
+  /** The view type of its tab. */
+  overview: 'clusterBackup.overview',
 } as const;
 
 /** The view type that opens a backup of any format. The name is released. */

@@ -8,6 +8,7 @@ import type { ChangesStore } from './store/changesStore';
 import type { PolicyStatusStore } from './store/policyStatusStore';
 import type { ClusterTreeNode } from './tree/nodes';
 import type { ActivityTree } from './tree/activityTree';
+import type { HealthChecks } from './tree/healthChecks';
 import type { SecretStore } from './secrets/secretStore';
 import type { AgentState } from '../core/agent/ports';
 import type { StatusBar } from './ui/statusBar';
@@ -28,6 +29,7 @@ export interface Services {
   /** The verdict and the policy status of each cluster. */
   policyStatus: PolicyStatusStore;
   changes: ChangesStore;
+  healthChecks: HealthChecks;
   /** The latest scheduled runs. */
   runs: ScheduledRuns;
   statusBar: StatusBar;

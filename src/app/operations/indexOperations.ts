@@ -1,5 +1,5 @@
 import { shownVersionOf } from '../../core/contents/changeTexts';
-import { countByKind, isCovered, totalDifferences } from '../../core/contents/compare';
+import { isCovered } from '../../core/contents/compare';
 import { contentsErrors } from '../../core/contents/errors';
 import { ObjectHistory } from '../../core/contents/history';
 import type { ObjectVersion } from '../../core/contents/history';
@@ -155,29 +155,23 @@ export function createIndexOperations({ options }: Runtime) {
      * Counts the differences within each pair of backups, in the paths that both cover.
      *
      * @param p.pairs IDs
-     * @param p.maxBytes larger backups are not read, and count only if they are in the index
+     * @param p.read the IDs of the backups that are read if the index lacks them
      * @returns undefined for a pair with a backup that is not in the index
      */
     async contentsChanges(
-      p: IndexLocation & { pairs: readonly { before: string; after: string }[]; maxBytes?: number },
+      p: IndexLocation & {
+        pairs: readonly { before: string; after: string }[];
+        read: readonly string[];
+      },
       context: RunContext,
     ): Promise<(Differences | undefined)[]> {
-      const { pairs, maxBytes = Infinity } = p;
-      const ids = pairs.flatMap(({ before, after }) => [before, after]);
       const index = await openClusterIndex(p, context);
       const { unread } = await index.complete(
-        index.backups.filter(({ id, bytes }) => ids.includes(id) && bytes <= maxBytes),
+        index.backups.filter(({ id }) => p.read.includes(id)),
       );
       for (const { id, error } of unread)
         context.log.debug(`${id} was not compared: ${error.message}`);
-      const { table } = index;
-      const changes: (Differences | undefined)[] = [];
-      for (const { before, after } of pairs) {
-        const hasBoth = table.has(before) && table.has(after);
-        const compared = hasBoth ? await table.compare(before, after, context.signal) : undefined;
-        changes.push(compared && totalDifferences(countByKind(compared.differences)));
-      }
-      return changes;
+      return index.table.countChanges(p.pairs);
     },
   };
 }

@@ -64,18 +64,31 @@ async function* differencesFrom(
   while (was !== undefined || is !== undefined) {
     throwIfCancelled(signal);
     const order = was === undefined ? 1 : is === undefined ? -1 : comparePaths(was.path, is.path);
-    const change = order < 0 ? 'removed' : order > 0 ? 'added' : 'changed';
-    const { path, kind } = (order > 0 ? is : was) as ComparedObject;
-    const other = order < 0 ? after : before;
-    if (order === 0 && was && is && isSameVersion(was, is)) {
-      if (lacksValue(was) !== lacksValue(is)) {
-        counts.valuesNotCompared = (counts.valuesNotCompared ?? 0) + 1;
-      }
-    } else if (order !== 0 && !isCovered(other.coverage, path)) counts.notCompared++;
-    else yield { change, path, kind };
+    const object = (order > 0 ? is : was) as ComparedObject;
+    const [left, right] = [order > 0 ? undefined : was, order < 0 ? undefined : is];
+    const change = changeOf(object.path, [left, right], [before, after]);
+    if (change === 'notCovered') counts.notCompared++;
+    else if (change !== 'same') yield { change, path: object.path, kind: object.kind };
+    else if (left && right && lacksValue(left) !== lacksValue(right)) {
+      counts.valuesNotCompared = (counts.valuesNotCompared ?? 0) + 1;
+    }
     if (order <= 0) was = await step(old);
     if (order >= 0) is = await step(now);
   }
+}
+
+type Both<T> = readonly [before: T, after: T];
+
+/** Returns what happened to one object between two trees. A version is undefined if its tree lacks the object. */
+export function changeOf(
+  path: string,
+  [was, is]: Both<Fingerprints | undefined>,
+  [before, after]: Both<Pick<ComparedTree, 'coverage'>>,
+): Difference['change'] | 'same' | 'notCovered' {
+  if (was && is) return isSameVersion(was, is) ? 'same' : 'changed';
+  if (!was && !is) return 'same';
+  if (!isCovered((was ? after : before).coverage, path)) return 'notCovered';
+  return was ? 'removed' : 'added';
 }
 
 /** Whether a backup would contain the object at this path, if the cluster had it. */

@@ -146,7 +146,14 @@ export class RowReader {
 
   /** Returns the state in the backup at this position. */
   stateAt(position: number): State {
-    return this.runs.findLast(({ from }) => from <= position) ?? NO_OBJECT;
+    // A binary search, because an object that changes all the time has a run for each backup.
+    let [low, high] = [0, this.runs.length];
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      if ((this.runs[middle] as Run).from <= position) low = middle + 1;
+      else high = middle;
+    }
+    return this.runs[low - 1] ?? NO_OBJECT;
   }
 
   #readRun(): Run {

@@ -1,10 +1,11 @@
 import { createCipheriv, randomBytes } from 'node:crypto';
-import { compareContents } from '../contents/compare';
+import { changeOf, compareContents } from '../contents/compare';
 import type { ComparedObject, ComparedTree } from '../contents/compare';
 import type { Fingerprints } from '../contents/fingerprint';
 import { indexedContents } from '../contents/indexedContents';
 import { PathIndex } from '../contents/pathIndex';
 import { withPauses } from '../contents/withPauses';
+import type { Differences } from '../model';
 import type { Contents, CoverageRule } from '../ports';
 import type { DatedBackup } from '../search/searchResults';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
@@ -127,6 +128,40 @@ export class IndexTable {
       return { walk: () => withPauses(this.#objectsAt(position)), coverage };
     };
     return compareContents(treeOf(beforeId), treeOf(afterId), { limit: Infinity }, signal);
+  }
+
+  /**
+   * Counts the differences of many pairs of backups in one pass. A row is compared only for the pairs between which one
+   * of its runs begins, so the work grows with the changes, not with the number of pairs.
+   *
+   * @returns undefined for a pair with a backup that is not in the index
+   */
+  countChanges(pairs: readonly { before: string; after: string }[]): (Differences | undefined)[] {
+    const byId = new Map(this.backups.map((one, position) => [one.id, { ...one, position }]));
+    const counted = pairs.map((pair) => {
+      const [before, after] = [byId.get(pair.before), byId.get(pair.after)];
+      return before && after && { before, after, counts: { added: 0, removed: 0, changed: 0 } };
+    });
+    const spanning = this.backups.map((): NonNullable<(typeof counted)[number]>[] => []);
+    for (const pair of counted) {
+      if (pair === undefined) continue;
+      const ends = [pair.before.position, pair.after.position];
+      for (let at = Math.min(...ends) + 1; at <= Math.max(...ends); at++) spanning[at]?.push(pair);
+    }
+    for (const row = new RowReader(this.rows); row.next();) {
+      if (row.runs.every(({ from }) => spanning[from]?.length === 0)) continue;
+      const path = row.text();
+      const versionIn = ({ position }: { position: number }) => {
+        const state = row.stateAt(position);
+        return state.type === ABSENT ? undefined : fingerprintsOf(state);
+      };
+      for (const pair of new Set(row.runs.flatMap(({ from }) => spanning[from] ?? []))) {
+        const { before, after, counts } = pair;
+        const change = changeOf(path, [versionIn(before), versionIn(after)], [before, after]);
+        if (change !== 'same' && change !== 'notCovered') counts[change]++;
+      }
+    }
+    return counted.map((pair) => pair?.counts);
   }
 
   /** Returns the folders of one backup. Their entries have no facts. */

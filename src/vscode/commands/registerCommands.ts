@@ -91,6 +91,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.testNotification]: clusterCommand(async (s, a) =>
     (await import('../schedules/testNotification')).sendTestNotification(s, a),
   ),
+  [commands.showOverview]: clusterCommand(async (s, a) =>
+    (await import('../overview/overviewPanel')).showOverview(s, a),
+  ),
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
       ? (await import('../tree/explainProblem')).explainProblem(s, a)

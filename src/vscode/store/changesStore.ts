@@ -8,27 +8,24 @@ import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
 
-/** Only the newest backups are compared. One that is not in the index is read only if it is small. */
-const MAX_COMPARED_BACKUPS = 10;
-const MAX_BACKUP_BYTES = 32_000_000;
-const MAX_CACHED = 1_000;
-const STORAGE_KEY = 'changes';
-
-type Pair = readonly [after: StoredBackup, before: StoredBackup];
+/** A backup that is not in the index is read only if it is one of the newest, and small. */
+const MAX_READ_BACKUPS = 11;
+const MAX_READ_BYTES = 32_000_000;
 
 /**
- * The differences between each backup and the one before it, for the tree. They are computed in a separate process when
- * the backups are shown, and cached because backups never change.
+ * The differences between each backup and the one before it, for the tree and the overview. They are counted in a
+ * separate process when the backups are shown, one cluster at a time, and cached because backups never change.
  */
 export class ChangesStore extends Observable<ClusterEntry> {
-  readonly #running = new Map<string, { stop: AbortController; done: Promise<void> }>();
-  /** Failed comparisons are not retried in this window. */
-  readonly #tried = new Set<string>();
+  /** By `pairKey`. Undefined for a pair that is being compared or can't be, so that it is not tried again. */
+  readonly #changes = new Map<string, Differences | undefined>();
+  readonly #previous = new WeakMap<readonly StoredBackup[], ReadonlyMap<string, string>>();
+  readonly #requests = new Set<{ key: string; stop: AbortController; done: Promise<void> }>();
+  #queue = Promise.resolve();
 
   /** @param decryptionOf returns a cluster's decryption secrets without prompting */
   constructor(
     private readonly client: Pick<OperationsClient, 'call'>,
-    private readonly memory: vscode.Memento,
     private readonly log: Pick<vscode.LogOutputChannel, 'debug'>,
     private readonly decryptionOf: (entry: ClusterEntry) => Promise<DecryptionSecrets>,
   ) {
@@ -37,82 +34,93 @@ export class ChangesStore extends Observable<ClusterEntry> {
   }
 
   /** Returns undefined if the backup has not been compared. */
-  of(entry: ClusterEntry, { id }: StoredBackup): Differences | undefined {
-    const pair = comparablePairs(entry).find(([after]) => after.id === id);
-    return pair && this.#cache[pairKey(pair)];
+  of(entry: ClusterEntry, { id }: { id: string }): Differences | undefined {
+    const before = this.#previousIds(entry).get(id);
+    return before === undefined ? undefined : this.#changes.get(pairKey({ before, after: id }));
   }
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
-    const pairs = comparablePairs(entry).filter(
-      (pair) => this.#cache[pairKey(pair)] === undefined && !this.#tried.has(pairKey(pair)),
-    );
-    if (pairs.length === 0 || this.#running.has(entry.key)) return;
+    const pairs = [...this.#previousIds(entry)]
+      .map(([after, before]) => ({ before, after }))
+      .filter((pair) => !this.#changes.has(pairKey(pair)));
+    if (pairs.length === 0) return;
+    for (const pair of pairs) this.#changes.set(pairKey(pair), undefined);
     const stop = new AbortController();
-    const done = this.#compare(entry, pairs, stop.signal).finally(() =>
-      this.#running.delete(entry.key),
-    );
-    this.#running.set(entry.key, { stop, done });
+    const done = this.#queue.then(async () => {
+      await this.#compare(entry, pairs, stop.signal);
+      this.#requests.delete(request);
+    });
+    const request = { key: entry.key, stop, done };
+    this.#requests.add(request);
+    this.#queue = done;
   }
 
   /** Cancels the comparisons of all other clusters, and resolves when they have stopped. */
   async cancelExcept(entries: readonly ClusterEntry[]): Promise<void> {
-    const others = [...this.#running].filter(
-      ([key]) => !entries.some((entry) => entry.key === key),
-    );
-    for (const [, { stop }] of others) stop.abort();
-    await Promise.all(others.map(([, { done }]) => done));
+    const others = [...this.#requests].filter(({ key }) => !entries.some((one) => one.key === key));
+    for (const { stop } of others) stop.abort();
+    await Promise.all(others.map(({ done }) => done));
   }
 
   async #compare(entry: ClusterEntry, pairs: readonly Pair[], signal: AbortSignal): Promise<void> {
-    for (const pair of pairs) this.#tried.add(pairKey(pair));
+    const { backupFolder, name: cluster } = entry.config;
+    const read = entry.backups
+      .slice(0, MAX_READ_BACKUPS)
+      .flatMap(({ id, bytes }) => (bytes <= MAX_READ_BYTES ? id : []))
+      .filter((id) => pairs.some(({ before, after }) => before === id || after === id));
     try {
-      const changes = await this.client.call(
-        'contentsChanges',
-        {
-          backupFolder: entry.config.backupFolder,
-          cluster: entry.config.name,
-          maxBytes: MAX_BACKUP_BYTES,
-          pairs: pairs.map(([after, before]) => ({ before: before.id, after: after.id })),
-          decryption: await this.decryptionOf(entry),
-        },
-        { own: true, signal },
-      );
-      const found = pairs.flatMap((pair, at) => {
-        const change = changes[at];
-        return change === undefined ? [] : [[pairKey(pair), change] as const];
-      });
-      const all = [...Object.entries(this.#cache), ...found].slice(-MAX_CACHED);
-      await this.memory.update(STORAGE_KEY, Object.fromEntries(all));
+      signal.throwIfAborted();
+      const request = {
+        backupFolder,
+        cluster,
+        pairs,
+        read,
+        decryption: await this.decryptionOf(entry),
+      };
+      const changes = await this.client.call('contentsChanges', request, { own: true, signal });
+      pairs.forEach((pair, at) => this.#changes.set(pairKey(pair), changes[at]));
       this.changed.fire(entry);
     } catch (error) {
-      this.log.debug(`${entry.config.name}: backups not compared: ${toErrorInfo(error).message}`);
+      if (signal.aborted) for (const pair of pairs) this.#changes.delete(pairKey(pair));
+      this.log.debug(`${cluster}: backups not compared: ${toErrorInfo(error).message}`);
     }
   }
 
-  get #cache(): Readonly<Record<string, Differences>> {
-    return this.memory.get(STORAGE_KEY, {});
+  #previousIds({ backups, definition }: ClusterEntry): ReadonlyMap<string, string> {
+    if (definition.capabilities.inside === undefined) return new Map();
+    const ids = this.#previous.get(backups) ?? previousIds(backups);
+    this.#previous.set(backups, ids);
+    return ids;
   }
 }
 
-/**
- * Pairs each of the newest backups in the backup folder with the last one before it that covers its paths. A count for
- * a backup that lacks some objects of its parts would look like that of the whole cluster.
- */
-function comparablePairs({ backups, definition }: ClusterEntry): Pair[] {
-  if (definition.capabilities.inside === undefined) return [];
-  const comparable = backups
-    .slice(0, MAX_COMPARED_BACKUPS + 1)
-    .filter((one) => isUsable(one) && !one.copyOnly && !one.undated)
-    .filter(({ singleObjects, incomplete }) => !singleObjects && incomplete === undefined);
-  return comparable.flatMap((after, at): Pair[] => {
-    const before = comparable
-      .slice(at + 1)
-      .find(({ parts }) => parts === undefined || after.parts?.every((one) => parts.includes(one)));
-    return before === undefined ? [] : [[after, before]];
-  });
+/** The IDs of two backups. */
+interface Pair {
+  before: string;
+  after: string;
 }
 
-function pairKey([after, before]: Pair): string {
-  return `${before.id}-${after.id}`;
+const pairKey = ({ before, after }: Pair) => `${before}-${after}`;
+
+/**
+ * Maps each backup in the backup folder to the last one before it that covers its paths. A count for a backup that
+ * lacks some objects of its parts would look like that of the whole cluster.
+ *
+ * @param backups newest first
+ */
+function previousIds(backups: readonly StoredBackup[]): Map<string, string> {
+  const comparable = backups
+    .filter((one) => isUsable(one) && !one.copyOnly && !one.undated)
+    .filter(({ singleObjects, incomplete }) => !singleObjects && incomplete === undefined);
+  const ids = new Map<string, string>();
+  const older: StoredBackup[] = [];
+  for (const after of comparable.reverse()) {
+    const before = older.findLast(
+      ({ parts }) => parts === undefined || after.parts?.every((one) => parts.includes(one)),
+    );
+    if (before !== undefined) ids.set(after.id, before.id);
+    older.push(after);
+  }
+  return ids;
 }

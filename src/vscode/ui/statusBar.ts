@@ -24,7 +24,7 @@ export class StatusBar extends Observable {
   constructor(private readonly services: { store: ClusterStore; policyStatus: PolicyStatusStore }) {
     super();
     this.item.name = 'Cluster Backup';
-    this.item.command = commands.showState;
+    this.item.command = commands.showOverview;
     const { store, policyStatus: standings } = services;
     this.subscriptions.push(
       this.item,

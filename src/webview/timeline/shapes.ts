@@ -1,24 +1,10 @@
+import type { Mark, MarkStyle } from '../../app/messages/timelineMark';
 import type { Scale } from './axis';
+
+export type { Mark, MarkStyle };
 
 /** In the order of drawing, so that a problem is never covered. Each has its own shape and colour. */
 export const MARK_STYLES = ['minor', 'open', 'info', 'good', 'warning', 'bad'] as const;
-
-/** A diamond, a ring, a square, a dot, a triangle or a cross. */
-export type MarkStyle = (typeof MARK_STYLES)[number];
-
-/** A backup or a version on a timeline. */
-export interface Mark {
-  id: string;
-  /** Milliseconds since 1970. */
-  time: number;
-  style: MarkStyle;
-  /** The facts that follow the time, in the tooltip and for screen readers. */
-  text: string;
-  /** How much changed. It is drawn as a bar. */
-  amount?: number | undefined;
-  /** Sizes are drawn as a line. */
-  size?: number | undefined;
-}
 
 /** In pixels. */
 export const MARK_RADIUS = 4.5;

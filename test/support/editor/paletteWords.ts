@@ -2,6 +2,8 @@ import { commands } from '../../../src/ids';
 
 /** What a person would type into the palette, and the command that it must find. */
 export const PALETTE_WORDS = {
+  overview: commands.showOverview,
+  status: commands.showOverview,
   rehearse: commands.rehearseRestore,
   'dry run': commands.planRestore,
   retention: commands.editPolicy,

@@ -116,7 +116,7 @@ describe('A policy in the editor', () => {
         },
       });
       await until('it is told', () => text().startsWith('$(warning) prod: At risk'));
-      assert.equal(services.statusBar.item.command, commands.showState);
+      assert.equal(services.statusBar.item.command, commands.showOverview);
       const { reveal } = services;
       const revealed: string[] = [];
       services.reveal = async (one) => {

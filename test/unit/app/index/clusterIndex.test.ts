@@ -138,6 +138,7 @@ describe('the index of a cluster', () => {
       backupFolder,
       cluster: 'prod',
       decryption: {},
+      read: [],
       pairs: [
         { before: middle.manifest.id, after: last.manifest.id },
         { before: first.manifest.id, after: middle.manifest.id },

@@ -1,0 +1,48 @@
+import type { Verdict } from '../../core/backups/verdict';
+import type { Tone } from '../../core/sheet';
+import type { Mark } from './timelineMark';
+
+/** A cluster in the overview, without its backups. */
+export interface ShownCluster {
+  key: string;
+  name: string;
+  type: { title: string; icon: string };
+  state: Verdict['state'] | 'unchecked';
+  verdict: { label: string; tone: Tone; icon: string };
+  /** The problems in a few words, except the one that the verdict names. */
+  problems: string[];
+  /** All problems in sentences. */
+  explanation: string;
+  /** What solves the problems, the most important first. */
+  buttons: { id: string; title: string }[];
+  /** A click on a fact with an `id` runs the command that changes it. */
+  facts: { icon: string; text: string; hint?: string; id?: string }[];
+  /** Its backups can be compared with each other, and with those of its type. */
+  canCompare: boolean;
+}
+
+export interface OverviewMessage {
+  type: 'overview';
+  now: number;
+  /** Worst first. Absent until the configuration is read. */
+  clusters?: ShownCluster[];
+  /** By the cluster's key, oldest first. Only for the clusters whose backups may have changed since the last message. */
+  marks: Record<string, Mark[]>;
+  /** The first mistake in a configuration file. */
+  mistake?: string;
+  /** The key of a cluster to scroll to. */
+  reveal?: string;
+}
+
+/** A backup, by its cluster's key. */
+export interface BackupKey {
+  cluster: string;
+  id: string;
+}
+
+export type OverviewRequest =
+  | { type: 'ready' | 'addCluster' | 'openConfiguration' }
+  /** Runs the command of a button or a fact. */
+  | { type: 'run'; cluster: string; id: string }
+  | { type: 'open'; backup: BackupKey }
+  | { type: 'compare'; backups: [BackupKey, BackupKey] };

@@ -1,0 +1,194 @@
+import type { ClusterEntry } from '../../app/clusterEntry';
+import type { ShownCluster } from '../../app/messages/overviewMessages';
+import { isStored } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
+import { locationText } from '../../core/copies/copyAddress';
+import type { ErrorInfo } from '../../core/errors';
+import { applicableEntries } from '../../core/sheet';
+import { commands } from '../../ids';
+import type { CommandId } from '../../ids';
+import {
+  SCHEDULES_NOT_RUNNING,
+  nextBackupText,
+  otherProblemLabels,
+  verdictDisplay,
+} from '../../sheets/clusterState';
+import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import { ageText, bytesText, counted, listText, spanText } from '../../text/figures';
+import { timeText } from '../../text/localTime';
+import { copyTargets } from '../copyLocations';
+import { REMEDIES } from '../tree/remedies';
+
+/** A cluster, and all that is known about it. */
+export interface ClusterFindings {
+  entry: ClusterEntry;
+  state: ClusterState;
+  /** In the backup folder, at locations and on the platform; newest first. */
+  backups: readonly Backup[];
+  /** Why its backups on the platform can't be listed. */
+  platformError?: ErrorInfo | undefined;
+}
+
+/** What a button or a fact runs. The page gets only its ID. */
+export interface Action {
+  command: CommandId;
+  argument: object;
+}
+
+type Fact = Omit<ShownCluster['facts'][number], 'id'> & { action?: Action };
+
+const MAX_BUTTONS = 2;
+
+/** Returns a cluster as the overview shows it, and its actions by ID. */
+export function clusterSummary(findings: ClusterFindings, now: Date) {
+  const { entry, state } = findings;
+  const { definition, key, config } = entry;
+  const actions = new Map<string, Action>();
+  const register = (id: string, action: Action) => {
+    actions.set(id, action);
+    return id;
+  };
+  const remedies = state.lines
+    .flatMap((problem) => remedyOf(findings, problem) ?? [])
+    .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
+  const facts = applicableEntries([
+    restoreFact(findings, now),
+    scheduleFact(findings, now),
+    copiesFact(findings),
+    rehearsalFact(findings, now),
+    countFact(findings),
+  ]);
+  const shown: ShownCluster = {
+    key,
+    name: config.name,
+    type: { title: definition.title, icon: definition.icon },
+    state: state.verdict?.state ?? 'unchecked',
+    verdict: verdictDisplay(state, now),
+    problems: otherProblemLabels(state),
+    explanation: state.lines
+      .slice(0, 3)
+      .map(({ text }) => text)
+      .join(' '),
+    buttons: remedies
+      .slice(0, MAX_BUTTONS)
+      .map(({ title, ...action }) => ({ id: register(title, action), title })),
+    facts: facts.map(({ action, ...fact }) => ({
+      ...fact,
+      ...(action && { id: register(fact.icon, action) }),
+    })),
+    canCompare: definition.capabilities.inside !== undefined,
+  };
+  return { shown, actions };
+}
+
+function remedyOf(
+  { entry, platformError }: ClusterFindings,
+  { code, id }: ClusterProblem,
+): (Action & { title: string }) | undefined {
+  const { health, unknown, definition } = entry;
+  if (code === SCHEDULES_NOT_RUNNING)
+    return { title: 'Run Schedules', command: commands.startSchedules, argument: { entry } };
+  if (code === 'unreachable' || code === 'unreadable') {
+    const unreachable = health.state === 'unreachable' ? health.error : undefined;
+    const error = code === 'unreachable' ? unreachable : (unknown[0]?.error ?? platformError);
+    const title = error?.code === 'config.secretMissing' ? 'Enter Secrets…' : 'Show Why';
+    return error && { title, command: commands.showState, argument: { entry, error } };
+  }
+  if (code === 'noLeader' && definition.capabilities.recovery === undefined) return undefined;
+  // Only the platform can finish its backup.
+  if (code === 'unverified' && entry.dependsOnPlatform) return undefined;
+  const remedy = REMEDIES[code];
+  const backup = entry.backups.find((one) => one.id === id);
+  return remedy && { title: remedy.title, command: remedy.command, argument: { entry, backup } };
+}
+
+/** Returns the backup that the verdict rests on, and the argument with which commands get it. */
+function restorableOf({ entry, state, backups }: ClusterFindings) {
+  const backup = backups.find(({ id }) => id === state.verdict?.backup?.id);
+  return backup && { backup, argument: backupArgument(entry, backup) };
+}
+
+export function backupArgument(entry: ClusterEntry, backup: Backup): object {
+  return isStored(backup) ? { entry, backup } : { entry, hosted: backup.onPlatform };
+}
+
+function restoreFact(findings: ClusterFindings, now: Date): Fact | undefined {
+  const found = restorableOf(findings);
+  if (found === undefined) return undefined;
+  const { created, undated } = found.backup;
+  return {
+    icon: 'history',
+    text: `Restore to ${undated ? 'an unknown time' : timeText(created, now)}`,
+    hint: `Show the restore plan of the newest restorable backup${undated ? '' : `, made ${ageText(created, now)}`}`,
+    action: { command: commands.restoreBackup, argument: found.argument },
+  };
+}
+
+function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fact | undefined {
+  const fact = (text: string) => ({
+    icon: 'calendar',
+    text,
+    hint: 'Edit the schedule and the retention',
+    action: { command: commands.editPolicy, argument: { entry } },
+  });
+  if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
+  if (state.next !== undefined) return fact(`Next ${nextBackupText(state.next, now)}`);
+  // There is a schedule, but its next time depends on backups that are not known.
+  if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
+  const isAutomated = backups.some((one) => !isStored(one) && one.onPlatform.automated);
+  return fact(isAutomated ? 'Scheduled by the platform' : 'No schedule');
+}
+
+/** Counts the copies of the backup that the verdict rests on. */
+function copiesFact(findings: ClusterFindings): Fact {
+  const { entry } = findings;
+  if (entry.dependsOnPlatform) return { icon: 'cloud', text: 'On the platform' };
+  const locations = copyTargets(entry).map(({ to }) => to);
+  const argument = { entry };
+  if (locations.length === 0) {
+    const action = { command: commands.addLocation, argument };
+    return { icon: 'cloud', text: 'No copy', hint: 'Add a location for copies', action };
+  }
+  const backup = restorableOf(findings)?.backup;
+  const { length } = locations.filter(
+    (to) => backup?.copies?.includes(to) || backup?.intactCopy === to,
+  );
+  const all = counted(locations.length, 'copy', 'copies');
+  return {
+    icon: 'cloud',
+    text: length === locations.length ? all : `${length} of ${all}`,
+    hint: `Copy the backups to ${listText(locations.map(locationText))} now`,
+    action: { command: commands.copyBackups, argument },
+  };
+}
+
+function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
+  const { entry } = findings;
+  const found = restorableOf(findings);
+  if (entry.definition.loadRehearsal === undefined || entry.backups.length === 0) return undefined;
+  const [last] = entry.backups
+    .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
+    .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
+  const took = last?.seconds === undefined ? '' : `, ${spanText(Math.max(1, last.seconds))}`;
+  const age = last && ageText(last.at, now);
+  const result = last?.result === 'ok' ? `Rehearsed ${age}${took}` : `Rehearsal failed ${age}`;
+  return {
+    icon: 'beaker',
+    text: last === undefined ? 'Not rehearsed' : result,
+    hint: 'Restore the newest restorable backup into a temporary system',
+    action: { command: commands.rehearseRestore, argument: found?.argument ?? { entry } },
+  };
+}
+
+function countFact(findings: ClusterFindings): Fact | undefined {
+  const { backups } = findings;
+  if (backups.length === 0) return undefined;
+  const newest = restorableOf(findings)?.backup.bytes;
+  const undated = backups.filter((one) => one.undated).length;
+  const text = applicableEntries([
+    counted(backups.length, 'backup'),
+    undated > 0 && `${undated} without a known time`,
+    newest !== undefined && newest > 0 && `newest ${bytesText(newest)}`,
+  ]);
+  return { icon: 'archive', text: text.join(', ') };
+}

@@ -1,0 +1,185 @@
+import * as vscode from 'vscode';
+import * as z from 'zod';
+import type {
+  BackupKey,
+  OverviewMessage,
+  OverviewRequest,
+} from '../../app/messages/overviewMessages';
+import { newerFirst } from '../../core/backups/backup';
+import { platformBackupsOf } from '../../core/backups/platformBackups';
+import { defined } from '../../core/util/defined';
+import { commands, views } from '../../ids';
+import { sortWorstFirst } from '../../sheets/clusterState';
+import type { ClusterArgument } from '../commands/choose';
+import { pageHtml, pageOptions } from '../panels/webviewPage';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { backupMarks } from './backupMarks';
+import { backupArgument, clusterSummary } from './clusterSummary';
+import type { ClusterFindings } from './clusterSummary';
+
+const TITLE = 'Backup Overview';
+/** Changes come in bursts, such as a health check of all clusters. */
+const UPDATE_DELAY_MS = 150;
+/** Ages change without any event. */
+const TICK_MS = 30_000;
+
+const backupKeySchema = z.object({ cluster: z.string(), id: z.string() });
+const requestSchema: z.ZodType<OverviewRequest> = z.union([
+  z.object({ type: z.enum(['ready', 'addCluster', 'openConfiguration']) }),
+  z.object({ type: z.literal('run'), cluster: z.string(), id: z.string() }),
+  z.object({ type: z.literal('open'), backup: backupKeySchema }),
+  z.object({ type: z.literal('compare'), backups: z.tuple([backupKeySchema, backupKeySchema]) }),
+]);
+
+let current: OverviewPanel | undefined;
+
+/** *Show Overview*: opens the overview, at a cluster if the command was run on one. */
+export function showOverview(services: Services, argument?: ClusterArgument): void {
+  // Keeps the selection and the position while a backup's page is in front.
+  const options = { enableFindWidget: true, retainContextWhenHidden: true };
+  current ??= new OverviewPanel(
+    services,
+    vscode.window.createWebviewPanel(views.overview, TITLE, vscode.ViewColumn.Active, options),
+  );
+  current.reveal(argument?.entry);
+}
+
+/** Fills the tab that VS Code has kept from the last time. */
+export function reviveOverview(services: Services, panel: vscode.WebviewPanel): void {
+  if (current === undefined) current = new OverviewPanel(services, panel);
+  else panel.dispose();
+}
+
+class OverviewPanel {
+  /** By the cluster's key: the lists from which the page's marks were made. */
+  readonly #drawn = new Map<string, readonly unknown[]>();
+  #isReady = false;
+  #toReveal: string | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(
+    private readonly services: Services,
+    private readonly panel: vscode.WebviewPanel,
+  ) {
+    const { context, store, policyStatus, hosted, changes, healthChecks } = services;
+    const { webview } = panel;
+    const update = () => {
+      this.#timer ??= setTimeout(() => this.#post(), UPDATE_DELAY_MS);
+    };
+    const ticks = setInterval(update, TICK_MS);
+    const subscriptions = vscode.Disposable.from(
+      ...[store, policyStatus, hosted].map((source) => source.onDidChange(update)),
+      changes.onDidChange(({ key }) => {
+        this.#drawn.delete(key);
+        update();
+      }),
+      panel.onDidChangeViewState(() => {
+        healthChecks.setVisible(this, panel.visible);
+        update();
+      }),
+      webview.onDidReceiveMessage((request) => this.#receive(request)),
+    );
+    panel.onDidDispose(() => {
+      current = undefined;
+      clearInterval(ticks);
+      clearTimeout(this.#timer);
+      subscriptions.dispose();
+      healthChecks.setVisible(this, false);
+    });
+    healthChecks.setVisible(this, panel.visible);
+    webview.options = pageOptions(context.extensionUri);
+    webview.html = pageHtml(webview, context.extensionUri, 'overview', TITLE);
+  }
+
+  reveal(entry: ClusterEntry | undefined): void {
+    this.#toReveal = entry?.key;
+    this.panel.reveal();
+    this.#post();
+  }
+
+  #post(): void {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    if (!this.#isReady || !this.panel.visible) return;
+    const { store, changes } = this.services;
+    const now = new Date();
+    const all = sortWorstFirst(store.entries.map((entry) => this.#findingsOf(entry)));
+    const marks: OverviewMessage['marks'] = {};
+    for (const { entry, backups } of all.filter(({ entry }) => this.#needsMarks(entry))) {
+      changes.open(entry);
+      marks[entry.key] = backupMarks(backups, entry.judged, (one) => changes.of(entry, one));
+    }
+    const message: OverviewMessage = {
+      type: 'overview',
+      now: now.getTime(),
+      marks,
+      ...(store.state !== 'loading' && {
+        clusters: all.map((one) => clusterSummary(one, now).shown),
+      }),
+      ...defined({ mistake: store.problems[0]?.message, reveal: this.#toReveal }),
+    };
+    this.#toReveal = undefined;
+    void this.panel.webview.postMessage(message);
+  }
+
+  #needsMarks(entry: ClusterEntry): boolean {
+    const lists = [entry.backups, entry.judged, this.services.hosted.of(entry).backups];
+    if (this.#drawn.get(entry.key)?.every((list, at) => list === lists[at])) return false;
+    this.#drawn.set(entry.key, lists);
+    return true;
+  }
+
+  #findingsOf(entry: ClusterEntry): ClusterFindings {
+    const { policyStatus, hosted } = this.services;
+    const { backups: listed, warnings = [], error, ...listing } = hosted.of(entry);
+    const onPlatform =
+      entry.dependsOnPlatform &&
+      listed &&
+      platformBackupsOf({ ...listing, backups: listed, warnings });
+    const backups = onPlatform ? [...entry.backups, ...onPlatform].sort(newerFirst) : entry.backups;
+    return { entry, state: policyStatus.of(entry), backups, platformError: error };
+  }
+
+  /** Ignores a request for a cluster or a backup that has gone since the page was drawn. */
+  #receive(message: unknown): void {
+    const request = requestSchema.safeParse(message).data;
+    const { store } = this.services;
+    const run = (command: string, ...args: unknown[]) =>
+      void vscode.commands.executeCommand(command, ...args);
+    const findingsOf = (key: string) => {
+      const entry = store.entries.find((one) => one.key === key);
+      return entry && this.#findingsOf(entry);
+    };
+    const argumentOf = ({ cluster, id }: BackupKey) => {
+      const findings = findingsOf(cluster);
+      const backup = findings?.backups.find((one) => one.id === id);
+      return findings && backup && backupArgument(findings.entry, backup);
+    };
+    switch (request?.type) {
+      case 'ready':
+        this.#isReady = true;
+        this.#drawn.clear();
+        return this.#post();
+      case 'addCluster':
+        return run(commands.addCluster);
+      case 'openConfiguration':
+        return run(commands.openConfig, { kind: 'problem', problem: store.problems[0] });
+      case 'run': {
+        const findings = findingsOf(request.cluster);
+        const action = findings && clusterSummary(findings, new Date()).actions.get(request.id);
+        return action && run(action.command, action.argument);
+      }
+      case 'open': {
+        const argument = argumentOf(request.backup);
+        return argument && run(commands.openBackup, argument);
+      }
+      case 'compare': {
+        const both = request.backups.map(argumentOf);
+        return both.includes(undefined) ? undefined : run(commands.compareBackup, both[0], both);
+      }
+      case undefined:
+        return;
+    }
+  }
+}

@@ -1,0 +1,84 @@
+import type { OverviewRequest, ShownCluster } from '../../app/messages/overviewMessages';
+import { Button, Icon } from '../components/controls';
+import { post } from '../components/page';
+import type { Mark } from '../timeline/shapes';
+import type { Lane } from '../timeline/timeline';
+
+const send: (request: OverviewRequest) => void = post;
+
+export function clusterLane(
+  cluster: ShownCluster,
+  marks: readonly Mark[],
+  isRevealed: boolean,
+): Lane {
+  const { key, name, verdict, state } = cluster;
+  return {
+    id: key,
+    label: `Backups of ${name}, ${verdict.label}`,
+    marks,
+    hasChart: marks.some(({ size, amount }) => size || amount),
+    class: `${verdict.tone} ${state} ${isRevealed ? 'revealed' : ''}`,
+    header: <Header {...cluster} cluster={key} />,
+    footer: <Facts {...cluster} cluster={key} />,
+  };
+}
+
+type Props = Omit<ShownCluster, 'key'> & { cluster: string };
+
+function Header({ cluster, name, type, verdict, state, problems, explanation, buttons }: Props) {
+  return (
+    <>
+      <h2 tabIndex={-1}>
+        {name}{' '}
+        <span class="type">
+          <Icon name={type.icon} /> {type.title}
+        </span>
+      </h2>
+      <div title={explanation}>
+        <p class="verdict">
+          <Icon name={verdict.icon} class={verdict.tone} /> <span>{verdict.label}</span>
+        </p>
+        {problems.length > 0 && <p class="problems">Also: {problems.join(', ')}</p>}
+        <span class="hidden">{explanation}</span>
+      </div>
+      {buttons.length > 0 && (
+        <div class="actions">
+          {buttons.map(({ id, title }, index) => (
+            <Button
+              key={id}
+              title={title}
+              label={`${title} (${name})`}
+              primary={index === 0 && state !== 'restorable'}
+              onClick={() => send({ type: 'run', cluster, id })}
+            />
+          ))}
+        </div>
+      )}
+    </>
+  );
+}
+
+function Facts({ cluster, name, facts }: Props) {
+  return (
+    <ul class="lane-facts" aria-label={`Facts of ${name}`}>
+      {facts.map(({ id, icon, text, hint }) => {
+        const content = (
+          <>
+            <Icon name={icon} /> {text}
+          </>
+        );
+        return (
+          <li key={icon}>
+            {id === undefined ? (
+              <span>{content}</span>
+            ) : (
+              <button type="button" title={hint} onClick={() => send({ type: 'run', cluster, id })}>
+                {content}
+              </button>
+            )}
+          </li>
+        );
+      })}
+    </ul>
+  );
+}
