@@ -68,7 +68,10 @@ describe('the layers', () => {
       for (const name of importsOf(file)) {
         assert.ok(!forbidden.has(name), `${file} imports ${name}`);
         const isModule = !name.includes('/') || builtinModules.includes(name.replace('node:', ''));
-        assert.ok(isModule || /^(core\/|text\/|node:)/.test(name), `${file} imports ${name}`);
+        assert.ok(
+          isModule || /^(core\/|text\/|node:|chrono-node\/)/.test(name),
+          `${file} imports ${name}`,
+        );
       }
     }
   });
@@ -127,11 +130,12 @@ describe('the layers', () => {
   it('load nothing heavy with the extension or the command line', () => {
     for (const entry of ['extension.ts', 'cli/main.ts']) {
       const { modules, files } = transitiveImports(entry);
-      for (const heavy of ['openpgp', 'dockerode', 'prom-client']) {
+      for (const heavy of ['openpgp', 'dockerode', 'prom-client', 'chrono-node/en']) {
         assert.ok(!modules.has(heavy), `${entry} loads ${heavy}`);
       }
       assert.ok(!files.has('systems/consul/adapter.ts'), `${entry} loads an adapter`);
     }
+    assert.ok(!transitiveImports('cli/commands/backup/list.ts').modules.has('chrono-node/en'));
     // Each of these would slow down every window's start as much as all other code together.
     const { modules } = transitiveImports('extension.ts');
     for (const late of ['zod', 'jsonc-parser']) {

@@ -16,8 +16,8 @@ import {
   skipReasonOf,
 } from '../../core/history/backupAtTime';
 import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
-import { zonedTimeText } from '../../core/history/pastTime';
-import type { TimeProblem } from '../../core/history/pastTime';
+import { zonedTimeText } from '../../core/history/zonedTime';
+import type { TimeProblem } from '../../core/history/zonedTime';
 import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
 import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
@@ -25,7 +25,6 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { isHostedCommand } from '../options/atOption';
-import { parseAt } from '../options/listOptions';
 import { failureOf, listStoredBackups, unknownTexts } from './allBackups';
 import type { ClusterBackups } from './lookupTypes';
 import { listedBackup, warnIfOnlyCopies } from './folderBackups';
@@ -79,7 +78,10 @@ export async function chooseBackup(
   const definition = (await cli.services.systems()).find(({ id }) => id === config.system);
   const { policy } = config;
   const zone = policy?.timeZone ?? 'UTC';
-  const time = at === undefined ? cli.services.clock.now().getTime() : parseAt(cli, at, zone);
+  const time =
+    at === undefined
+      ? cli.services.clock.now().getTime()
+      : (await import('../options/timeOptions')).parseAt(cli, at, zone);
   const request = { config, definition, time, zone };
   const wanted = { cluster, time, zone, policy, definition, paths: pathsOf(definition) };
   const choose = (list: BackupList): Choice =>

@@ -34,7 +34,7 @@ export function addAtOptions(parent: Command): void {
     const instead = isHostedCommand(command)
       ? 'leave out the ID'
       : 'name the cluster instead of the backup';
-    const help = `use the newest backup at or before this time, e.g. 2026-12-15T14:00; ${instead}`;
+    const help = `use the newest backup at or before this time, e.g. "2 hours ago" or 2026-12-15T14:00; ${instead}`;
     command.addOption(
       new Option('--at <time>', count === 1 ? help : `${help}; once for each backup`)
         .argParser((time, earlier: string[] | undefined) => [...(earlier ?? []), time])

@@ -1,17 +1,16 @@
 import { existsSync } from 'node:fs';
-import { InvalidArgumentError } from 'commander';
 import type { StoredBackup } from '../../core/backups/backup';
 import { isRemote } from '../../core/copies/copyAddress';
 import { secondsBefore } from '../../core/history/backupAtTime';
-import { parsePastTime } from '../../core/history/pastTime';
 import { tryParse } from '../../core/util/catchErrors';
+import { defined } from '../../core/util/defined';
 import type { Cli } from '../cli';
-import { cliErrors } from '../cliErrors';
 import { absolutePath } from '../terminal/terminal';
+import type { Period } from './timeOptions';
 
 export interface ListOptions {
   limit?: number;
-  since?: Date;
+  since?: string;
   label?: string;
   at?: string;
   copies?: string;
@@ -24,44 +23,46 @@ export type Filter = (
   zone?: string,
 ) => boolean;
 
-const END_OF_TIME = new Date('9999-12-31');
-
-/** The units of `--since`. */
-const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
-
-/**
- * Parses a date (`2026-05-03`) or an age (`12h`, `7d`).
- *
- * @throws `InvalidArgumentError`
- */
-export function parseSince(text: string): Date {
-  const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
-  const time =
-    count === undefined
-      ? Date.parse(text)
-      : Date.now() - Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-  if (Number.isNaN(time)) {
-    throw new InvalidArgumentError('Use a date like 2026-05-03, or an age like 12h, 7d or 2w.');
-  }
-  return new Date(time);
+/** The backups that the options select, and how their times were read. */
+export interface Selection {
+  filter: Filter;
+  /** Returns the members for the `--json` output. */
+  document: () => object;
 }
 
-export function filterOf(cli: Cli, { since, label: prefix = '', at }: ListOptions): Filter {
-  const times = new Map<string, number>();
-  // A wrong time is refused even if there is no backup. Only the zone of a cluster tells whether it is in the future.
-  const parsed = at === undefined ? undefined : parsePastTime(at, 'UTC', END_OF_TIME);
-  if (parsed !== undefined && 'problem' in parsed) throw cliErrors.usage(parsed.problem);
-  const timeIn = (zone: string, text: string) => {
-    const time = times.get(zone) ?? parseAt(cli, text, zone);
-    times.set(zone, time);
-    return time;
+/**
+ * @param zones of the listed clusters: a wrong time is refused even if they have no backup
+ * @throws `cli.usage`
+ */
+export async function selectionOf(
+  cli: Cli,
+  options: ListOptions,
+  zones: readonly string[],
+): Promise<Selection> {
+  const hasLabel: Filter = (_, label = '') => label.startsWith(options.label ?? '');
+  if ((options.since ?? options.at) === undefined)
+    return { filter: hasLabel, document: () => ({}) };
+  const { parsePeriod } = await import('./timeOptions');
+  const periods = new Map<string, Period>();
+  const periodIn = (zone: string) => {
+    const period = periods.get(zone) ?? parsePeriod(cli, options, zone);
+    periods.set(zone, period);
+    return period;
   };
-  return (created, label = '', zone = 'UTC') => {
-    const until = at === undefined ? undefined : timeIn(zone, at);
-    if (!label.startsWith(prefix)) return false;
-    if (created === undefined) return since === undefined && until === undefined;
-    if (since !== undefined && created < since.getTime()) return false;
-    return until === undefined || secondsBefore({ created }, until) >= 0;
+  for (const zone of zones.length === 0 ? ['UTC'] : zones) periodIn(zone);
+  const iso = (time?: number) => (time === undefined ? undefined : new Date(time).toISOString());
+  return {
+    filter(created, label, zone = 'UTC') {
+      const { since = -Infinity, at = Infinity } = periodIn(zone);
+      if (created === undefined || !hasLabel(created, label)) return false;
+      return created >= since && secondsBefore({ created }, at) >= 0;
+    },
+    document: () => ({
+      periods: [...periods].map(([timeZone, { since, at }]) => ({
+        timeZone,
+        ...defined({ since: iso(since), at: iso(at) }),
+      })),
+    }),
   };
 }
 
@@ -73,21 +74,11 @@ export function isSelected(
   return filter(created, files[0].manifest.label, zone);
 }
 
-/**
- * Reads the time of `--at`.
- *
- * @throws `cli.usage`
- */
-export function parseAt(cli: Cli, text: string, zone: string): number {
-  const parsed = parsePastTime(text, zone, cli.services.clock.now());
-  if ('problem' in parsed) throw cliErrors.usage(parsed.problem);
-  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
-  return parsed.time;
-}
-
 /** Whether the text of `list --at` is the address of copies, and not a time. */
 export function isAddress({ terminal }: Cli, text: string): boolean {
-  if (isRemote(text) || /^[.~]|^[^\d].*:/.test(text)) return true;
+  if (isRemote(text) || /^[.~]/.test(text)) return true;
+  // "nas:consul" is an address, "yesterday 14:00" is not.
+  if (/^[^\d].*:/.test(text) && !/ \d\d?:\d\d/.test(text)) return true;
   if (/[/\\]/.test(text) && !/^\d/.test(text)) return true;
   return tryParse(() => existsSync(absolutePath(terminal, text))) === true;
 }

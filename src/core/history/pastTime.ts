@@ -1,4 +1,9 @@
 import { fromWallTime, toWallTime, zoneOffset } from '../retention/timeZone';
+import { defined } from '../util/defined';
+import { hasAmbiguousDate, readTimeWords } from './timeWords';
+import type { TimeWords } from './timeWords';
+import { zonedTimeText } from './zonedTime';
+import type { TimeProblem } from './zonedTime';
 
 const MINUTE = 60_000;
 const DAY = 86_400_000;
@@ -9,57 +14,85 @@ const TIME_PATTERN =
 export interface PastTime {
   /** In milliseconds since 1970. */
   time: number;
+  /** The same, except for a day without a time: then the start of that day. */
+  start: number;
+  /** The zone in which the text was read. */
+  zone: string;
   /** How the time was understood, if the clocks skipped or repeated it. */
   warning?: string;
 }
 
-/** Why there is no result, and what to do. */
-export interface TimeProblem {
-  problem: { message: string; next: string };
-}
-
 /**
- * Reads a time like `2026-12-15T14:00`. A date alone is the end of that day, or now if the day is not over. A time that
- * the clocks repeated is its first occurrence, and a skipped time is the moment of the change.
+ * Reads a time like `2026-12-15T14:00`, "yesterday 14:00" or "2 hours ago". A day alone is the end of that day, or now
+ * if the day is not over. A time without a day is the most recent one. A time that the clocks repeated is its first
+ * occurrence, and a skipped time is the moment of the change.
+ *
+ * This module loads a large library, so commands that can do without it use `await import()`.
  *
  * @param zone applies unless the text has `Z` or an offset
+ * @param zoneOfWords applies instead to a text that is not in ISO 8601
  */
-export function parsePastTime(text: string, zone: string, now: Date): PastTime | TimeProblem {
-  const [, date, minutes, seconds = ':00', offset] = TIME_PATTERN.exec(text.trim()) ?? [];
-  const wall = Date.parse(`${date}T${minutes ?? '00:00'}${seconds}Z`);
-  // Date.parse turns 30 February into a day of March.
-  if (Number.isNaN(wall) || new Date(wall).toISOString().slice(0, 10) !== date) {
+export function parsePastTime(
+  typed: string,
+  zone: string,
+  now: Date,
+  zoneOfWords = zone,
+): PastTime | TimeProblem {
+  const text = typed.trim().replace(/\s+/g, ' ');
+  const iso = TIME_PATTERN.exec(text);
+  const used = iso === null ? zoneOfWords : zone;
+  if (hasAmbiguousDate(text)) {
+    const message = `The day and the month in "${text}" can be read in either order.`;
+    return { problem: { message, next: 'Write the date like "3 Apr 2026" or 2026-04-03.' } };
+  }
+  const wallNow = now.getTime() + zoneOffset(now.getTime(), used);
+  const words = iso === null ? readTimeWords(text, wallNow) : readIsoTime(iso);
+  if (words === undefined) {
     return {
       problem: {
         message: `"${text}" is not a valid time.`,
-        next: `Write it like 2026-12-15T14:00 or 2026-12-15. The time zone is ${zone}, unless you add Z or an offset like +01:00.`,
+        next: `Write it like "yesterday 14:00", "2 hours ago" or 2026-12-15T14:00 (${used}).`,
       },
     };
   }
-  const time = offset === undefined ? fromWallTime(wall, zone) : wall - parseOffset(offset);
-  if (time > now.getTime()) {
-    return {
+  return (
+    latestPastTime(words, used, now.getTime()) ?? {
       problem: {
-        message: `${text.trim()} is in the future: it is now ${zonedTimeText(now.getTime(), zone)}.`,
-        next: "Use an earlier time. For the newest backup, use today's date.",
+        message: `${text} is in the future: it is now ${zonedTimeText(now.getTime(), used)}.`,
+        next: 'Use an earlier time. For the newest backup, use "now".',
       },
-    };
-  }
-  if (minutes === undefined) {
-    return { time: Math.min(fromWallTime(wall + DAY, zone) - 1, now.getTime()) };
-  }
-  const warning = offset === undefined ? clockChangeText(wall, time, zone) : undefined;
-  return warning === undefined ? { time } : { time, warning };
+    }
+  );
 }
 
-/** `2026-12-15 14:00:00`, as the zone's clocks showed it. */
-export function wallTimeText(time: number, zone: string): string {
-  return isoText(time + zoneOffset(time, zone)).replace('T', ' ');
+function readIsoTime([, date, minutes, seconds = ':00', offset]: RegExpExecArray):
+  TimeWords | undefined {
+  const wall = Date.parse(`${date}T${minutes ?? '00:00'}${seconds}Z`);
+  // Date.parse turns 30 February into a day of March.
+  if (Number.isNaN(wall) || new Date(wall).toISOString().slice(0, 10) !== date) return undefined;
+  return {
+    kind: 'wall',
+    candidates: [wall],
+    isDay: minutes === undefined,
+    offset: offset === undefined ? undefined : parseOffset(offset),
+  };
 }
 
-/** `2026-12-15 14:00:00 (Europe/Berlin)`. */
-export function zonedTimeText(time: number, zone: string): string {
-  return `${wallTimeText(time, zone)} (${zone})`;
+/** Returns undefined if the words mean the future. */
+function latestPastTime(words: TimeWords, zone: string, now: number): PastTime | undefined {
+  if (words.kind === 'elapsed') {
+    const time = now - words.milliseconds;
+    return time <= now ? { time, start: time, zone } : undefined;
+  }
+  const { candidates, isDay, offset } = words;
+  const timeOf = (wall: number) =>
+    offset === undefined ? fromWallTime(wall, zone) : wall - offset;
+  const wall = candidates.find((one) => timeOf(one) <= now);
+  if (wall === undefined) return undefined;
+  const start = timeOf(wall);
+  if (isDay) return { time: Math.min(timeOf(wall + DAY) - 1, now), start, zone };
+  const warning = offset === undefined ? clockChangeText(wall, start, zone) : undefined;
+  return { time: start, start, zone, ...defined({ warning }) };
 }
 
 function clockChangeText(wall: number, time: number, zone: string): string | undefined {

@@ -76,6 +76,8 @@ describe('The command line in daily use', function () {
     assert.deepEqual(await ids('--limit', '1'), ['by-hand']);
     assert.deepEqual(await ids('--label', 'night'), ['nightly', 'nightly']);
     assert.deepEqual(await ids('--since', '1h', 'test'), ['nightly']);
+    assert.deepEqual(await ids('--since', '1 hour ago', '--at', 'now', 'test'), ['nightly']);
+    assert.deepEqual(await ids('--at', 'yesterday 00:00'), []);
     assert.deepEqual(await ids('--since', '2999-01-01'), []);
     assert.equal((await at.run(['list', '--since', 'soon'])).code, 2);
   });

@@ -22,7 +22,7 @@ import type { ClusterBackups, ListedBackup } from '../../lookup/lookupTypes';
 import { listAllHostedBackups } from '../../lookup/hostedBackups';
 import type { HostedList } from '../../lookup/hostedBackups';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
-import { filterOf, isAddress, isSelected, parseSince } from '../../options/listOptions';
+import { isAddress, isSelected, selectionOf } from '../../options/listOptions';
 import type { Filter, ListOptions as Options } from '../../options/listOptions';
 import { backupDocument, unreadableDocument } from '../../terminal/backupOutput';
 import { parsePositiveInteger } from '../setup/activities';
@@ -40,11 +40,13 @@ export function listCommand(program: Command, withCli: WithCli): void {
     )
     .option(
       '--since <time>',
-      'only backups made since this date or within this time: 2026-05-03, 12h, 7d',
-      parseSince,
+      'only backups made since this time, e.g. yesterday, 2026-05-03, 12h or 7d',
     )
     .option('--label <text>', 'only backups whose label starts with this text')
-    .option('--at <time>', 'only backups from this time or earlier, e.g. 2026-12-15T14:00')
+    .option(
+      '--at <time>',
+      'only backups from this time or earlier, e.g. "yesterday 14:00" or 2026-12-15T14:00',
+    )
     .option('--copies <address>', 'list the copies at this address; needs no configuration')
     .action(
       withCli<Options>((cli, [cluster], given) => {
@@ -64,7 +66,10 @@ async function printBackups(cli: Cli, name: string | undefined, options: Options
   const { out } = cli;
   const { json, quiet } = out.options;
   const configuration = await cli.configuration();
-  const filter = filterOf(cli, options);
+  const zones = configuration.clusters
+    .filter((cluster) => (name ?? cluster.name) === cluster.name)
+    .map(({ policy }) => policy?.timeZone ?? 'UTC');
+  const { filter, document } = await selectionOf(cli, options, zones);
   const select = (found: ListedBackup[]) =>
     found
       .filter(({ stored, list }) => isSelected(filter, stored, list.cluster.policy?.timeZone))
@@ -117,6 +122,7 @@ async function printBackups(cli: Cli, name: string | undefined, options: Options
       vanished: lists.flatMap(vanishedDocuments),
       unknown: unknown.map(unknownDocument),
       ...(hosted.length > 0 && { hosted }),
+      ...document(),
       ...unreadableDocument(problems.map(({ where, error }) => ({ path: where, error }))),
     });
   } else if (quiet) out.text(main.map(({ stored }) => `${stored.id}\n`).join(''));
@@ -184,7 +190,7 @@ async function printCopies(
   options: Options,
 ): Promise<void> {
   const { out, services } = cli;
-  const filter = filterOf(cli, options);
+  const { filter, document } = await selectionOf(cli, options, []);
   const location = await services.openFolderOrCopies(address, cli.context.log);
   const copies = (await location.list(cluster))
     .map(backupOfFile)
@@ -197,6 +203,7 @@ async function printCopies(
     list.map(({ path }) => `${indent}${path}\n`).join('');
   out.document({
     backups: files.map((backup) => backupDocument({ backupFolder: address, backup })),
+    ...document(),
     ...unreadableDocument(problems),
   });
   if (out.options.quiet) {

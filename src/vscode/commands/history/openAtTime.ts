@@ -2,8 +2,9 @@ import * as vscode from 'vscode';
 import { fromErrorInfo } from '../../../core/errors';
 import { chooseBackupAtTime } from '../../../core/history/backupAtTime';
 import type { BackupAtTime } from '../../../core/history/backupAtTime';
-import { parsePastTime, wallTimeText, zonedTimeText } from '../../../core/history/pastTime';
-import type { TimeProblem } from '../../../core/history/pastTime';
+import { parsePastTime } from '../../../core/history/pastTime';
+import { wallTimeText, zonedTimeText } from '../../../core/history/zonedTime';
+import type { TimeProblem } from '../../../core/history/zonedTime';
 import { editorErrors } from '../../editorErrors';
 import {
   clusterFolderUri,

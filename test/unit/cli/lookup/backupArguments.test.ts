@@ -58,6 +58,11 @@ describe('--at', () => {
     ]);
   });
 
+  it('takes a time in words, and says which time that is', async () => {
+    const { err } = await run(['show', 'prod', '--at', 'yesterday 10:00'], { backups });
+    assert.match(err, /from 2026-11-18 12:00:00, .* before 2026-11-20 10:00:00 \(UTC\)/);
+  });
+
   it('pairs clusters and times in order', async () => {
     const [early, late] = ['--at 2026-11-18', '--at 2026-11-20'];
     assert.deepEqual(await pinned(`${late} ${early}`), [ID, OTHER_ID]);
@@ -104,7 +109,7 @@ describe('--at', () => {
       ['label prod --at 2026-11-20', /Missing required argument 'label'/],
       ['label', /Missing required argument 'backup'/],
       ['verify prod --due --at 2026-11-20', /cannot be used with/],
-      ['show prod --at Tuesday', /not a valid time.*\nNext: Write it like/],
+      ['show prod --at banana', /not a valid time.*\nNext: Write it like/],
       ['show prod --at 2062-11-20', /in the future.*\nNext: Use an earlier time/],
       ['show prod --at 2026-11-01', /no backup of "prod".*\nNext: Use 2026-11-18 12:00:00 or/],
     ] as const) {
@@ -205,9 +210,31 @@ describe('list', () => {
   it('takes a time with --at, and an address with --copies or --at', async () => {
     const printed = async (options: string) => (await call(`list prod -q ${options}`)).out;
     assert.equal(await printed('--at 2026-11-19'), `${DAMAGED}\n${OTHER_ID}\n`);
-    assert.match((await call('list prod --at Tuesday')).err, /not a valid time/);
+    assert.match((await call('list prod --at banana')).err, /not a valid time/);
     for (const option of ['--copies', '--at'])
       assert.match(await printed(`${option} s3://bucket`), /^\/vault\/prod\//);
+  });
+
+  it('takes times in words, and says how it has read them', async () => {
+    const list = (...options: string[]) => run(['list', 'prod', ...options], { backups });
+    const period = ['--since', 'yesterday', '--at', 'yesterday 14:00'];
+    const { out, err } = await list('-q', ...period);
+    assert.equal(out, `${ID}\n`);
+    assert.match(err, /since 2026-11-20 00:00:00 \(UTC\) until 2026-11-20 14:00:00 \(UTC\)/);
+    const { periods } = JSON.parse((await list('--json', ...period)).out) as { periods: unknown };
+    assert.deepEqual(periods, [
+      { timeZone: 'UTC', since: '2026-11-20T00:00:00.000Z', at: '2026-11-20T14:00:00.000Z' },
+    ]);
+    for (const text of ['banana 2026', '03/04/2026', 'tomorrow'])
+      assert.equal((await list('--since', text)).code, 2, text);
+  });
+
+  it('reads a date of --since as JavaScript does, whatever the zone of the policy', async () => {
+    const config = { clusters: [cluster({ policy: { timeZone: 'Asia/Tokyo' } })] };
+    for (const text of ['2026-11-19', '2026-11-19T10:00', 'Nov 19, 2026', '2999-01']) {
+      const { out } = await run(['list', '--json', '--since', text], { backups, config });
+      assert.ok(out.includes(`"${new Date(text).toISOString()}"`), text);
+    }
   });
 
   it('shows each state once at its time, and marks an unknown time', async () => {

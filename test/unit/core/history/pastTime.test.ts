@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { parsePastTime, wallTimeText } from '../../../../src/core/history/pastTime';
+import { parsePastTime } from '../../../../src/core/history/pastTime';
+import { wallTimeText } from '../../../../src/core/history/zonedTime';
 
 const NOW = new Date('2026-12-20T12:00:00Z');
 const BERLIN = 'Europe/Berlin';
@@ -64,7 +65,7 @@ describe('A time in the past', () => {
       const parsed = parsePastTime(text, BERLIN, NOW);
       return 'problem' in parsed ? `${parsed.problem.message} ${parsed.problem.next}` : '';
     };
-    for (const text of ['', 'Tuesday', '14:00', '2026-02-30', '2026-12-15T24:00', '2026-12-15Z'])
+    for (const text of ['', '2026-02-30', '2026-12-15T24:00', '2026-12-15Z'])
       assert.match(problem(text), /not a valid time\. Write it like .*Europe\/Berlin/, text);
     for (const text of ['2026-12-20T13:01', '2026-12-21'])
       assert.match(problem(text), /future: it is now 2026-12-20 13:00:00 \(Europe\/Berlin\)/);

@@ -1,0 +1,67 @@
+import { parsePastTime } from '../../core/history/pastTime';
+import type { PastTime } from '../../core/history/pastTime';
+import { zonedTimeText } from '../../core/history/zonedTime';
+import type { Cli } from '../cli';
+import { cliErrors } from '../cliErrors';
+
+/** The times of `--since` and `--at`, in milliseconds since 1970. */
+export interface Period {
+  since: number | undefined;
+  at: number | undefined;
+}
+
+/** The units of an age like `12h`. */
+const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
+const END_OF_TIME = new Date('9999-01-01');
+
+/**
+ * Reads the time of `--at`.
+ *
+ * @throws `cli.usage`
+ */
+export function parseAt(cli: Cli, text: string, zone: string): number {
+  return parseOrThrow(cli, text, zone).time;
+}
+
+/**
+ * Reads the times that limit a list, and prints how they were read.
+ *
+ * @throws `cli.usage`
+ */
+export function parsePeriod(
+  cli: Cli,
+  texts: { since?: string; at?: string },
+  zone: string,
+): Period {
+  const since = texts.since === undefined ? undefined : parseSince(cli, texts.since, zone);
+  const at = texts.at === undefined ? undefined : parseAt(cli, texts.at, zone);
+  const from = since === undefined ? '' : ` since ${zonedTimeText(since, zone)}`;
+  const until = at === undefined ? '' : ` until ${zonedTimeText(at, zone)}`;
+  cli.out.announce(`Listing backups${from}${until}.`);
+  return { since, at };
+}
+
+function parseSince(cli: Cli, text: string, zone: string): number {
+  const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
+  if (count !== undefined) {
+    const age = Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
+    return Math.max(0, cli.services.clock.now().getTime() - age);
+  }
+  return releasedMeaningOf(text) ?? parseOrThrow(cli, text, zone).start;
+}
+
+/** Scripts rely on how `--since` reads a date with its year: as JavaScript does, and also in the future. */
+function releasedMeaningOf(text: string): number | undefined {
+  const time = Date.parse(text);
+  if (Number.isNaN(time) || !/\d{4}/.test(text)) return undefined;
+  // JavaScript also reads "banana 2026".
+  const isDate = /^\d{4}\b/.test(text) || 'time' in parsePastTime(text, 'UTC', END_OF_TIME);
+  return isDate ? time : undefined;
+}
+
+function parseOrThrow(cli: Cli, text: string, zone: string): PastTime {
+  const parsed = parsePastTime(text, zone, cli.services.clock.now());
+  if ('problem' in parsed) throw cliErrors.usage(parsed.problem);
+  if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
+  return parsed;
+}
