@@ -15,11 +15,6 @@ export const editors: ReadonlyMap<string, string> = new Map(
   formats.flatMap(({ id, editors: own = [] }) => own.map((editor) => [editor, id])),
 );
 
-/** The editor that shows a backup of a format. */
-export function editorOf(format: string): string | undefined {
-  return [...editors].find(([, of]) => of === format)?.[0];
-}
-
 /** The format assumed for unrecognized files. Its checker reports what is wrong. */
 export const defaultFormatId = fallbackFormatId('any') ?? '';
 

@@ -1,5 +1,6 @@
 import type { SkippedFiles } from '../../core/search/searchFiles';
 import type { ErrorInfo } from '../../core/errors';
+import type { BackupFile } from '../../core/model';
 import type { ContentsEntry, ContentsSort, InspectedFile, ProgressUpdate } from '../../core/ports';
 
 /** An error for display, without the details that are only for the log. */
@@ -11,6 +12,8 @@ export type FileState =
   /** `wrong`: the last attempt did not decrypt the file. */
   | { kind: 'locked'; by: 'passphrase' | 'openpgp'; wrong: boolean }
   | { kind: 'cancelled' }
+  /** A copy that is downloaded only on request. */
+  | { kind: 'remote'; bytes: number }
   | { kind: 'failed'; error: ShownError }
   | { kind: 'shown'; shown: InspectedFile };
 
@@ -20,7 +23,9 @@ export interface FilePage {
   state: FileState;
   /** What happened to the file since it was read. */
   file: 'same' | 'changed' | 'deleted';
-  /** Where the file's backup has an intact copy, if the file is damaged. */
+  /** The file as its cluster lists it now. */
+  listed?: BackupFile | undefined;
+  /** Where the file's backup has an intact copy. */
   intactCopy?: string | undefined;
   /** A slow action is running. */
   busy?: boolean;
@@ -60,7 +65,7 @@ export type FileRequest =
   | { type: 'ready' | 'read' | 'cancel' | 'unlock' | 'showLog' | 'verify' | 'restore' | 'copyJson' }
   /** `on` is the ID of a definition for the first three, and a path in the contents for the others. */
   | {
-      type: 'json' | 'compose' | 'compare' | 'open' | 'objectActions' | 'folderActions';
+      type: 'json' | 'compose' | 'compare' | 'open' | 'history' | 'objectActions' | 'folderActions';
       on: string;
     }
   | { type: 'rows'; id: number; query: RowsQuery };

@@ -23,7 +23,7 @@ export interface FormatInfo {
    * with `any` all others. Only one format may name each value.
    */
   fallbackFor?: readonly (Packing | 'any')[];
-  /** The view types of the editors for such files (`customEditors` in package.json). The first opens backups. */
+  /** The view types of the editors for such files (`customEditors` in package.json). */
   editors?: readonly string[];
   /**
    * Recognizes such a file by its first bytes.

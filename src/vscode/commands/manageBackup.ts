@@ -1,79 +1,22 @@
 import { homedir } from 'node:os';
-import { isAbsolute, join } from 'node:path';
+import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
-import { locationText } from '../../core/copies/copyAddress';
-import { hiddenTexts } from '../../core/copies/copyText';
 import { backupName } from '../tree/backupItem';
 import { filesInFolder } from '../../core/backups/backup';
 import { labelProblem } from '../../core/model';
-import type { BackupFile } from '../../core/model';
 import { commands } from '../../ids';
-import { editorOf, isTextFormat, defaultFormatId } from '../../systems/formats';
 import { newBackupSheet } from '../../sheets/result';
 import { spanText } from '../../text/figures';
-import { timeText } from '../../text/localTime';
 import { withDecryption } from '../secrets/decryption';
-import { openReadOnlyText, readBackupText } from '../editors/definitionContent';
 import { editorErrors } from '../editorErrors';
-import { showHostedBackup } from '../panels/hostedPanel';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
-import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
-import { chooseAnyBackup, chooseBackup, chooseHosted } from './choose';
+import { chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { flashStatusMessage } from '../ui/progress';
 import { notify } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
-
-/** Opens a backup in the editor for its format. A backup on a platform opens as a page of details. */
-export async function openBackup(services: Services, argument?: BackupArgument): Promise<void> {
-  const chosen = await chooseAnyBackup(services, argument, 'Select a backup to open');
-  if (chosen === undefined) return;
-  if (chosen.hosted !== undefined) {
-    showHostedBackup(services, chosen.entry, chosen.hosted);
-    return;
-  }
-  const [file] = chosen.backup.files;
-  const { path, manifest, location } = file;
-  if (location !== undefined && !isAbsolute(path)) {
-    offerActionsForCopy(services, chosen, location);
-    return;
-  }
-  if (isTextFormat(manifest.format)) {
-    await openExport(services, chosen.entry, file);
-    return;
-  }
-  const uri = vscode.Uri.file(path);
-  const editor = editorOf(manifest.format) ?? editorOf(defaultFormatId);
-  await vscode.commands.executeCommand('vscode.openWith', uri, editor);
-}
-
-/** A page needs a file on this machine. The other commands read a copy from its location. */
-function offerActionsForCopy({ ui }: Services, chosen: ListedBackup, location: string): void {
-  const text = `Backup "${backupName(chosen.backup)}" exists only as a copy at ${locationText(location)}.`;
-  const [hidden] = hiddenTexts(location, chosen.backup.files.slice(0, 1));
-  notify(
-    hidden === undefined ? ui.info : ui.warn,
-    { text, more: hidden },
-    ['Restore…', commands.restoreBackup, chosen],
-    ['Export…', commands.exportBackup, chosen],
-  );
-}
-
-/** Opens an export as text. The tab's title says that it is not a backup. */
-async function openExport(
-  services: Services,
-  { config, definition }: ClusterEntry,
-  { path, manifest }: BackupFile,
-): Promise<void> {
-  const { text = '' } = await readBackupText(services, { path });
-  const noun = definition.capabilities.exports?.title ?? 'Export';
-  const when = timeText(manifest.created);
-  const title = `${noun} of ${config.name} (${when}), not a backup`;
-  const uri = await openReadOnlyText(title, { of: 'export', path }, text);
-  await vscode.window.showTextDocument(uri, { preview: true });
-}
 
 /** Changes or removes a backup's label. */
 export async function labelBackup(services: Services, argument?: ClusterArgument): Promise<void> {

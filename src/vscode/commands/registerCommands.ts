@@ -115,7 +115,7 @@ const HANDLERS: Record<CommandId, Handler> = {
     (await import('./compareDefinition')).compareDefinition(s, a),
   ),
   [commands.openBackup]: clusterCommand(async (s, a) =>
-    (await loadManageBackup()).openBackup(s, a),
+    (await import('./openBackup')).openBackup(s, a),
   ),
   [commands.lookInside]: clusterCommand(async (s, a) =>
     (await import('./contents/browseContents')).browseContents(s, a),

@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
 import type {
@@ -12,30 +11,33 @@ import type {
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { CallOptions } from '../../app/workers/operationsClient';
 import { locationText } from '../../core/copies/copyAddress';
-import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
+import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import { samePath } from '../../core/util/paths';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { BrowsableContents } from '../commands/contents/openContents';
 import { askDecryption, configuredDecryption } from '../secrets/decryption';
-import { findBackupByPath, findClusterByPath } from '../store/findByPath';
+import { findClusterByPath } from '../store/findByPath';
 import type { Services } from '../services';
+import type { ListedBackup } from '../store/clusterStore';
 import { backupName } from '../tree/backupItem';
+import { editorAdvice } from '../ui/messages/errorMessage';
 import { flashStatusMessage } from '../ui/progress';
-import { pathOnDisk } from './pathOnDisk';
+import { ShownFile } from './shownFile';
 
 /** The number of rows in the first page, and in each later page. */
 const FIRST_ROWS = 200;
 const MORE_ROWS = 500;
+/** A larger copy is downloaded only on request, because a click on its row is enough to open the page. */
+const MAX_AUTOMATIC_DOWNLOAD_BYTES = 20e6;
 
 /**
- * An open backup file of any system, independent of the panels that show it. Tracks the reading state and changes on
- * disk, and provides the file's actions and contents.
+ * An open backup of any system, independent of the panels that show it. Tracks the reading state, and provides the
+ * backup's actions and contents.
  */
 export class BackupDocument implements vscode.CustomDocument, BrowsableContents {
-  #page: Omit<FilePage, 'name'> = { state: { kind: 'reading' }, file: 'same' };
-  /** The file's size and modification time when it was read. */
-  #stamp: string | undefined;
+  #page: Pick<FilePage, 'state' | 'busy'> = { state: { kind: 'reading' } };
+  /** Whether the backup folder recorded damage when that was last looked at. */
+  #wasDamaged = false;
   #decryption: DecryptionSecrets | undefined;
   #reading: AbortController | undefined;
   /** The contents session, which may still be opening. */
@@ -43,8 +45,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   #opening: AbortController | undefined;
   #searching: AbortController | undefined;
   #isDisposed = false;
-  readonly #watcher: vscode.FileSystemWatcher;
-  readonly #storeListener: vscode.Disposable;
+  readonly #file: ShownFile;
   readonly #messages = new vscode.EventEmitter<FileReply>();
   /** Fires with each message for the document's pages. */
   readonly onMessage = this.#messages.event;
@@ -55,29 +56,29 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     private readonly services: Services,
     private readonly fallbackFormat: string,
   ) {
-    this.#storeListener = services.store.onDidChange(() => {
-      if (this.#findIntactCopy() !== this.#page.intactCopy) this.#update({});
+    this.#file = new ShownFile(uri, services.store, {
+      onReplaced: () => {
+        // The new file may have another passphrase.
+        this.#decryption = undefined;
+        void this.start();
+      },
+      onChanged: () => void (this.#isOutdated() ? this.start() : this.#update({})),
     });
-    // Watch the folder, because a file name may contain glob characters.
-    const pattern = new vscode.RelativePattern(vscode.Uri.joinPath(uri, '..'), '*');
-    this.#watcher = vscode.workspace.createFileSystemWatcher(pattern);
-    for (const event of ['onDidChange', 'onDidCreate', 'onDidDelete'] as const) {
-      this.#watcher[event](({ fsPath }) => samePath(fsPath, this.file) && this.#checkFile());
-    }
-  }
-
-  get #source() {
-    return { kind: 'file', path: pathOnDisk(this.uri) } as const;
   }
 
   get file(): string {
-    return this.uri.fsPath;
+    return this.#file.path;
   }
 
   /** The backup's name in the tree, or else the file name. */
   get name(): string {
-    const folderBackup = findBackupByPath(this.services.store, this.file);
-    return folderBackup === undefined ? basename(this.file) : backupName(folderBackup.backup);
+    const { listed } = this.#file;
+    return listed ? backupName(listed.backup) : basename(this.file || this.uri.path);
+  }
+
+  /** Undefined for a file that belongs to no cluster. */
+  get owner(): ListedBackup | undefined {
+    return this.#file.listed;
   }
 
   /** The secrets that decrypted the file. */
@@ -86,14 +87,38 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   }
 
   get stateMessage(): Extract<FileReply, { type: 'state' }> {
-    return { type: 'state', name: this.name, ...this.#page };
+    const { listed, state: file } = this.#file;
+    const intactCopy = listed?.backup.intactCopy;
+    return {
+      type: 'state',
+      name: this.name,
+      file,
+      ...this.#page,
+      listed: listed?.file,
+      intactCopy: intactCopy && locationText(intactCopy),
+    };
   }
 
-  #findIntactCopy(): string | undefined {
+  /** Whether a cluster's backup was repaired, or was found damaged, since it was read. */
+  #isOutdated(): boolean {
+    const { listed, state: file } = this.#file;
     const { state } = this.#page;
-    if (state.kind !== 'shown' || state.shown.error === undefined) return undefined;
-    const copy = findBackupByPath(this.services.store, this.file)?.backup.intactCopy;
-    return copy && locationText(copy);
+    const isDamaged = listed?.file.manifest.verification?.result === 'damaged';
+    const isNews = isDamaged !== this.#wasDamaged;
+    this.#wasDamaged = isDamaged;
+    if (listed === undefined || state.kind === 'cancelled') return false;
+    if (file === 'changed') return true;
+    return isNews && state.kind === 'shown' && isDamaged !== (state.shown.error !== undefined);
+  }
+
+  /** Reads the file, unless that would be a large download. */
+  async start(): Promise<void> {
+    const { isRemote, listed } = this.#file;
+    const bytes = listed?.file.manifest.bytes ?? 0;
+    if (!isRemote || bytes <= MAX_AUTOMATIC_DOWNLOAD_BYTES) return this.read();
+    this.#release();
+    await this.#file.markAsRead();
+    this.#update({ state: { kind: 'remote', bytes } });
   }
 
   /** Reads the file from the start and discards earlier results. Never rejects: errors become part of the state. */
@@ -103,15 +128,16 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const show = (state: FileState): void => {
       if (this.#reading === reading) this.#update({ state });
     };
-    this.#update({ state: { kind: 'reading' }, file: 'same' });
+    show({ kind: 'reading' });
     let secrets = decryption ?? this.#decryption;
     try {
-      this.#stamp = await readFileStamp(pathOnDisk(this.uri));
+      await this.#file.markAsRead();
+      throwIfCancelled(reading.signal);
       const owner = findClusterByPath(this.services.store, this.file);
       secrets ??= owner && (await configuredDecryption(this.services, owner));
       const { error, ...file } = await this.services.client.call(
         'inspect',
-        { source: this.#source, editorFormat: this.fallbackFormat, decryption: secrets ?? {} },
+        { source: this.#file.source, editorFormat: this.fallbackFormat, decryption: secrets ?? {} },
         { signal: reading.signal, progress: (progress) => show({ kind: 'reading', progress }) },
       );
       if (this.#reading === reading) this.#decryption = secrets;
@@ -126,7 +152,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   /** The tree has to show what reading the file has found. Damage in the backup folder arrives by its watcher. */
   #tellStore(isDamaged: boolean, decryption: DecryptionSecrets): void {
     const { store, client, log } = this.services;
-    const found = findBackupByPath(store, this.file);
+    const found = this.owner;
     if (found === undefined) return;
     const { entry, backup } = found;
     if (isDamaged) void store.refreshCopies(entry);
@@ -172,7 +198,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   /** Puts what `consul snapshot inspect -format=json -kvdetails` prints on the clipboard. */
   async copyJson(): Promise<void> {
     const keys = { depth: 2, filter: '' };
-    const request = { source: this.#source, decryption: this.decryption, keys };
+    const request = { source: this.#file.source, decryption: this.decryption, keys };
     const { vendor } = await this.services.client.call('inspect', request);
     await vscode.env.clipboard.writeText(vendor?.json ?? '');
     flashStatusMessage('check', 'JSON copied');
@@ -180,7 +206,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
   /** Runs a slow action, unless another one is running. */
   async runExclusive(action: 'verify' | 'restore' | 'copyJson'): Promise<void> {
-    if (this.#page.busy || this.#page.state.kind !== 'shown') return;
+    const { busy, state } = this.#page;
+    if (busy || (state.kind !== 'shown' && state.kind !== 'remote')) return;
     this.#update({ busy: true });
     await this[action]().finally(() => this.#update({ busy: false }));
   }
@@ -209,8 +236,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
    * happens after some idle time.
    */
   async withSession<T>(query: (session: number) => Promise<T>): Promise<T> {
-    await this.#checkFile();
-    if (this.#page.file === 'changed') {
+    await this.#file.check();
+    if (this.#file.state === 'changed') {
       throw coreErrors.unknownBackup({
         message: 'The file has changed since it was read.',
         next: 'Select Read Again.',
@@ -229,8 +256,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
   dispose(): void {
     this.#isDisposed = true;
     this.#release();
-    this.#watcher.dispose();
-    this.#storeListener.dispose();
+    this.#file.dispose();
     this.#messages.dispose();
   }
 
@@ -239,7 +265,7 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
     const { signal } = (this.#opening = new AbortController());
     const contents = this.services.client.call(
       'contentsOpen',
-      { source: this.#source, decryption: this.decryption, damaged: true },
+      { source: this.#file.source, decryption: this.decryption, damaged: true },
       this.#callOptions(signal),
     );
     this.#contents = contents;
@@ -275,22 +301,14 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       }
     }
     const { log } = this.services;
-    log.error(`${this.file}: ${info.code}: ${info.message}`);
+    log.error(`${locationText(this.file)}: ${info.code}: ${info.message}`);
     if (info.detail !== undefined) log.debug(info.detail);
     return { kind: 'failed', error: toShownError(info) };
   }
 
-  #update(change: Partial<FilePage>): void {
+  #update(change: Partial<Pick<FilePage, 'state' | 'busy'>>): void {
     this.#page = { ...this.#page, ...change };
-    this.#page.intactCopy = this.#findIntactCopy();
     if (!this.#isDisposed) this.#messages.fire(this.stateMessage);
-  }
-
-  /** Checks the file itself, because watchers report false changes and miss changes on a share. */
-  async #checkFile(): Promise<void> {
-    const stamp = await readFileStamp(this.file);
-    const file = stamp === undefined ? 'deleted' : stamp === this.#stamp ? 'same' : 'changed';
-    if (file !== this.#page.file) this.#update({ file });
   }
 
   #release(): void {
@@ -307,11 +325,5 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 
 /** Removes the details that are only for the log. */
 function toShownError({ code, category, message, next }: ErrorInfo): ShownError {
-  return { code, category, message, next };
-}
-
-/** Returns a value that changes when the file does, or undefined if the file is missing. */
-async function readFileStamp(path: string): Promise<string | undefined> {
-  const info = await stat(path).catch(() => undefined);
-  return info && `${info.size} ${info.mtimeMs}`;
+  return { code, category, message, next: editorAdvice(next) };
 }

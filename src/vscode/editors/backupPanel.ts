@@ -1,19 +1,19 @@
 import * as vscode from 'vscode';
 import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
 import { toErrorInfo } from '../../core/errors';
-import { samePath } from '../../core/util/paths';
 import { commands } from '../../ids';
 import { runCommand } from '../commands/runCommand';
 import type { Services } from '../services';
+import { errorMessage } from '../ui/messages/errorMessage';
 import type { BackupDocument } from './backupDocument';
 
-/** The file whose contents should be revealed as soon as its page is ready. */
-let pendingRevealPath: string | undefined;
+/** The backup whose contents should be revealed as soon as its page is ready. */
+let pendingRevealId: string | undefined;
 const revealRequested = new vscode.EventEmitter<void>();
 
-/** Reveals the contents on a file's page. */
-export function revealContents(path: string): void {
-  pendingRevealPath = path;
+/** Reveals the contents on a backup's page. */
+export function revealContents(id: string): void {
+  pendingRevealId = id;
   revealRequested.fire();
 }
 
@@ -36,11 +36,11 @@ export function connectPanel(
   const revealIfPending = (): void => {
     if (
       !isPageReady ||
-      pendingRevealPath === undefined ||
-      !samePath(pendingRevealPath, document.file)
+      pendingRevealId === undefined ||
+      pendingRevealId !== document.owner?.backup.id
     )
       return;
-    pendingRevealPath = undefined;
+    pendingRevealId = undefined;
     post({ type: 'lookInside' });
   };
   const openText = async (id: string, as: 'json' | 'compose') =>
@@ -69,21 +69,31 @@ export function connectPanel(
         (await import('../commands/compareDefinition')).compareArchived(services, document, id),
       ),
     open: async (path) => (await loadObjects()).openObject(services, document, path),
+    history: (path) =>
+      vscode.commands.executeCommand(commands.showHistory, {
+        entry: document.owner?.entry,
+        path,
+        decryption: document.decryption,
+      }),
     objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
     folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
   };
   const receive = async (request: FileRequest): Promise<void> => {
     try {
+      // Otherwise the tab that an object opens in would replace the page, if that is a preview.
+      if ('on' in request && panel.active)
+        await vscode.commands.executeCommand('workbench.action.keepEditor');
       if (request.type !== 'rows') await handlers[request.type]('on' in request ? request.on : '');
       else post({ type: 'rows', id: request.id, rows: await document.loadRows(request.query) });
     } catch (error) {
-      const { code, message, next } = toErrorInfo(error);
+      const info = toErrorInfo(error);
+      const { code, message, next } = info;
       if (request.type === 'rows') {
         post({ type: 'rows', id: request.id, error: `${message} ${next}` });
         return;
       }
-      services.log.error(`${document.file}: ${code}: ${message}`);
-      void services.ui.error(`${message} ${next} [${code}]`);
+      services.log.error(`${document.name}: ${code}: ${message}`);
+      void services.ui.error(errorMessage(info));
     }
   };
   return vscode.Disposable.from(

@@ -9,7 +9,7 @@ import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { notifyDocumentChanged } from './definitionDocuments';
 import { backupObjectTitle, definitionUri, parseDefinitionUri } from './definitionUris';
 import type { DefinitionQuery } from './definitionUris';
-import { findClusterByPath } from '../store/findByPath';
+import { findClusterByPath, sourceOfPath } from '../store/findByPath';
 import { withProgress } from '../ui/progress';
 import { progressText } from '../ui/progressText';
 import { resolvePruneTarget, prunesOnPlatform } from '../pruning';
@@ -78,7 +78,7 @@ export function readBackupText(
   { path, id, as = 'json' }: { path: string; id?: string; as?: TextForm },
   knownSecrets?: DecryptionSecrets,
 ): Promise<{ text?: string; created?: string }> {
-  const request = { source: { kind: 'file', path }, id, as } as const;
+  const request = { source: sourceOfPath(services.store, path), id, as };
   const read = (decryption: DecryptionSecrets) =>
     withReadProgress(path, (options) =>
       services.client.call('backupText', { ...request, decryption }, options),

@@ -1,8 +1,10 @@
-import { basename } from 'node:path';
+import { posix } from 'node:path';
 import * as vscode from 'vscode';
+import type { HostedDocument } from '../panels/hostedPanel';
 import { pageHtml, pageOptions } from '../panels/webviewPage';
 import type { Services } from '../services';
 import type { BackupDocument } from './backupDocument';
+import { pageTargetOf } from './pageUri';
 import { watchSnapshotTabs } from './snapshotTabs';
 
 /** The part of package.json that declares the custom editors. */
@@ -29,25 +31,33 @@ export function registerEditors(services: Services): vscode.Disposable {
 function createEditorProvider(
   services: Services,
   viewType: string,
-): vscode.CustomReadonlyEditorProvider<BackupDocument> {
+): vscode.CustomReadonlyEditorProvider<BackupDocument | HostedDocument> {
   const { extensionUri } = services.context;
   return {
     async openCustomDocument(uri) {
+      const target = pageTargetOf(uri);
+      if (target?.isHosted)
+        return (await import('../panels/hostedPanel')).openHostedDocument(services, uri, target);
       const { BackupDocument } = await import('./backupDocument');
       const { editors, defaultFormatId } = await import('../../systems/formats');
       const fallbackFormat = editors.get(viewType) ?? defaultFormatId;
       const document = new BackupDocument(uri, services, fallbackFormat);
       // Not awaited: the page shows the progress and can cancel.
-      void document.read();
+      void document.start();
       return document;
     },
     async resolveCustomEditor(document, panel) {
       const { webview } = panel;
       webview.options = pageOptions(extensionUri);
+      if ('hosted' in document) {
+        (await import('../panels/hostedPanel')).showHostedBackup(services, document, panel);
+        return;
+      }
       const { connectPanel } = await import('./backupPanel');
       const connection = connectPanel(document, panel, services);
       panel.onDidDispose(() => void connection.dispose());
-      webview.html = pageHtml(webview, extensionUri, 'backup', `Backup ${basename(document.file)}`);
+      const title = `Backup ${posix.basename(document.uri.path)}`;
+      webview.html = pageHtml(webview, extensionUri, 'backup', title);
     },
   };
 }

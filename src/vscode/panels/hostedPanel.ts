@@ -1,8 +1,13 @@
+import { randomUUID } from 'node:crypto';
 import * as vscode from 'vscode';
+import { coreErrors } from '../../core/errors';
 import type { HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import { hostedLabel, hostedSheet } from '../../sheets/hosted';
 import type { ListingState } from '../../sheets/hosted';
+import { timeText } from '../../text/localTime';
+import { pageUri } from '../editors/pageUri';
+import type { PageTarget } from '../editors/pageUri';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from './statefulPage';
@@ -21,18 +26,50 @@ const COMMANDS = new Map([
   ['copyId', commands.copyHostedId],
 ]);
 
+/** A backup on a platform, as the document of an editor. Only editors can be preview tabs. */
+export interface HostedDocument extends vscode.CustomDocument {
+  entry: ClusterEntry;
+  hosted: HostedBackup;
+}
+
+/** The backup that is being opened, which need not be in the last listing. */
+let requested: HostedDocument | undefined;
+
+/** Returns the URI that opens a backup's page. */
+export function hostedPageUri(entry: ClusterEntry, hosted: HostedBackup): vscode.Uri {
+  const name = hosted.created === undefined ? hosted.name : timeText(hosted.created);
+  const uri = pageUri(entry, name, { id: hosted.id, isHosted: true });
+  requested = { uri, entry, hosted, dispose: () => undefined };
+  return uri;
+}
+
+/** Asks the platform for the backup of a tab that VS Code has restored. @throws `core.unknownBackup` */
+export async function openHostedDocument(
+  { store, hosted: listings }: Services,
+  uri: vscode.Uri,
+  { cluster, id }: PageTarget,
+): Promise<HostedDocument> {
+  if (requested?.entry.key === cluster && requested.hosted.id === id) return { ...requested, uri };
+  await store.reload();
+  const entry = store.entries.find(({ key }) => key === cluster);
+  if (entry) await listings.refresh(entry);
+  const { backups, error } = entry ? listings.of(entry) : {};
+  const hosted = backups?.find((one) => one.id === id);
+  if (entry && hosted) return { uri, entry, hosted, dispose: () => undefined };
+  throw coreErrors.unknownBackup({
+    message: error?.message ?? 'This backup was not found. Select a backup in the Clusters view.',
+  });
+}
+
 /** Shows everything that a platform reports about a backup, and keeps the page up to date. */
 export function showHostedBackup(
   services: Services,
-  entry: ClusterEntry,
-  hosted: HostedBackup,
+  { entry, hosted }: HostedDocument,
+  panel: vscode.WebviewPanel,
 ): void {
   const key = `${entry.key}#${hosted.id}`;
-  const open = hostedPages.get(key);
-  if (open) {
-    open.reveal();
-    return;
-  }
+  // A split editor shows the same backup twice.
+  const reader = randomUUID();
   const listings = services.hosted;
   const update = (): void => {
     // Each reload of the configuration replaces the entries.
@@ -50,6 +87,7 @@ export function showHostedBackup(
     screen: 'sheet',
     title,
     logPrefix: title,
+    panel,
     shown: { entry, hosted },
     sheet: (shown) => hostedSheet({ ...shown, updates: true }, new Date()),
     transientKeys: [],
@@ -64,10 +102,10 @@ export function showHostedBackup(
     },
     onClose() {
       subscription.dispose();
-      listings.close(entry, key);
+      listings.close(entry, reader);
       hostedPages.delete(key);
     },
   });
   hostedPages.set(key, page);
-  listings.open(entry, key);
+  listings.open(entry, reader);
 }

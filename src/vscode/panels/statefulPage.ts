@@ -2,7 +2,7 @@ import type * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { ShownProblem } from '../../app/messages/shownProblem';
 import type { Services } from '../services';
-import { openPage } from './webviewPage';
+import { openPage, pageHtml } from './webviewPage';
 import type { Screen } from './webviewPage';
 import type { Sheet } from '../../core/sheet';
 
@@ -29,6 +29,7 @@ export class StatefulPage<State extends PageStatus> {
    * Opens the page.
    *
    * @param options.logPrefix starts its log lines: "Policy of prod"
+   * @param options.panel an editor's panel, to use instead of a new one
    * @param options.shown the initial state
    * @param options.sheet converts the state to the sheet that is sent instead
    * @param options.transientKeys results of the last operation, which are cleared when the next one starts
@@ -40,6 +41,7 @@ export class StatefulPage<State extends PageStatus> {
       screen: Screen;
       title: string;
       logPrefix: string;
+      panel?: vscode.WebviewPanel;
       shown: State;
       sheet?: (shown: State) => Sheet;
       transientKeys: readonly (keyof State)[];
@@ -47,10 +49,11 @@ export class StatefulPage<State extends PageStatus> {
       onClose: () => void;
     },
   ) {
-    const { screen, title, shown, receive, onClose } = options;
+    const { screen, title, panel, shown, receive, onClose } = options;
     const { extensionUri } = services.context;
     this.#shown = shown;
-    this.#panel = openPage(extensionUri, screen, `clusterBackup.${screen}`, title);
+    if (panel) panel.webview.html = pageHtml(panel.webview, extensionUri, screen, title);
+    this.#panel = panel ?? openPage(extensionUri, screen, `clusterBackup.${screen}`, title);
     const subscription = this.#panel.webview.onDidReceiveMessage(receive);
     this.#panel.onDidDispose(() => {
       this.#isClosed = true;

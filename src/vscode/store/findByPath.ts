@@ -1,4 +1,7 @@
 import { basename } from 'node:path';
+import { backupSourceOf } from '../../app/clusterEntry';
+import type { SourceRef } from '../../app/createClusterDependencies';
+import { isRemote } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
 import type { ClusterEntry, ClusterStore, ListedBackup } from './clusterStore';
 
@@ -12,7 +15,11 @@ export function findBackupByPath({ entries }: Entries, path: string): ListedBack
   const name = normalizeName(basename(path));
   for (const entry of entries) {
     const backup = entry.backups.find(({ files }) =>
-      files.some((one) => normalizeName(one.manifest.file) === name && samePath(one.path, path)),
+      files.some(
+        (one) =>
+          one.path === path ||
+          (normalizeName(one.manifest.file) === name && samePath(one.path, path)),
+      ),
     );
     if (backup !== undefined) return { entry, backup };
   }
@@ -25,4 +32,10 @@ export function findClusterByPath(store: Entries, path: string): ClusterEntry | 
     findBackupByPath(store, path)?.entry ??
     store.entries.find(({ config }) => isInside(config.backupFolder, path))
   );
+}
+
+/** Returns the source that reads a file. The path may be the address of a listed copy. */
+export function sourceOfPath(store: Entries, path: string): SourceRef {
+  const copy = isRemote(path) ? findBackupByPath(store, path) : undefined;
+  return copy ? backupSourceOf(copy.entry, copy.backup.id) : { kind: 'file', path };
 }

@@ -2,6 +2,7 @@ import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
 import type { ProgressUpdate } from '../../core/ports';
 import { amountText, bytesText, counted, skippedFilesText } from '../../text/figures';
+import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon, IconButton, Region, SearchField } from '../components/controls';
 import { announceToScreenReader, post, useMessages, useSavedState } from '../components/page';
 import { ShareCell, SortHeader } from '../components/table';
@@ -28,8 +29,16 @@ const send: (request: FileRequest) => void = post;
 const indent = (level: number) => ({ '--level': Math.min(level, MAX_INDENT) });
 let lastRequestId = 0;
 
-/** The objects of a backup, as a tree that loads folders when they are opened, with a search. @param size of the file */
-export function Contents({ size, jump }: { size: number; jump: FocusRequest | undefined }) {
+interface ContentsProps {
+  /** The size of the file. */
+  size: number;
+  jump: FocusRequest | undefined;
+  /** Whether the file belongs to a cluster, whose other backups have other versions of an object. */
+  hasHistory: boolean;
+}
+
+/** The objects of a backup, as a tree that loads folders when they are opened, with a search. */
+export function Contents({ size, jump, hasHistory }: ContentsProps) {
   const [saved, save] = useSavedState('contents', DEFAULT_VIEW);
   // The tree is changed in place, so a new wrapper object triggers the render.
   const [{ tree }, show] = useState({ tree: new ContentsTree({ ...DEFAULT_VIEW, ...saved }) });
@@ -134,7 +143,12 @@ export function Contents({ size, jump }: { size: number; jump: FocusRequest | un
         if (!isButton && getSelection()?.isCollapsed !== false) activate(node);
       }}
     >
-      <Cells node={node} name={tree.nameOf(node)} whole={node.parent?.size ?? topSize} />
+      <Cells
+        node={node}
+        name={tree.nameOf(node)}
+        whole={node.parent?.size ?? topSize}
+        hasHistory={hasHistory}
+      />
     </tr>
   );
   const note = ({ kind, node }: ContentsLine) => {
@@ -208,10 +222,12 @@ function Cells({
   node,
   name,
   whole: totalSize,
+  hasHistory,
 }: {
   node: ContentsNode;
   name: string;
   whole: number;
+  hasHistory: boolean;
 }) {
   const { kind, path, size, objectCount, changed = '', isOpen, facts = {} } = node;
   return useMemo(() => {
@@ -221,7 +237,6 @@ function Cells({
       fact[1] === node.changed ? [] : fact.join(' '),
     );
     if (node.by === 'value') details.unshift('match in the value');
-    const minute = String(changed).replace(/T(\d\d:\d\d).*/, ' $1');
     return (
       <>
         <td>
@@ -231,6 +246,13 @@ function Cells({
             <code>{name}</code>
             {objectCount !== undefined && <small>{counted(objectCount, 'entry', 'entries')}</small>}
             {node.secret && <Icon name="lock" class="muted" />}
+            {hasHistory && !isFolder && (
+              <IconButton
+                icon="history"
+                title={`Show History of ${name}`}
+                onClick={() => send({ type: 'history', on: path })}
+              />
+            )}
             <IconButton icon="ellipsis" title={`More for ${name}`} onClick={more} />
           </div>
         </td>
@@ -238,11 +260,11 @@ function Cells({
           {size !== undefined && <span title={counted(size, 'byte')}>{bytesText(size)}</span>}
         </td>
         {size === undefined ? <td class="share" /> : <ShareCell part={size} whole={totalSize} />}
-        <td class="number" title={String(changed)}>
-          {typeof changed === 'number' ? `index ${changed}` : minute}
+        <td class="number">
+          {typeof changed === 'number' ? `index ${changed}` : changed && timeText(changed)}
         </td>
-        <td class="details">{!isFolder && [kind, ...details].join(' · ')}</td>
+        <td class="details">{!isFolder && withLocalTimes([kind, ...details].join(' · '))}</td>
       </>
     );
-  }, [node, isOpen, totalSize]);
+  }, [node, isOpen, totalSize, hasHistory]);
 }

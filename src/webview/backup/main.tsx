@@ -29,7 +29,12 @@ function BackupPage() {
     <>
       <SheetView sheet={pageSheet(page)} onAction={onAction}>
         {state.kind === 'shown' && state.shown.browsable && (
-          <Contents key={state.shown.size} size={state.shown.size} jump={focusRequest} />
+          <Contents
+            key={state.shown.size}
+            size={state.shown.size}
+            jump={focusRequest}
+            hasHistory={page.listed !== undefined}
+          />
         )}
       </SheetView>
       {state.kind === 'reading' && (

@@ -1,7 +1,9 @@
 import type { FilePage } from '../../app/messages/fileMessages';
+import { locationText } from '../../core/copies/copyAddress';
+import { hiddenTexts } from '../../core/copies/copyText';
 import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Action, Notice, Sheet } from '../../core/sheet';
-import { fileSheet } from '../../sheets/backup';
+import { backupSheet, fileSheet } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 
@@ -11,6 +13,8 @@ const readAction = (title: string): Action => ({
   icon: 'refresh',
   primary: true,
 });
+
+const RESTORE: Action = { id: 'restore', title: 'Restore…', icon: 'history' };
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   same: undefined,
@@ -39,17 +43,33 @@ const UNLOCK_TEXTS = {
 };
 
 /** The backup's sheet with its buttons, or why the backup can't be shown yet. */
-export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sheet {
+export function pageSheet({ name, state, file, busy, listed, intactCopy }: FilePage): Sheet {
   if (state.kind === 'reading') {
     const { progress = { phase: 'Reading' } } = state;
     const actions = [{ id: 'cancel', title: 'Cancel', icon: 'close' }];
     return { title: name, subtitle: `${progress.phase} ${amountText(progress)}`, actions };
   }
+  if (state.kind === 'remote') {
+    const read = {
+      id: 'read',
+      title: `Download ${bytesText(state.bytes)} and Inspect`,
+      icon: 'cloud-download',
+    };
+    return {
+      title: name,
+      verdict: copyNotice(listed),
+      facts: listed && backupSheet(listed, { time: timeText }).facts,
+      actions: [{ ...RESTORE, primary: true, busy }, read],
+    };
+  }
   if (state.kind !== 'shown') return { title: name, verdict: unavailableNotice(state) };
   const { notRestorable, browsable, vendor, size } = state.shown;
-  const sheet = fileSheet(state.shown, { time: timeText });
+  const sheet = fileSheet(
+    { ...state.shown, backup: listed ?? state.shown.backup },
+    { time: timeText },
+  );
   const slowAction = { busy: busy === true, disabled: file === 'deleted' };
-  const hasCopy = intactCopy !== undefined;
+  const hasCopy = state.shown.error !== undefined && intactCopy !== undefined;
   const restore =
     notRestorable && !hasCopy ? { disabled: true, hint: notRestorable } : { primary: true };
   const copyAdvice = hasCopy && {
@@ -58,6 +78,7 @@ export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sh
   const [verdict, ...notices] = applicableEntries([
     FILE_NOTICES[file],
     sheet.verdict && { ...sheet.verdict, ...copyAdvice },
+    copyNotice(listed),
   ]);
   return {
     ...sheet,
@@ -66,7 +87,7 @@ export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sh
     verdict,
     notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
-      { id: 'restore', title: 'Restore…', icon: 'history', ...slowAction, ...restore },
+      { ...RESTORE, ...slowAction, ...restore },
       browsable && { id: 'browse', title: 'Browse Backup', icon: 'search' },
       { id: 'verify', title: 'Verify Again', icon: 'verified', ...slowAction },
       vendor?.copyHint !== undefined && {
@@ -80,8 +101,15 @@ export function pageSheet({ name, state, file, busy, intactCopy }: FilePage): Sh
   };
 }
 
+function copyNotice(file: FilePage['listed']): Notice | undefined {
+  if (file?.location === undefined) return undefined;
+  const [text] = hiddenTexts(file.location, [file]);
+  const title = `Only a copy at ${locationText(file.location)}`;
+  return { tone: text === undefined ? 'info' : 'warning', icon: 'cloud', title, text };
+}
+
 function unavailableNotice(
-  state: Exclude<FilePage['state'], { kind: 'reading' | 'shown' }>,
+  state: Exclude<FilePage['state'], { kind: 'reading' | 'remote' | 'shown' }>,
 ): Notice {
   if (state.kind === 'cancelled') {
     const title = 'Reading was cancelled';

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { defined } from '../../../src/core/util/defined';
 import { ensureDebianPackage } from '../debian';
@@ -42,6 +42,8 @@ export interface ServeOptions {
   extension?: string | readonly string[];
   /** Omits the built-in extensions, and does not read variables from a login shell. */
   bare?: boolean;
+  /** The built-in extensions that `bare` keeps, by the names of their folders. */
+  builtIn?: readonly string[];
   /** Does not read variables from a login shell, which may replace PATH. */
   keepEnvironment?: boolean;
   env?: NodeJS.ProcessEnv;
@@ -132,8 +134,10 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
   const user = join(options.dataDir, 'data', 'User');
   await mkdir(user, { recursive: true });
   await writeFile(join(user, 'settings.json'), JSON.stringify(bareSettings, null, 2));
-  const noExtensions = join(options.dataDir, 'no-extensions');
-  if (options.bare) await mkdir(noExtensions, { recursive: true });
+  const keptExtensions = join(options.dataDir, 'built-in');
+  if (options.bare) await mkdir(keptExtensions, { recursive: true });
+  for (const name of options.builtIn ?? [])
+    await symlink(join(host.folder, 'extensions', name), join(keptExtensions, name), 'junction');
   const [program, ...before] =
     options.network === undefined
       ? [host.node]
@@ -157,7 +161,7 @@ export async function serveVSCode(options: ServeOptions): Promise<ServedVSCode> 
       options.dataDir,
       ...(options.smokeTestDriver ? ['--enable-smoke-test-driver'] : []),
       ...(options.disableTrust ? ['--disable-workspace-trust'] : []),
-      ...(options.bare ? ['--builtin-extensions-dir', noExtensions] : []),
+      ...(options.bare ? ['--builtin-extensions-dir', keptExtensions] : []),
       ...(options.bare || options.keepEnvironment ? ['--force-disable-user-env'] : []),
       // Windows that open in the meantime wait for the installation.
       ...[options.extension ?? []].flat().flatMap((one) => ['--install-extension', one]),

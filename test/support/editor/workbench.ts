@@ -19,6 +19,10 @@ export interface WorkbenchOptions {
   env?: NodeJS.ProcessEnv;
   /** The ID of a process in whose network namespace the extension runs. Default: this machine's network. */
   network?: number;
+  /** A file of the workspace that the window starts with, before any extension is activated. */
+  open?: string;
+  /** The built-in extensions to load, by the names of their folders. */
+  builtIn?: readonly string[];
 }
 
 const themes: Record<Theme, readonly [name: string, kind: string]> = {
@@ -94,6 +98,7 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
         dataDir,
         extension: packagedExtension,
         bare: true,
+        builtIn: options.builtIn ?? [],
         ...(network === undefined ? {} : { network }),
         ...(port === undefined ? {} : { port }),
         disableTrust: true,
@@ -113,7 +118,9 @@ export async function openWorkbench(options: WorkbenchOptions = {}): Promise<Wor
     const page = await context.newPage();
     page.setDefaultTimeout(TIMEOUT_MS);
     await pauseSpinners(page);
-    await page.goto(server.folderUrl(workspace));
+    const remote = `vscode-remote://${new URL(server.origin).host}${workspace}`;
+    const payload = options.open ? [['openFile', `${remote}/${options.open}`]] : undefined;
+    await page.goto(server.folderUrl(workspace, payload && { payload: JSON.stringify(payload) }));
     // Extension commands are available once the extension host is connected.
     await page.locator('.statusbar [id="status.host"]').first().waitFor();
     shown = new Workbench(page, server, folder.path, workspace, { settings, settingsFile, undo });

@@ -11,7 +11,6 @@ export const consulFormatInfo: FormatInfo = {
   ending: '.snap',
   packing: 'gzip',
   fallbackFor: ['gzip', 'any'],
-  // The name state.bin is too generic to open with this editor by default.
   editors: ['clusterBackup.snapshot', 'clusterBackup.raftState'],
   identify(head) {
     if (detectStateProduct(head) === 'consul') {

@@ -6,7 +6,7 @@ import type { Services } from '../../services';
 import { hasFile } from '../../tree/backupItem';
 import { chooseBackup } from '../choose';
 import type { ClusterArgument } from '../choose';
-import { openBackup } from '../manageBackup';
+import { openBackup } from '../openBackup';
 import { restoreBackup } from '../restoreBackup';
 import type { BrowsableContents } from './openContents';
 import { canBrowse } from './openContents';
@@ -24,8 +24,8 @@ export async function browseContents(
   const question = 'Select a backup to browse';
   const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
   if (chosen === undefined) return;
-  await openBackup(services, chosen);
-  (await import('../../editors/backupPanel')).revealContents(chosen.backup.files[0].path);
+  await openBackup(services, { entry: chosen.entry, backup: chosen.backup });
+  (await import('../../editors/backupPanel')).revealContents(chosen.backup.id);
 }
 
 /** Shows the actions for an object or a folder of an open backup, and runs the selected one. */

@@ -4,7 +4,7 @@ import type { SourceRef } from '../../../app/createClusterDependencies';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { configuredDecryption, withDecryption } from '../../secrets/decryption';
 import { readWithDecryption, withReadProgress } from '../../editors/definitionContent';
-import { findBackupByPath } from '../../store/findByPath';
+import { findBackupByPath, sourceOfPath } from '../../store/findByPath';
 import type { Services } from '../../services';
 import { backupSourceOf } from '../../../app/clusterEntry';
 import type { ClusterEntry } from '../../store/clusterStore';
@@ -51,7 +51,7 @@ export function openFileContents(
   const listed = findBackupByPath(services.store, file);
   const name = listed ? backupName(listed.backup) : basename(file);
   const open = (decryption: DecryptionSecrets) =>
-    openSource(services, { kind: 'file', path: file }, { file, name, decryption });
+    openSource(services, sourceOfPath(services.store, file), { file, name, decryption });
   return readWithDecryption(services, file, open, knownSecrets);
 }
 

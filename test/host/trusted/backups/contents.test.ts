@@ -88,7 +88,7 @@ describe('Browsing a backup', function () {
     await vscode.commands.executeCommand(commands.lookInside, argument());
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputCustom);
-    assert.equal(input.viewType, 'clusterBackup.snapshot');
+    assert.match(input.uri.path, /^\/prod · /);
   });
 
   it('shows a JSON value as formatted text', async () => {

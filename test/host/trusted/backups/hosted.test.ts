@@ -11,7 +11,7 @@ import type { HostedRestorePlan, RemovePlan } from '../../../../src/core/plan';
 import type { BackupPlan } from '../../../../src/core/ports';
 import { commands } from '../../../../src/ids';
 import { timeText } from '../../../../src/text/localTime';
-import { openBackup } from '../../../../src/vscode/commands/manageBackup';
+import { openBackup } from '../../../../src/vscode/commands/openBackup';
 import { restoreBackup } from '../../../../src/vscode/commands/restoreBackup';
 import { hostedPages } from '../../../../src/vscode/panels/hostedPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';

@@ -184,7 +184,7 @@ describe('A swarm in the editor', function () {
     });
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputCustom, 'another editor opened it');
-    assert.equal(input.viewType, 'clusterBackup.swarmArchive');
+    assert.match(input.uri.path, /^\/prod · /);
   });
 
   it('lets the user select the parts to back up, with the default parts preselected', async () => {
