@@ -20,6 +20,8 @@ export interface ErrorInfo {
   detail?: string;
   /** The result of each change of a restore that did not finish. */
   changes?: ChangeResult[];
+  /** The ID of the safety backup of a restore that did not finish. */
+  safetyBackup?: string;
 }
 
 /**
@@ -30,6 +32,7 @@ export class ClusterBackupError extends Error {
   readonly category: ErrorCategory;
   readonly next: string;
   readonly changes: ChangeResult[] | undefined;
+  readonly safetyBackup: string | undefined;
 
   constructor(info: Omit<ErrorInfo, 'detail'>, options?: { cause?: unknown }) {
     super(info.message, options);
@@ -38,6 +41,7 @@ export class ClusterBackupError extends Error {
     this.category = info.category;
     this.next = info.next;
     this.changes = info.changes;
+    this.safetyBackup = info.safetyBackup;
   }
 }
 
@@ -226,7 +230,7 @@ export function unlessCancelled<T>(fallback: (message: string) => T): (error: un
 /** Returns the same error and code with another message or next step. */
 export function rewordError(
   cause: unknown,
-  change: (info: ErrorInfo) => { message?: string; next?: string },
+  change: (info: ErrorInfo) => Partial<Pick<ErrorInfo, 'message' | 'next' | 'safetyBackup'>>,
 ): ClusterBackupError {
   const info = toErrorInfo(cause);
   return new ClusterBackupError({ ...info, ...change(info) }, { cause });
@@ -238,14 +242,14 @@ export function toErrorInfo(error: unknown): ErrorInfo {
     return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
   }
   if (isClusterBackupError(error)) {
-    const { code, category, message, next, changes } = error;
+    const { code, category, message, next, changes, safetyBackup } = error;
     return {
       code,
       category,
       message,
       next,
       detail: causeChainText(error),
-      ...defined({ changes }),
+      ...defined({ changes, safetyBackup }),
     };
   }
   return {

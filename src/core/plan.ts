@@ -176,6 +176,8 @@ export interface RestorePlan extends PlannedRestore {
 /** What a restore of a backup on the platform would do. A safety backup is made there, too. */
 export interface HostedRestorePlan extends PlannedRestore {
   backup: HostedBackup;
+  /** The group that the safety backup is made in. */
+  safetyGroup?: string;
   /** The new environment, if this restore is a rehearsal. */
   rehearsedIn?: string;
   /** The answers and accepted codes that the plan was made with. */

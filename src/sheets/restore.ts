@@ -11,7 +11,7 @@ import type {
 import type { RestoreCheck } from '../core/ports';
 import { countActions, destructiveChanges, destructiveLines } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
-import type { Fact, List, Notice, Sheet, Table, Tone } from '../core/sheet';
+import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
 import { shellWord } from '../text/escape';
 import {
   ageText,
@@ -33,17 +33,14 @@ const MAX_PRINTED_PATHS = 20;
 
 /** Builds the sheet of a restore plan. */
 export function restoreSheet(plan: AnyPlan): Sheet {
-  const replaced = replacedContentsSheet(plan, { maxPaths: MAX_PRINTED_PATHS });
+  const replaced = replacedContentsSheet(plan, MAX_PRINTED_PATHS);
   return {
     title: `Restore plan: ${plan.cluster}`,
     verdict: restoreVerdict(plan),
     facts: restoreFacts(plan),
     tables: replaced.tables,
     sections: plan.changes ? changeSections(plan.changes, plan.choices) : replaced.sections,
-    notices: [
-      ...restoreNotices(plan),
-      plan.possible && { ...safetyBackupNotice(plan), text: undefined },
-    ],
+    notices: [...restoreNotices(plan), plan.possible && safetyBackupNotice(plan)],
   };
 }
 
@@ -75,24 +72,22 @@ export function mainHostedFacts(backup: HostedBackup): Fact[] {
   return hostedFacts(backup, {}, new Date()).filter(([name]) => names.includes(name));
 }
 
-/** Converts the lines of the plan to notices, each with its questions and any follow-up restore. */
-export function restoreNotices(
-  plan: AnyPlan,
-  choices: RestoreChoices = plan.choices ?? {},
-): Notice[] {
-  return planNotices(plan.items, (line) => {
-    const answers = { ...choices.answers };
-    // A proposed answer applies until another one is given, unless a button or a blocker waits for it.
-    for (const { answer, value, action, options } of line.questions ?? []) {
-      const isDefault =
-        isHostedPlan(plan) || (options !== undefined && line.severity !== 'blocker');
-      if (isDefault && value && !action) answers[answer] ??= value;
-    }
-    return {
-      ...planNotice(line, { ...choices, answers }),
-      actions: [followUpRestoreAction(plan, line)],
-    };
-  });
+export function restoreNotices(plan: AnyPlan, choices = plan.choices ?? {}): Notice[] {
+  return planNotices(plan.items, (line) => restoreNotice(plan, line, choices));
+}
+
+/** Converts a line of the plan to a notice, with its questions and any follow-up restore. */
+export function restoreNotice(plan: AnyPlan, line: PlanLine, choices: RestoreChoices): Notice {
+  const answers = { ...choices.answers };
+  // A proposed answer applies until another one is given, unless a button or a blocker waits for it.
+  for (const { answer, value, action, options } of line.questions ?? []) {
+    const isDefault = isHostedPlan(plan) || (options !== undefined && line.severity !== 'blocker');
+    if (isDefault && value && !action) answers[answer] ??= value;
+  }
+  return {
+    ...planNotice(line, { ...choices, answers }),
+    actions: [followUpRestoreAction(plan, line)],
+  };
 }
 
 function followUpRestoreAction(plan: AnyPlan, line: PlanLine) {
@@ -128,17 +123,8 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
       ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
       : notice('info', 'Nothing is chosen', 'Choose what to restore.');
   }
-  const overwritten = destructiveChanges(changes).map((change) =>
-    pathText(overwrittenName(change)),
-  );
   const unresolvedCount = conflict + cannot;
-  const effects = applicableEntries([
-    plan.changes && restoreEffectText(plan),
-    overwritten.length > 0 &&
-      `${counted(overwritten.length, 'object')} will lose existing data: ${truncatedListText(overwritten, 3)}.`,
-    unresolvedCount > 0 &&
-      `${counted(unresolvedCount, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
-  ]);
+  const effects = restoreEffects(plan, pathText);
   const verdict = (tone: Tone, title: string, end: string) =>
     notice(tone, title, [...effects, end].join('\n'));
   if (count('warning') > 0) {
@@ -160,10 +146,43 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
 const overwrittenName = ({ id, target }: PlannedChange) =>
   applicableEntries([id, target]).join(' as ');
 
-function restoreEffectText({ changes = [] }: AnyPlan): string {
-  const { create, update } = countActions(changes);
+/** Returns sentences about the objects that a possible restore of single objects writes, and leaves out. */
+export function restoreEffects(plan: AnyPlan, pathText: (path: string) => string): string[] {
+  const { changes } = plan;
+  if (changes === undefined) return [];
+  const { conflict, cannot } = countActions(changes);
+  const overwritten = destructiveChanges(changes).map((one) => pathText(overwrittenName(one)));
+  return applicableEntries([
+    restoreEffectText(plan),
+    overwritten.length > 0 &&
+      `${counted(overwritten.length, 'object')} will lose existing data: ${truncatedListText(overwritten, 3)}.`,
+    conflict + cannot > 0 &&
+      `${counted(conflict + cannot, 'chosen object')} can’t be restored until you resolve a conflict or blocker.`,
+  ]);
+}
+
+function restoreEffectText(plan: AnyPlan): string {
+  return `This restore will ${restoreEffectParts(plan).join(' and ')}.`;
+}
+
+/** `['create 2 objects', 'change 1 object']`. Empty if that is not known. */
+export function restoreEffectParts(plan: AnyPlan): string[] {
+  if (isHostedPlan(plan)) return [];
+  const { create, update } = countActions(plan.changes ?? []);
   const part = (verb: string, count: number) => count > 0 && `${verb} ${counted(count, 'object')}`;
-  return `This restore will ${applicableEntries([part('create', create), part('change', update)]).join(' and ')}.`;
+  return applicableEntries([
+    part('create', create),
+    part('change', update),
+    // A comparison with another backup does not show what happens to the cluster.
+    ...(plan.comparedWith ? [] : effectsOf(plan)).map(({ verb, total }) => part(verb, total)),
+  ]);
+}
+
+/** The short sentence of a dialog and a page, also for an undo. */
+export function safetyBackupText({ safetyBackup }: { safetyBackup: boolean }): string {
+  return safetyBackup
+    ? 'A safety backup is made first.'
+    : "No safety backup is made, so you can't revert this.";
 }
 
 function safetyBackupNotice(plan: AnyPlan): Notice {
@@ -174,42 +193,7 @@ function safetyBackupNotice(plan: AnyPlan): Notice {
   const title = isHostedPlan(plan)
     ? 'The platform makes a safety backup first.'
     : `A safety backup${changes ? ' of the objects to change' : ''} is made first.`;
-  const text =
-    'Nothing is changed until it is complete, so that you can return to the current state.';
-  return { tone: 'info', icon: 'shield', title, text };
-}
-
-const STEPS = {
-  hosted: {
-    'Restore by the platform':
-      'This page follows the restore until it ends. Once it has started, the platform continues even if you cancel here.',
-  },
-  whole: {
-    Restore:
-      'The backup is verified again while it is sent. The last part is sent only if the backup is intact.',
-    Check: 'After the restore, the cluster must respond and match the backup.',
-  },
-  objects: {
-    'Restore, object by object':
-      'Objects are restored in the order of their dependencies. Objects that are not chosen stay unchanged. If something fails, restore again to complete the rest.',
-    Check: 'After the restore, each object is compared with the backup.',
-  },
-};
-
-/** Returns the steps that follow the confirmation, in order. */
-export function restoreSteps(plan: AnyPlan): List<Notice> {
-  const { asksForSecret: asks, items, changes } = plan;
-  const steps = STEPS[isHostedPlan(plan) ? 'hosted' : changes ? 'objects' : 'whole'];
-  return [
-    asks && {
-      tone: 'info',
-      title: `You will be asked for a ${asks.field} to check the restore with`,
-      text: `${asks.reason}. Have one ready from the time of the backup.`,
-    },
-    safetyBackupNotice(plan),
-    ...destructiveLines(items).map(({ title, detail }) => notice('warning', title, detail)),
-    ...Object.entries(steps).map(([title, text]) => notice('info', title, text)),
-  ];
+  return { tone: 'info', icon: 'shield', title };
 }
 
 function countsTable(
@@ -227,12 +211,9 @@ function countsTable(
   };
 }
 
-/** Compares the cluster's contents with the backup's, largest change first. */
-export function replacedContentsSheet(
-  plan: AnyPlan,
-  { isDone = false, ...pathOptions }: PathOptions & { isDone?: boolean } = {},
-): Pick<Sheet, 'sections' | 'tables'> {
-  if (isHostedPlan(plan) || plan.changes) return {};
+/** Compares the counts in the cluster with those in the backup, largest change first. */
+export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined {
+  if (isHostedPlan(plan) || plan.comparison.length === 0) return undefined;
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
   const rows = sorted.map((row) => {
@@ -245,31 +226,39 @@ export function replacedContentsSheet(
       cells: [typeLabel, now ?? 'not known', after, now === undefined ? '' : { text, value }],
     };
   });
-  const [tense, before] = isDone ? ['was', 'Before'] : ['will be', 'Now'];
-  const uncounted = rows.length === 0 ? ' The current contents could not be counted.' : '';
-  const text = `Everything in "${plan.cluster}" ${tense} replaced with the backup, even where the numbers are the same. Anything written since the backup was made ${tense} lost.${uncounted}`;
+  return countsTable('Contents', ['What', isDone ? 'Before' : 'Now', 'After', 'Change'], rows);
+}
+
+/** Describes what the restore of a whole cluster replaces. */
+export function replacedContentsSheet(
+  plan: AnyPlan,
+  maxPaths?: number,
+): Pick<Sheet, 'sections' | 'tables'> {
+  if (isHostedPlan(plan) || plan.changes) return {};
+  const table = contentsTable(plan);
+  const uncounted = table ? '' : ' The current contents could not be counted.';
   return {
     sections: [
       {
         id: 'comparison',
-        title: `What ${tense} replaced`,
-        text,
+        title: 'What will be replaced',
+        text: `Everything in "${plan.cluster}" will be replaced with the backup, even where the numbers are the same. Anything written since the backup was made will be lost.${uncounted}`,
         facts: comparisonFacts(plan),
-        notices: differenceNotices(plan, pathOptions),
+        notices: differenceNotices(plan, maxPaths),
       },
     ],
-    tables: [rows.length > 0 && countsTable('Contents', ['What', before, 'After', 'Change'], rows)],
+    tables: [table],
   };
 }
 
 const EFFECTS = [
-  { change: 'removed', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
-  { change: 'changed', word: 'Changed', tone: 'info', icon: 'diff-modified' },
-  { change: 'added', word: 'Created', tone: 'info', icon: 'diff-added' },
+  { change: 'removed', verb: 'delete', word: 'Deleted', tone: 'warning', icon: 'diff-removed' },
+  { change: 'changed', verb: 'change', word: 'Changed', tone: 'info', icon: 'diff-modified' },
+  { change: 'added', verb: 'create', word: 'Created', tone: 'info', icon: 'diff-added' },
 ] as const;
 
 /** Returns what a restore deletes, changes and creates, each with a text such as `1 key, 2 policies`. */
-function effectsOf({ differences = {} }: RestorePlan) {
+export function effectsOf({ differences = {} }: RestorePlan) {
   return EFFECTS.flatMap((effect) => {
     const counts = Object.entries(differences).flatMap(([kind, { [effect.change]: count }]) =>
       count ? counted(count, kind, pluralOf(kind)) : [],
@@ -279,19 +268,10 @@ function effectsOf({ differences = {} }: RestorePlan) {
   });
 }
 
-interface PathOptions {
-  maxPaths?: number;
-  /** Escapes a path for its target. */
-  pathText?: (path: string) => string;
-}
-
 /** Names the objects that a restore deletes, changes and creates. */
-function differenceNotices(
-  plan: RestorePlan,
-  { maxPaths, pathText = String }: PathOptions,
-): Notice[] {
+function differenceNotices(plan: RestorePlan, maxPaths?: number): Notice[] {
   return effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
-    const lines = (plan.differingPaths?.[change] ?? []).slice(0, maxPaths).map(pathText);
+    const lines = (plan.differingPaths?.[change] ?? []).slice(0, maxPaths);
     if (lines.length < total) {
       lines.push(`and ${countText(total - lines.length)} more; "cluster-backup diff" lists all`);
     }
@@ -299,7 +279,7 @@ function differenceNotices(
   });
 }
 
-function comparisonFacts(plan: RestorePlan): Fact[] {
+export function comparisonFacts(plan: RestorePlan): Fact[] {
   const { differences, comparedWith } = plan;
   const same = `nothing: ${comparedWith ? 'that backup' : 'the cluster'} already matches`;
   const newest = comparedWith && `the newest backup, made ${ageText(comparedWith)}`;
@@ -309,21 +289,23 @@ function comparisonFacts(plan: RestorePlan): Fact[] {
   ];
 }
 
-/** Builds the final confirmation of a restore. `losses` are repeated even directly below the plan. */
+export function restoreQuestion(plan: AnyPlan): string {
+  const { cluster, source } = plan;
+  if (isHostedPlan(plan)) return `Restore ${source} on the platform of cluster "${cluster}"?`;
+  return `${plan.changes ? 'Restore into' : 'Replace everything in'} cluster "${cluster}"?`;
+}
+
+/** Builds the final confirmation in a terminal. `losses` are repeated even directly below the plan. */
 export function restoreConfirmation(plan: AnyPlan) {
-  const { cluster, changes, items, source } = plan;
+  const { changes, items } = plan;
   const overwritten = destructiveChanges(changes ?? []).map(overwrittenName);
   const dataLossText = overwritten.length
     ? `Existing data will be lost from: ${truncatedListText(overwritten, 8)}.`
     : 'No existing data will be lost.';
-  const warnings = items.filter((line) => line.severity === 'warning' && !line.destructive);
   return {
-    question: isHostedPlan(plan)
-      ? `Restore ${source} on the platform of cluster "${cluster}"?`
-      : changes
-        ? `Restore into cluster "${cluster}"? ${restoreEffectText(plan)}`
-        : `Replace everything in cluster "${cluster}"?`,
-    accept: `Restore ${cluster}`,
+    question: applicableEntries([restoreQuestion(plan), changes && restoreEffectText(plan)]).join(
+      ' ',
+    ),
     losses: applicableEntries([
       safetyBackupNotice(plan).title,
       // Only these lines say what a platform replaces.
@@ -332,23 +314,7 @@ export function restoreConfirmation(plan: AnyPlan) {
       ),
       changes && `${dataLossText} All other objects stay unchanged.`,
     ]),
-    facts: [
-      ...restoreFacts(plan),
-      ...(isHostedPlan(plan) ? answerFacts(plan) : changedFacts(plan)),
-    ],
-    warnings: warnings.map(({ title }) => `Warning: ${title}.`),
   };
-}
-
-function changedFacts(plan: RestorePlan): Fact[] {
-  const fact = ({ name, now, after }: RestoreComparison) =>
-    [name, now !== after && `${now ?? 'unknown'} now, ${after} afterwards`] as const;
-  if (plan.differences === undefined) return plan.comparison.map(fact);
-  return [...comparisonFacts(plan), ...effectsOf(plan).map(({ word, text }): Fact => [word, text])];
-}
-
-function answerFacts(plan: AnyPlan): Fact[] {
-  return Object.entries(plan.choices?.answers ?? {}).map((answer) => answerFact(plan, answer));
 }
 
 /**
@@ -397,13 +363,8 @@ export function restoreResultSheet(
   };
 }
 
-/** @param duration e.g. `3 seconds` */
-export function restoredNotice(
-  plan: AnyPlan,
-  { safetyBackup }: RestoreResult,
-  duration?: string,
-): Notice {
-  const title = `Restored "${plan.cluster}" from ${plan.source}${duration ? ` in ${duration}` : ''}.`;
+export function restoredNotice(plan: AnyPlan, { safetyBackup }: RestoreResult): Notice {
+  const title = `Restored "${plan.cluster}" from ${plan.source}.`;
   const locationText = isHostedPlan(plan) ? ' on the platform' : '';
   return notice(
     'good',
@@ -412,7 +373,7 @@ export function restoredNotice(
   );
 }
 
-/** Describes the checks after a restore, for a notification. */
+/** Describes the checks after a restore, for the result's page. */
 export function restoreChecksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
   if (isHostedPlan(plan)) return 'The platform reports success.';
   const select = (isCount: boolean, isFound: boolean) =>

@@ -2,8 +2,9 @@ import type { ChangeResult, RestoreChoices } from '../core/model';
 import type { AnyPlan, PlannedChange } from '../core/plan';
 import { isActiveChange } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
-import type { Notice, Question, Section } from '../core/sheet';
-import { bytesText, capitalised, counted, pluralOf } from '../text/figures';
+import type { Notice, Section } from '../core/sheet';
+import { pageText } from '../text/escape';
+import { bytesText, capitalised, counted, pluralOf, truncatedListText } from '../text/figures';
 import { acceptQuestion, secretQuestion } from './planLines';
 
 /** What a restore will do with an object, or has done. */
@@ -194,15 +195,24 @@ export function canChooseNewName(change: PlannedChange, choices: RestoreChoices)
 }
 
 /**
- * Returns a question for each blocker that can be accepted or was accepted. The first object's reason represents all
- * objects with the same code.
+ * Returns a notice for each blocker of objects that can be accepted or was accepted. The first object's reason
+ * represents all objects with the same code.
  */
-export function acceptQuestions(changes: readonly Change[], choices: RestoreChoices): Question[] {
+export function acceptNotices({ changes = [], items }: AnyPlan, choices: RestoreChoices): Notice[] {
   const codes = applicableEntries(changes.map(({ acceptable, code }) => acceptable && code));
-  return [...new Set([...codes, ...(choices.accept ?? [])])].map((code) => {
+  const accepted = (choices.accept ?? []).filter(
+    (code) => !items.some((line) => line.code === code),
+  );
+  return [...new Set([...codes, ...accepted])].map((code) => {
     const blocked = changes.filter((change) => change.code === code);
-    const text = blocked.find(({ reason }) => reason)?.reason ?? code;
-    const title = `Continue despite: ${text} (${counted(blocked.length, 'object')}, ${code})`;
-    return { ...acceptQuestion(code, choices), title };
+    const names = blocked.map(({ name }) => pageText(name));
+    const question = acceptQuestion(code, choices);
+    return {
+      ...(question.value ? { tone: 'warning', badge: 'Warning' } : CHANGE_STATUSES.cannot),
+      title: truncatedListText(names, 3) || 'You accepted a risk',
+      text: blocked.find(({ reason }) => reason)?.reason,
+      code,
+      questions: [question],
+    };
   });
 }

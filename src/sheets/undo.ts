@@ -156,7 +156,7 @@ export function undoEffectText(plan: UndoPlan): string {
 }
 
 /** Says what an undo does not write. */
-function remainderTexts(conflicts: number, cannot: number): string[] {
+export function remainderTexts(conflicts: number, cannot: number): string[] {
   return applicableEntries([
     conflicts > 0 &&
       `${counted(conflicts, 'object was', 'objects were')} changed again, and ${conflicts === 1 ? 'is' : 'are'} kept.`,
@@ -192,21 +192,17 @@ export function undoVerdict(plan: UndoPlan): Notice {
     : { tone: 'info', title: 'Nothing is chosen', text: 'Choose what to undo.' };
 }
 
-/** Builds the final confirmation. `losses` are repeated even directly below the plan. */
+/** Builds the final confirmation in a terminal. `losses` are repeated even directly below the plan. */
 export function undoConfirmation(plan: UndoPlan) {
   const overwritten = plan.changes.filter((one) => one.conflict && isWritten(one));
   const paths = overwritten.map(({ path }) => path);
   return {
     question: `Undo the changes in cluster "${plan.cluster}"? ${undoEffectText(plan)}`,
-    accept: `Undo in ${plan.cluster}`,
     losses: applicableEntries([
       safetyNotice(plan).title,
       ...plan.items.map(({ destructive, title }) => destructive && `${title}.`),
       paths.length > 0 && `Later changes will be lost from: ${truncatedListText(paths, 8)}.`,
     ]),
-    warnings: plan.items.flatMap(({ severity, title, destructive }) =>
-      severity === 'warning' && !destructive ? `Warning: ${title}.` : [],
-    ),
   };
 }
 

@@ -1,12 +1,20 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
-import type { AnyPlan } from '../../core/plan';
+import type { Revert } from '../../core/operations/restore/revert';
+import type { AnyPlan, PlanLine } from '../../core/plan';
 
 /** What happened to a plan after it was shown. */
 export interface PlanOutcome {
   /** `asked`: the editor is asking for confirmation. */
   kind: 'asked' | 'running' | 'done' | 'failed' | 'cancelled';
-  /** One or two sentences: the result, and what to do next. */
+  /** What the check afterwards found, or the error with its next step and code. */
   message?: string;
+  next?: string;
+  code?: string;
+  duration?: string;
+  /** The ID of the safety backup. */
+  safetyBackup?: string | undefined;
+  /** How the restore is reverted, or why it can't be. */
+  revert?: Revert | string | undefined;
   /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
 }
@@ -21,6 +29,12 @@ export interface PlanInputs {
 /** A plan as the page shows it. */
 export interface ShownPlan extends PlanInputs {
   plan: AnyPlan;
+  /** The backup's short name. */
+  backupName: string;
+  /** Set if objects have a history. They also open as diffs, unless `kinds` is set and lacks their kind. */
+  objects?: { kinds?: readonly string[] | undefined } | undefined;
+  /** Set if this plan reverts a restore. */
+  reverts?: { stays: PlanLine | undefined } | undefined;
   /** The title of the cluster type. */
   system: string;
   /** What a restore on the platform replaces, and what it leaves unchanged. */
@@ -55,6 +69,10 @@ export type PlanRequest =
   | { type: 'give'; id: string; from: 'file' | 'text' }
   | { type: 'forget'; id: string }
   | { type: 'replan' }
+  | { type: 'diff'; path: string }
+  | { type: 'history'; path: string }
+  /** The editor shows the plan that reverts the restore. */
+  | { type: 'revert' }
   /** Another restore of the same backup: `PlanLine.afterwards`. */
   | { type: 'afterwards'; only: ItemSelector[] }
   /** The editor asks for another cluster, and shows the plan for that one instead. */

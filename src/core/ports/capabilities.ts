@@ -71,6 +71,8 @@ export interface Capabilities {
   undo?: {
     /** The kinds of objects whose changes can be undone. */
     kinds: readonly string[];
+    /** The same kinds as a restore plan names them (`PlannedChange.kind`). Default: `kinds`. */
+    changeKinds?: readonly string[];
     /** Limits what is read from the cluster, and what the safety backups contain. */
     scope?: BackupScope;
     /** The time in a backup's content is from our clock, not a server's, so it also orders imported files. */

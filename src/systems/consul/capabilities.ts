@@ -5,6 +5,7 @@ export const consulCapabilities: Capabilities = {
   inside: { live: 'consistent', restores: true },
   undo: {
     kinds: ['key', 'config', 'intention'],
+    changeKinds: ['kv', 'config', 'intention'],
     undoer: lazy(async () => (await import('./undo/undoer')).createConsulUndoer),
   },
   recovery: { read: lazy(async () => (await import('./recovery')).readRecovery) },

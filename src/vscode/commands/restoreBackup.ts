@@ -1,31 +1,31 @@
-import { hasFile } from '../tree/backupItem';
+import { basename } from 'node:path';
+import { backupSourceOf } from '../../app/clusterEntry';
 import type { SourceRef } from '../../app/createClusterDependencies';
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
-import { toErrorInfo } from '../../core/errors';
+import type { ShownPlan } from '../../app/messages/planMessages';
 import type { RestoreChoices } from '../../core/model';
+import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
-import { restoreChecksText, restoreConfirmation, restoredNotice } from '../../sheets/restore';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
-import { spanText } from '../../text/figures';
-import { configuredDecryption, withDecryption } from '../secrets/decryption';
-import { findBackupByPath } from '../store/findByPath';
-import type { ConfirmedPlan, PlanSession } from '../panels/planSession';
+import { staysLine } from '../../sheets/restoreDialog';
+import type { PlanSession } from '../panels/planSession';
 import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
-import { dialogText } from '../ui/renderSheet';
-import { runCommand, showCommandError } from './runCommand';
-import { runOperation } from './runOperation';
-import type { PickItem } from '../ui/quickPickItems';
+import { configuredDecryption, withDecryption, withEarlierSecrets } from '../secrets/decryption';
 import type { Services } from '../services';
 import { isSafetyBackupEnabled } from '../settings';
-import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
+import { findBackupByPath } from '../store/findByPath';
+import { backupName, hasFile } from '../tree/backupItem';
+import type { PickItem } from '../ui/quickPickItems';
 import { askSecretValue } from './askQuestion';
 import { backupPicks, chooseCluster, chooseHosted } from './choose';
 import type { BackupArgument } from './choose';
+import { confirmAndRestore } from './restore/runRestore';
+import { runCommand } from './runCommand';
+import { runOperation } from './runOperation';
 
 const SELECT_TARGET = 'Select a cluster to restore into';
 
@@ -43,6 +43,7 @@ interface RestoreOptions {
   choices?: RestoreChoices;
   /** The plan for another cluster, which this plan replaces. */
   replaces?: PlanSession;
+  reverts?: ShownPlan['reverts'];
 }
 
 /** *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. */
@@ -164,12 +165,23 @@ async function restoreFrom(
   const planned = await firstPlan(services, entry, source, options);
   if (planned === undefined) return;
   const { target, plan } = planned;
-  const { dryRun, replaces } = options;
+  const { dryRun, replaces, reverts } = options;
   const opened = { ...source, configured: target.decryption };
-  const chooseOther = otherTargetChooser(services, entry, opened);
+  const chooseOther = reverts ? undefined : otherTargetChooser(services, entry, opened);
+  const name = shortNameOf(services, source);
+  const planRevert = (revert: Revert) =>
+    runInBackground(services, () =>
+      showRevertPlan(services, entry, page.shown.plan, revert, target.decryption),
+    );
+  for (const { severity, code, title } of plan.items)
+    services.log.info(`Restore plan of ${plan.cluster}: ${severity} ${code}: ${title}`);
   if (replaces !== undefined) closeUnusedPlan(replaces);
   const page: PlanSession = showRestorePlan(services, plan, {
     dryRun,
+    reverts,
+    backupName: name,
+    planRevert,
+    openObject: objectOpener(services, entry, plan, opened),
     safetyBackup: isSafetyBackupEnabled(),
     replan: (planOptions, signal) =>
       services.client.call('planRestore', { ...target, ...planOptions }, { signal }),
@@ -186,62 +198,77 @@ async function restoreFrom(
       const confirmed = await page.waitForConfirmation();
       if (confirmed === undefined) return;
       // After a failed, declined or incomplete restore, the user can change the choices and run it again.
-      if ((await confirmAndRestore(services, entry, target, confirmed, page)) === 'over') return;
+      const shown = { entry, target, page, planRevert };
+      if ((await confirmAndRestore(services, shown, confirmed)) === 'over') return;
     }
   };
   if (dryRun) runInBackground(services, restoreWhenConfirmed);
   else await restoreWhenConfirmed();
 }
 
-/** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
-async function confirmAndRestore(
+function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
+  const listed = ref.kind === 'backup' ? store.findBackup(ref.id) : undefined;
+  if (listed !== undefined) return backupName(listed.backup);
+  return ref.kind === 'hosted' ? name : basename(name);
+}
+
+/** Returns a function that opens the diff or the history of an object, if this plan names objects. */
+function objectOpener(
   services: Services,
   entry: ClusterEntry,
-  target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets },
-  { plan, payloads }: ConfirmedPlan,
-  page: PlanSession,
-): Promise<'over' | 'again'> {
-  const checkSecrets = await askCheckSecret(services, plan);
-  const { question, accept, losses, facts, warnings } = restoreConfirmation(plan);
-  const detail = [...losses, ...warnings, '', dialogText({ facts })].join('\n');
-  if (
-    checkSecrets === undefined ||
-    !(await services.ui.confirm({ message: question, detail, accept }))
-  ) {
-    page.setOutcome(undefined);
-    return 'again';
+  plan: AnyPlan,
+  source: ChosenSource,
+) {
+  if (isHostedPlan(plan) || entry.definition.capabilities.inside === undefined) return undefined;
+  const comparedAt = Date.parse(plan.comparedWith ?? '');
+  const sides = {
+    entry,
+    file: source.name,
+    source: source.ref,
+    name: shortNameOf(services, source),
+    decryption: source.configured,
+    newest: entry.backups.find(({ created }) => created === comparedAt),
+  };
+  return (view: 'diff' | 'history', path: string) =>
+    runInBackground(services, async () =>
+      (await import('./restore/planObjects')).openPlanObject(services, sides, view, path),
+    );
+}
+
+/** Shows the plan that returns to a restore's safety backup. */
+async function showRevertPlan(
+  services: Services,
+  restored: ClusterEntry,
+  plan: AnyPlan,
+  revert: Revert,
+  knownSecrets: DecryptionSecrets,
+): Promise<void> {
+  // A restore can replace the cluster's tokens, so its configuration may have changed since.
+  const entry = services.store.entries.find(({ key }) => key === restored.key) ?? restored;
+  const { safetyBackup: id } = revert;
+  const reverts = { stays: staysLine(revert.stays) };
+  if (revert.by === 'undo') {
+    const { showUndoPlan } = await import('./history/undoChanges');
+    const changes = { entry, from: id, to: undefined, choices: { only: revert.paths } };
+    await showUndoPlan(services, { ...changes, paths: revert.paths, reverts }, knownSecrets);
+    return;
   }
-  page.setOutcome({ kind: 'running' });
-  const start = performance.now();
-  try {
-    const params = { ...target, plan, checkSecrets, payloads };
-    const result = await runOperation(services, `Restore ${plan.cluster}`, 'restore', params);
-    const took = spanText((performance.now() - start) / 1000);
-    const { title, text } = restoredNotice(plan, result, took);
-    const message = [title, restoreChecksText(plan, result), text].join(' ').trim();
-    page.setOutcome({ kind: 'done', message, changes: result.changes });
-    void services.ui.info(message);
-    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) {
-      void runCommand(services, commands.copyBackups, async () =>
-        (await import('./disasterReadiness')).copyNewBackup(services, entry),
-      );
-    }
-    return 'over';
-  } catch (error) {
-    const info = toErrorInfo(error);
-    const message = `${info.message} ${info.next}`;
-    const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
-    page.setOutcome({ kind, message, changes: info.changes });
-    // The page does not offer to repeat a restore of a whole cluster.
-    if (!isHostedPlan(plan) && plan.changes === undefined) throw error;
-    if (kind === 'failed') void showCommandError(services, commands.restoreBackup, info);
-    // The platform may continue after a cancellation, so warn even if the page was closed.
-    else if (isHostedPlan(plan)) void services.ui.warn(message);
-    return 'again';
-  } finally {
-    if (isHostedPlan(plan)) void services.hosted.refresh(entry);
-    void services.store.refreshHealth(entry);
-  }
+  const source: ChosenSource = isHostedPlan(plan)
+    ? {
+        ref: { kind: 'hosted', id, group: plan.safetyGroup },
+        name: 'the safety backup',
+        configured: {},
+      }
+    : {
+        ref: backupSourceOf(entry, id),
+        name: services.store.entryOfBackup(id).backup.files[0].path,
+        configured: withEarlierSecrets(await configuredDecryption(services, entry), knownSecrets),
+      };
+  await restoreFrom(services, entry, source, {
+    dryRun: false,
+    reverts,
+    ...defined({ choices: revert.choices }),
+  });
 }
 
 /** Chooses a backup that the platform stores and restores itself. */
@@ -286,20 +313,4 @@ async function chooseSource(
   }
   const uri = await services.ui.openFile({ title: 'Restore from file', openLabel: 'Choose' });
   return uri && { ref: { kind: 'file', path: uri.fsPath }, name: uri.fsPath, configured };
-}
-
-/** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
-async function askCheckSecret(
-  services: Services,
-  plan: AnyPlan,
-): Promise<Record<string, string> | undefined> {
-  if (plan.asksForSecret === undefined) return {};
-  const { field, reason } = plan.asksForSecret;
-  const value = await services.ui.input({
-    title: `Restore ${plan.cluster}`,
-    prompt: `${reason}. Enter a ${field} from the time of the backup to check the restore with. Leave it empty to keep using the current one.`,
-    password: true,
-  });
-  if (value === undefined) return undefined;
-  return value === '' ? {} : { [field]: value };
 }

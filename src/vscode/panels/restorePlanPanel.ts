@@ -1,6 +1,7 @@
 import type * as vscode from 'vscode';
 import type { PlanRequest, ShownPlan } from '../../app/messages/planMessages';
 import type { ItemSelector } from '../../core/model';
+import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan } from '../../core/plan';
 import { systemById } from '../../systems/registry';
@@ -10,8 +11,9 @@ import type { Replan } from './planSession';
 import { openPage } from './webviewPage';
 
 /** How a plan is shown, and what can be done with it. */
-export interface PlanPageOptions {
-  dryRun: boolean;
+export interface PlanPageOptions extends Pick<ShownPlan, 'dryRun' | 'reverts'> {
+  /** The backup's short name. Default: that of its file. */
+  backupName?: string;
   /** Whether the user wants a safety backup, even if this plan can't have one. Defaults to the plan's value. */
   safetyBackup?: boolean;
   replan: Replan;
@@ -22,6 +24,9 @@ export interface PlanPageOptions {
   ) => Promise<string | undefined>;
   /** Plans another restore of the same backup. */
   planOther?: (only: ItemSelector[]) => void;
+  planRevert?: (revert: Revert) => void;
+  /** Opens the diff or the history of an object. */
+  openObject?: ((view: 'diff' | 'history', path: string) => void) | undefined;
   /** Plans the restore into another cluster. Absent if there is none. */
   chooseOtherTarget?: (() => void) | undefined;
 }
@@ -40,12 +45,15 @@ export function showRestorePlan(
   options: PlanPageOptions,
 ): PlanSession {
   const { cluster } = plan;
-  const { dryRun, replan, safetyBackup = plan.safetyBackup } = options;
+  const { dryRun, replan, reverts, safetyBackup = plan.safetyBackup } = options;
   const { title: system = plan.system, capabilities } = systemById(plan.system) ?? {};
   const covers = isHostedPlan(plan) ? capabilities?.hosted?.covers : undefined;
   const session = new PlanSession(
     {
       plan,
+      backupName: options.backupName ?? plan.source,
+      objects: options.openObject && { kinds: capabilities?.contents?.compare?.kinds },
+      reverts,
       system,
       covers,
       answers: capabilities?.answers,
@@ -86,6 +94,14 @@ export function closeUnusedPlan(session: PlanSession): void {
   if (page?.session === session && outcome === undefined) page.panel.dispose();
 }
 
+/** Returns false if the page was closed, or shows another plan. */
+export function revealPlan(session: PlanSession): boolean {
+  const page = pages.get(session.shown.plan.cluster);
+  if (page?.session !== session) return false;
+  page.panel.reveal();
+  return true;
+}
+
 export function shownPlanOf(cluster: string): ShownPlan | undefined {
   return pages.get(cluster)?.session.shown;
 }
@@ -106,7 +122,11 @@ export function handlePlanRequest(cluster: string, request: PlanRequest): void {
   else if (type === 'replan') session.replan();
   else if (type === 'afterwards') page.planOther?.(request.only);
   else if (type === 'otherTarget') page.chooseOtherTarget?.();
-  else if (type === 'give') {
+  else if (type === 'diff' || type === 'history') page.openObject?.(type, request.path);
+  else if (type === 'revert') {
+    const revert = session.shown.outcome?.revert;
+    if (typeof revert === 'object') page.planRevert?.(revert);
+  } else if (type === 'give') {
     const { id, from } = request;
     const { changes, items } = session.shown.plan;
     const requester =

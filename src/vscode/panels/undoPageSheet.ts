@@ -1,3 +1,4 @@
+import type { ShownPlan } from '../../app/messages/planMessages';
 import type { ShownProblem } from '../../app/messages/shownProblem';
 import type { ErrorInfo } from '../../core/errors';
 import type {
@@ -10,21 +11,24 @@ import type {
 } from '../../core/operations/undo/undoPlan';
 import { withAnswer, withBlockerAccepted } from '../../core/restoreChoices';
 import { applicableEntries, errorNotice } from '../../core/sheet';
-import type { Action, Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet';
+import type { Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
+import { planNotice, planNotices } from '../../sheets/planLines';
+import { safetyBackupText } from '../../sheets/restore';
+import { REVERT_UNDO } from '../../sheets/restoreDialog';
 import {
   UNDO_STATUSES,
   UNDO_VERSIONS,
+  remainderTexts,
   undoAcceptQuestion,
-  undoNotices,
-  undoResultSheet,
+  undoFacts,
   undoVerdict,
   undoVersionLines,
 } from '../../sheets/undo';
 import { pageText } from '../../text/escape';
 import { counted, countText, truncatedListText } from '../../text/figures';
 
-export interface UndoPageState {
+export interface UndoPageState extends Pick<ShownPlan, 'reverts'> {
   plan: UndoPlan;
   /** The earlier backup first. There is only one if the later side is the cluster as it is now. */
   backupNames: readonly string[];
@@ -40,6 +44,7 @@ export interface UndoPageState {
 
 const PLAN_AGAIN = 'Plan again to see what is left.';
 const MAX_CONFLICTS = 200;
+const MAX_KEPT_NAMES = 200;
 const MAX_PREVIEW_LINES = 6;
 const MAX_PREVIEW_LENGTH = 300;
 
@@ -95,38 +100,132 @@ export function unseenOverwrites({ plan, choices }: UndoPageState, newer: UndoPl
     .map(({ path }) => path);
 }
 
-export function afterCancelText({ safetyBackup }: UndoPlan): string {
+function afterCancelText({ safetyBackup }: UndoPlan): string {
   const previous = ' If so, the previous state is in the newest safety backup "before-undo".';
   return `Some changes may already be undone.${safetyBackup ? previous : ''} ${PLAN_AGAIN}`;
 }
 
 /** Builds the page of an undo. Unlike a terminal, it has a table that can be filtered, and checkboxes. */
 export function undoPageSheet(state: UndoPageState): Sheet {
-  const { plan, backupNames, busy, stopped, result } = state;
-  const subject = `Changes ${plan.to.live ? 'since the backup' : 'between the backups'} "${backupNames.join('" and "')}".`;
+  const { plan, backupNames, busy, stopped, result, reverts } = state;
+  const subject = reverts
+    ? 'Reverts a restore.'
+    : `Changes ${plan.to.live ? 'since' : 'between'} "${backupNames.join('" and "')}".`;
   const isOver = (stopped ?? result) !== undefined;
   const status =
     busy === 'planning'
       ? 'Updating the plan…'
       : !isOver && busy !== 'running' && 'Nothing has been changed yet.';
+  const { accept, answers } = state.choices;
+  const lines = planNotices(applicableEntries([...plan.items, reverts?.stays]), (line) =>
+    planNotice(line, defined({ accept, answers })),
+  );
+  const having = (wanted: Notice['tone']) =>
+    (isOver ? [] : lines).filter(({ tone }) => tone === wanted);
+  const isAsking = ({ questions }: Notice) => applicableEntries(questions).length > 0;
+  const notes = having('info').filter((note) => !isAsking(note));
+  const kept = plan.changes.filter(({ chosen, action }) => chosen && action === 'leave');
   return {
     title: `${result ? 'Undo result' : 'Undo plan'}: ${plan.cluster}`,
     subtitle: applicableEntries([subject, status]).join(' '),
     verdict: verdictOf(state),
     actions: actionsOf(state, isOver),
-    notices: isOver
-      ? result && resultNotices(result)
-      : [...blockerNotices(state), ...undoNotices(plan, state.choices)],
-    sections: [!isOver && conflictsSection(state)],
+    notices: result ? resultNotices(result) : having('bad'),
     tables: [!stopped && changesTable(state)],
+    sections: [
+      !isOver && conflictsSection(state),
+      !isOver && {
+        id: 'items',
+        title: 'Before you undo',
+        notices: [...blockerNotices(state), ...having('warning')],
+      },
+      {
+        id: 'choices',
+        title: 'Choices',
+        questions: having('info').flatMap(({ title, text = '', questions }) =>
+          applicableEntries(questions).map((one) => ({ ...one, effect: `${title}. ${text}` })),
+        ),
+      },
+      {
+        id: 'kept',
+        title: `${counted(kept.length, 'change is', 'changes are')} already undone`,
+        text:
+          truncatedListText(
+            kept.map(({ path }) => pageText(path)),
+            MAX_KEPT_NAMES,
+          ) || undefined,
+        folded: true,
+      },
+      {
+        id: 'notes',
+        title: counted(notes.length, 'note'),
+        notices: notes.map((note) => ({ ...note, badge: undefined })),
+        folded: true,
+      },
+      {
+        id: 'facts',
+        title: 'Details',
+        facts: [
+          ...undoFacts(plan),
+          ['Safety backup', result?.safetyBackup, { as: 'code' }],
+          ['Safety backup of the deleted data', result?.dataBackup, { as: 'code' }],
+        ],
+        folded: true,
+      },
+    ],
   };
 }
 
-function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Notice {
-  if (result) {
-    const { verdict } = undoResultSheet(plan, result);
-    return result.error?.category === 'cancelled' ? { ...verdict, tone: 'warning' } : verdict;
+/** Returns how many changes were undone, and the sentences about the others. */
+function summaryOf({ changes }: UndoPlan, { outcomes }: UndoResult) {
+  const planned = (wanted: UndoAction) =>
+    changes.filter(({ chosen, action }) => chosen && action === wanted).length;
+  const having = (wanted: string) => outcomes.filter(({ result }) => result === wanted).length;
+  const [conflicts, cannot] = [planned('conflict') + having('conflict'), planned('cannot')];
+  return {
+    done: having('done'),
+    left: conflicts + cannot,
+    rest: remainderTexts(conflicts, cannot),
+  };
+}
+
+/** Returns the notification about a finished undo. */
+export function undoneMessage(
+  plan: UndoPlan,
+  result: UndoResult,
+): { level: 'info' | 'warn' | 'error'; text: string } {
+  const { done, left } = summaryOf(plan, result);
+  const { error, revert } = result;
+  if (error) {
+    const isCancelled = error.category === 'cancelled';
+    const text = `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${countText(done)} of ${counted(result.outcomes.length, 'change')}.`;
+    return { level: isCancelled ? 'warn' : 'error', text };
   }
+  const rest = left > 0 ? `, and kept ${countText(left)}` : '';
+  const final = done > 0 && revert === undefined ? "; this can't be reverted in one step" : '';
+  const text = `Undid ${counted(done, 'change')} in "${plan.cluster}"${rest}${final}.`;
+  return { level: left > 0 ? 'warn' : 'info', text };
+}
+
+function resultVerdict(plan: UndoPlan, result: UndoResult): Notice {
+  const { done, rest } = summaryOf(plan, result);
+  const { error, revert, safetyBackup } = result;
+  const isWhole = error === undefined && rest.length === 0;
+  const noRevert =
+    safetyBackup === undefined
+      ? "There is no safety backup, so this undo can't be reverted."
+      : 'To revert this undo, restore the previous values from the safety backup.';
+  return {
+    tone: isWhole ? 'good' : error && error.category !== 'cancelled' ? 'bad' : 'warning',
+    title: `Undid ${counted(done, 'change')} in "${plan.cluster}".`,
+    text: rest.join(' '),
+    next: done > 0 && revert === undefined ? noRevert : undefined,
+    actions: [revert && { id: 'revert', title: REVERT_UNDO, icon: 'discard' }],
+  };
+}
+
+function verdictOf({ plan, busy, problem, stopped, result, reverts }: UndoPageState): Notice {
+  if (result) return resultVerdict(plan, result);
   if (stopped?.category === 'cancelled')
     return { ...errorNotice(stopped), title: 'Cancelled', next: afterCancelText(plan) };
   if (stopped) return { ...errorNotice(stopped), title: 'The undo failed', text: stopped.message };
@@ -136,24 +235,22 @@ function verdictOf({ plan, busy, problem, stopped, result }: UndoPageState): Not
       title: 'The plan could not be updated',
       text: problem.message,
     };
-  if (busy !== 'running') return undoVerdict(plan);
-  const text = 'You can follow the progress in the notification.';
-  return { tone: 'info', title: 'Undoing the changes', text };
+  if (busy === 'running')
+    return { tone: 'info', title: 'Undoing the changes', text: 'Follow it in the notification.' };
+  const verdict = undoVerdict({
+    ...plan,
+    items: applicableEntries([...plan.items, reverts?.stays]),
+  });
+  return plan.possible
+    ? { ...verdict, text: `${verdict.text ?? ''} ${safetyBackupText(plan)}` }
+    : verdict;
 }
 
-function resultNotices({ error, outcomes, safetyBackup, revert }: UndoResult): Sheet['notices'] {
-  const hasWritten = outcomes.some(({ result }) => result === 'done');
+function resultNotices({ error }: UndoResult): Sheet['notices'] {
   return [
     error?.category === 'cancelled'
       ? { ...errorNotice(error), title: error.message, text: PLAN_AGAIN }
       : error && errorNotice(error),
-    hasWritten &&
-      safetyBackup !== undefined &&
-      revert === undefined && {
-        tone: 'warning',
-        title: "This undo can't be undone in one step",
-        next: 'To get the previous values back, restore them from the safety backup.',
-      },
   ];
 }
 
@@ -215,7 +312,10 @@ function conflictsSection({ plan, choices, busy }: UndoPageState): Section | und
         disabled: busy === 'running',
       },
     ],
-    actions: [compareAction('from', path), compareAction('to', path)],
+    actions: [
+      { id: 'diff', on: path, title: 'Compare Before with Now', icon: 'diff' },
+      { id: 'later', on: path, title: 'Compare After with Now', icon: 'diff' },
+    ],
   });
   const more =
     conflicts.length > MAX_CONFLICTS
@@ -224,14 +324,9 @@ function conflictsSection({ plan, choices, busy }: UndoPageState): Section | und
   return {
     id: 'conflicts',
     title: `Conflicts (${countText(conflicts.length)})`,
-    text: `These objects were changed again. Each is kept, unless you choose to overwrite it.${more}`,
+    text: `Changed again since, and kept unless you overwrite them.${more}`,
     notices: conflicts.slice(0, MAX_CONFLICTS).map(notice),
   };
-}
-
-function compareAction(side: 'from' | 'to', on: string): Action {
-  const title = `Compare ${side === 'from' ? 'Before' : 'After'} with Now`;
-  return { id: side, on, title, icon: 'diff' };
 }
 
 function versionFact(title: string, version: UndoVersion | undefined): Fact {
@@ -249,7 +344,8 @@ function versionFact(title: string, version: UndoVersion | undefined): Fact {
 
 function changesTable({ plan, result }: UndoPageState): Table | undefined {
   const chosen = plan.changes.filter((change) => change.chosen);
-  if (chosen.length === 0) return undefined;
+  const listed = chosen.filter(({ action }) => action !== 'leave');
+  if (listed.length === 0) return undefined;
   const outcomes = new Map(result?.outcomes.map((outcome) => [outcome.path, outcome]));
   const row = ({ path, action, target, reason, affects = [] }: UndoChange): Row => {
     const outcome = outcomes.get(path);
@@ -274,13 +370,17 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
           lines: isWritten ? lines.filter((line) => line !== undefined) : [],
         },
       ],
-      actions: [{ ...compareAction('from', path), title: `Compare Before with Now: ${path}` }],
+      open: { id: 'diff', on: path, title: 'Show the difference' },
+      actions: [
+        { id: 'history', on: path, title: `Show History of ${pageText(path)}`, icon: 'history' },
+      ],
     };
   };
   const others = plan.changes.length - chosen.length;
   return {
     id: 'undone',
-    title: result ? 'Result for each object' : 'What happens to each object',
+    title: result ? 'What changed' : 'What changes',
+    first: true,
     noun: ['object', 'objects'],
     about:
       others > 0
@@ -288,6 +388,6 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
         : undefined,
     columns: [{ title: 'Object' }, { title: result ? 'Result' : 'Action' }, { title: 'Details' }],
     sortBy: 1,
-    rows: chosen.map(row),
+    rows: listed.map(row),
   };
 }

@@ -2,12 +2,12 @@ import type { UndoTarget } from '../../app/operations/undoOperations';
 import { toErrorInfo } from '../../core/errors';
 import { selectExactly } from '../../core/operations/undo/selection';
 import type { UndoChoices, UndoPlan } from '../../core/operations/undo/undoPlan';
-import { noticeText } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
-import { undoConfirmation, undoResultSheet } from '../../sheets/undo';
+import { REVERT_UNDO, undoDialog } from '../../sheets/restoreDialog';
 import { truncatedListText } from '../../text/figures';
 import { compareBackupObjectWithLive } from '../commands/contents/compareObject';
+import { openPlanObject } from '../commands/restore/planObjects';
 import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import type { BackupChanges } from '../editors/comparisonTabs';
@@ -17,22 +17,29 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from './statefulPage';
 import type { SheetRequest } from './statefulPage';
 import {
-  afterCancelText,
   canStartUndo,
   undoPageSheet,
+  undoneMessage,
   unseenOverwrites,
   withOverwrite,
   withUndoAnswer,
 } from './undoPageSheet';
-import { isSameCluster } from '../../app/clusterEntry';
+import { backupName } from '../tree/backupItem';
+import { backupSourceOf, isSameCluster } from '../../app/clusterEntry';
 import type { UndoPageState } from './undoPageSheet';
 
-interface PlannedUndo extends Pick<UndoPageState, 'plan' | 'backupNames'> {
-  entry: ClusterEntry;
-  target: UndoTarget;
-  planOther(changes: BackupChanges): Promise<unknown>;
+export interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<UndoPageState, 'reverts'> {
+  /** Set if exactly these objects are meant, and none below them. */
+  paths?: readonly string[];
 }
 
+interface PlannedUndo extends Pick<UndoPageState, 'plan' | 'backupNames' | 'reverts'> {
+  entry: ClusterEntry;
+  target: UndoTarget;
+  planOther(changes: UndoRequest): Promise<unknown>;
+}
+
+const SHOW_RESULT = 'Show Result';
 const CHANGE_WORDS = { added: 'was added', changed: 'was changed', removed: 'was deleted' };
 
 /** The page of an undo: its plan, the user's choices, and its result. */
@@ -44,12 +51,12 @@ export class UndoPanel {
     private readonly services: Services,
     private readonly planned: PlannedUndo,
   ) {
-    const { plan, backupNames } = planned;
+    const { plan, backupNames, reverts } = planned;
     this.page = new StatefulPage<UndoPageState>(services, {
       screen: 'sheet',
       title: `Undo: ${plan.cluster}`,
       logPrefix: `Undo in ${plan.cluster}`,
-      shown: { plan, backupNames, choices: plan.choices },
+      shown: { plan, backupNames, reverts, choices: plan.choices },
       sheet: undoPageSheet,
       transientKeys: [],
       receive: (request) =>
@@ -69,16 +76,16 @@ export class UndoPanel {
     const { busy, result } = page.shown;
     if (type === 'ready') page.post();
     else if (type === 'cancel') this.#abort.abort();
-    else if (type === 'from' || type === 'to') await this.#compareWithNow(type, on);
-    else if (busy === 'asked' || busy === 'running') page.post();
+    else if (type === 'diff' || type === 'history') await this.#openObject(type, on);
+    else if (type === 'later') await this.#compareLaterWithNow(on);
+    else if (type === 'revert' && result?.revert) {
+      const { from, to, ...choices } = result.revert;
+      await planned.planOther({ entry: planned.entry, from, to, choices });
+    } else if (busy === 'asked' || busy === 'running') page.post();
     else if (type === 'choose') await this.#choose();
     else if (type === 'replan') await this.#planAgain();
     else if (type === 'undo' && canStartUndo(page.shown)) await this.#confirmAndUndo();
     else if (type === 'answer') await this.#plan(withUndoAnswer(page.shown, on, value));
-    else if (type === 'revert' && result?.revert) {
-      const { from, to, ...selection } = result.revert;
-      await planned.planOther({ entry: planned.entry, from, to, choices: selection });
-    }
   }
 
   /** The conflicts may have other values by now, so the user decides about them again. */
@@ -95,7 +102,7 @@ export class UndoPanel {
     if (result === undefined && isSameCluster(entry, planned)) return this.#plan(choices);
     // The result stays open, because it has the button that undoes this undo.
     const [from = '', to] = [plan.from.backupId, plan.to.backupId];
-    await this.planned.planOther({ entry, from, to, choices });
+    await this.planned.planOther({ entry, from, to, choices, reverts: this.planned.reverts });
   }
 
   /** Replaces a plan that is still being made. */
@@ -114,7 +121,7 @@ export class UndoPanel {
     const unseen = 'plan' in outcome ? unseenOverwrites(page.shown, outcome.plan) : [];
     if (unseen.length > 0) {
       void this.services.ui.warn(
-        `${truncatedListText(unseen, 3)} ${unseen.length === 1 ? 'was' : 'were'} changed again just now. To overwrite the new version, select its checkbox again.`,
+        `${truncatedListText(unseen, 3)} ${unseen.length === 1 ? 'was' : 'were'} changed again just now, so select the checkbox again to overwrite.`,
       );
       const without = (rest: UndoChoices, path: string) =>
         withOverwrite({ ...page.shown, choices: rest }, path, false);
@@ -146,10 +153,23 @@ export class UndoPanel {
     await this.#plan({ ...choices, ...selectExactly(wanted, all) });
   }
 
-  async #compareWithNow(side: 'from' | 'to', path: string): Promise<void> {
+  async #openObject(view: 'diff' | 'history', path: string): Promise<void> {
     const { services, planned, page } = this;
-    const { backup } = services.store.entryOfBackup(page.shown.plan[side].backupId ?? '');
-    const { decryption = {} } = planned.target[side] ?? {};
+    const { backup } = services.store.entryOfBackup(page.shown.plan.from.backupId ?? '');
+    const sides = {
+      entry: planned.entry,
+      source: backupSourceOf(planned.entry, backup.id),
+      file: backup.files[0].path,
+      name: backupName(backup),
+      decryption: planned.target.from.decryption ?? {},
+    };
+    await openPlanObject(services, sides, view, path);
+  }
+
+  async #compareLaterWithNow(path: string): Promise<void> {
+    const { services, planned, page } = this;
+    const { backup } = services.store.entryOfBackup(page.shown.plan.to.backupId ?? '');
+    const { decryption = {} } = planned.target.to ?? {};
     await compareBackupObjectWithLive(services, { entry: planned.entry, backup }, decryption, path);
   }
 
@@ -157,9 +177,7 @@ export class UndoPanel {
     const { page, services } = this;
     const { plan } = page.shown;
     await page.whileBusy('asked', async () => {
-      const { question, accept, losses, warnings } = undoConfirmation(plan);
-      const detail = [...losses, ...warnings].join('\n');
-      if (await services.ui.confirm({ message: question, detail, accept })) await this.#undo(plan);
+      if (await services.ui.confirm(undoDialog(plan))) await this.#undo(plan);
     });
   }
 
@@ -173,9 +191,9 @@ export class UndoPanel {
     try {
       const result = await runOperation(services, title, 'undo', { ...target, plan }, this.#abort);
       page.update({ result });
-      const { verdict } = undoResultSheet(plan, result);
-      if (result.error) void showCommandError(services, commands.undoChanges, result.error);
-      else void services.ui[verdict.tone === 'good' ? 'info' : 'warn'](noticeText(verdict));
+      const { error } = result;
+      if (error) services.log.error(`${title}: ${error.code}: ${error.message} ${error.next}`);
+      this.#notify(undoneMessage(plan, result));
       if (result.safetyBackup === undefined) return;
       void runCommand(services, commands.copyBackups, async () =>
         (await import('../commands/disasterReadiness')).copyNewBackup(services, entry),
@@ -183,13 +201,26 @@ export class UndoPanel {
     } catch (error) {
       const stopped = toErrorInfo(error);
       page.update({ stopped });
-      if (stopped.category === 'cancelled')
-        void services.ui.warn(
-          `The undo in "${plan.cluster}" was cancelled. ${afterCancelText(plan)}`,
-        );
+      const text = `The undo in "${plan.cluster}" was cancelled, and may have changed the cluster.`;
+      if (stopped.category === 'cancelled') this.#notify({ level: 'warn', text });
       else void showCommandError(services, commands.undoChanges, stopped);
     } finally {
       void services.store.refreshHealth(entry);
     }
+  }
+
+  #notify({ level, text }: ReturnType<typeof undoneMessage>): void {
+    const { page, services } = this;
+    const canRevert = page.shown.result?.revert !== undefined;
+    const buttons = [
+      ...(level === 'info' && canRevert ? [] : [SHOW_RESULT]),
+      ...(canRevert ? [REVERT_UNDO] : []),
+    ];
+    void runCommand(services, commands.undoChanges, async () => {
+      const answer = await services.ui[level](text, ...buttons);
+      if (answer === REVERT_UNDO) await this.receive({ type: 'revert' });
+      else if (answer === SHOW_RESULT && page.isClosed) services.log.show(true);
+      else if (answer === SHOW_RESULT) page.reveal();
+    });
   }
 }

@@ -14,14 +14,3 @@ export function percentText(part: number, whole: number, locale = pageLanguage()
     maximumFractionDigits: percent < 99.95 ? 1 : 0,
   }).format(percent)}%`;
 }
-
-/** Formats a time in the user's time zone and in UTC. */
-export function timeTexts(time: string, locale = pageLanguage()): { local: string; utc: string } {
-  const date = new Date(time);
-  if (Number.isNaN(date.getTime())) return { local: time, utc: time };
-  const local = new Intl.DateTimeFormat(locale, {
-    dateStyle: 'medium',
-    timeStyle: 'long',
-  }).format(date);
-  return { local, utc: `${date.toISOString().slice(0, 19).replace('T', ' ')} UTC` };
-}

@@ -14,7 +14,7 @@ import type {
   Sheet,
 } from '../../core/sheet';
 import { bytesText, counted, countText } from '../../text/figures';
-import { timeTexts } from './format';
+import { fullTimeText, withLocalTimes } from '../../text/localTime';
 import {
   Age,
   Button,
@@ -133,7 +133,7 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
   const Frame = notice.collapsed === undefined || notice.current ? 'div' : 'details';
   const heading = (
     <Heading tabIndex={-1}>
-      {badge && <span class="badge">{badge}</span>} {title}
+      {badge && <span class="badge">{badge}</span>} {withLocalTimes(title)}
     </Heading>
   );
   return (
@@ -141,8 +141,8 @@ function NoticeView({ notice, Heading }: { notice: Notice; Heading: 'h2' | 'h3' 
       <Icon name={icon} class={tone} />
       <Frame open={notice.collapsed === false}>
         {Frame === 'details' ? <summary>{heading}</summary> : heading}
-        {text && <p>{text}</p>}
-        {next && <p>{next}</p>}
+        {text && <p>{withLocalTimes(text)}</p>}
+        {next && <p>{withLocalTimes(next)}</p>}
         {applicableEntries(notice.groups).map((group) => [
           group.title && <h4>{group.title}</h4>,
           <CollapsibleLines lines={group.lines} first={6} />,
@@ -216,8 +216,7 @@ function valueLines(value: string | number, as: FactOptions['as']) {
       : [countText(value)];
   }
   if (as !== 'time') return [value];
-  const { local, utc } = timeTexts(value);
-  return [<time dateTime={value}>{local}</time>, utc, <Age time={value} />];
+  return [<time dateTime={value}>{fullTimeText(value)}</time>, <Age time={value} />];
 }
 
 export const questionField = (question: Question) => (

@@ -10,6 +10,7 @@ import {
   Checkbox,
   Icon,
   CollapsibleLines,
+  Link,
   Region,
   SearchField,
   Select,
@@ -17,12 +18,18 @@ import {
 } from '../components/controls';
 import { useSavedState } from '../components/page';
 import { questionField } from '../components/sheet';
+import { ObjectName } from './objectName';
 import type { PlanState } from './planState';
 
 /** Rows that are added in one frame, so that the page responds while thousands are drawn. */
 const ROWS_PER_FRAME = 250;
 
-/** Every object of a backup, and what happens to it. */
+const MIN_ROWS_FOR_FILTER = 9;
+
+const isUnchanged = (change: Change) =>
+  ['leave', 'left', 'notChosen'].includes(objects.changeStatusOf(change));
+
+/** The objects of a backup that change, and the others on request. */
 export function Changes(props: { state: PlanState; changes: Change[]; isOver: boolean }) {
   const { state, changes, isOver } = props;
   const [view, saveView] = useSavedState(
@@ -30,7 +37,27 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
     objects.DEFAULT_CHANGES_VIEW,
   );
   const [limit, setLimit] = useState(ROWS_PER_FRAME);
-  const groups = useMemo(() => objects.groupChanges(changes, view), [changes, view]);
+  const [showsAll, setShowsAll] = useSavedState(`all.${state.shown.series}`, false);
+  // A row that was listed stays, so that it does not vanish when its checkbox is cleared.
+  const listed = useRef(new Set<string>()).current;
+  for (const change of changes) if (!isUnchanged(change)) listed.add(change.id);
+  const others = changes.filter(({ id }) => !listed.has(id));
+  const isFiltered =
+    view.filter !== '' ||
+    changes.some((one) => view.statuses.includes(objects.changeStatusOf(one)));
+  const isFolded = !showsAll && !isFiltered;
+  const groups = useMemo(
+    () =>
+      objects
+        .groupChanges(changes, view)
+        .map((group) => ({
+          ...group,
+          changes: group.changes.filter(({ id }) => !isFolded || listed.has(id)),
+        }))
+        .filter((group) => group.changes.length > 0),
+    [changes, view, isFolded],
+  );
+  const hasTools = isFiltered || (isFolded ? listed.size : changes.length) >= MIN_ROWS_FOR_FILTER;
   const shown = groups.flatMap((group) => group.changes);
   const drawn = new Set(shown.slice(0, limit));
   useEffect(() => (limit < shown.length ? setLimit(limit + ROWS_PER_FRAME) : undefined));
@@ -47,13 +74,15 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       </button>
     );
   };
-  const groupRows = ({ title, counts, changes: groupChanges }: (typeof groups)[number]) => (
+  const groupRows = ({ title, changes: groupChanges }: (typeof groups)[number]) => (
     <tbody key={title}>
-      <tr class="group">
-        <th scope="rowgroup" colSpan={4}>
-          <SelectionCheckbox state={state} changes={groupChanges} name={title} detail={counts} />
-        </th>
-      </tr>
+      {(view.by === 'kind' || groupKind !== undefined) && (
+        <tr class="group">
+          <th scope="rowgroup" colSpan={4}>
+            <SelectionCheckbox state={state} changes={groupChanges} name={title} />
+          </th>
+        </tr>
+      )}
       {groupChanges.map(
         (change) =>
           drawn.has(change) && <CachedRow key={change.id} {...{ state, change }} by={view.by} />,
@@ -65,9 +94,10 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
     { value: 'group', label: capitalised(groupKind ?? 'nothing') },
     { value: 'kind', label: 'Kind' },
   ] as const;
-  const title = isOver ? 'Result for each object' : 'What happens to each object';
-  return (
-    <Region id="changes" title={title} subtitle={`${objects.statusCountsText(changes)}.`}>
+  const title =
+    state.shown.outcome?.kind === 'done' ? 'What changed' : isOver ? 'Result' : 'What changes';
+  const tools = (
+    <>
       <div class="actions" role="group" aria-label="Which objects">
         <SearchField
           label="Filter"
@@ -83,27 +113,55 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
         />
       </div>
       <div class="actions" role="group" aria-label="Show only">
-        Show only {objects.statusCounts(changes).map(statusFilter)}
+        {objects.statusCounts(changes).map(statusFilter)}
+        {state.isEditable && (
+          <span class="actions selection">
+            {shown.filter(state.isChosen).length} of {counted(shown.length, 'object')} chosen
+            <Link hint="Chooses the objects in the list" onClick={() => state.choose(shown, true)}>
+              Choose All
+            </Link>
+            <Link
+              hint="Leaves out the objects in the list"
+              onClick={() => state.choose(shown, false)}
+            >
+              Choose None
+            </Link>
+          </span>
+        )}
       </div>
-      {state.isEditable && (
-        <div class="actions">
-          {shown.filter(state.isChosen).length} of {counted(shown.length, 'object')} chosen
-          <Button title="Choose All Shown" onClick={() => state.choose(shown, true)} />
-          <Button title="Choose None" onClick={() => state.choose(shown, false)} />
-        </div>
+    </>
+  );
+  return (
+    <Region id="changes" title={title}>
+      {hasTools && tools}
+      <div class="table-frame limited" hidden={shown.length === 0}>
+        <table
+          class="data changes"
+          aria-label={title}
+          aria-busy={state.busy || limit < shown.length}
+        >
+          <thead>
+            <tr>
+              <th>Object</th>
+              <th>{isOver ? 'Result' : 'Action'}</th>
+              <th>Details</th>
+              <th class="number">Size</th>
+            </tr>
+          </thead>
+          {groups.filter((group) => group.changes.some((one) => drawn.has(one))).map(groupRows)}
+        </table>
+      </div>
+      {shown.length === 0 && (
+        <p class="muted">
+          {isFiltered ? 'No matches. Clear the filter to see all objects.' : 'Nothing.'}
+        </p>
       )}
-      <table class="data changes" aria-label={title} aria-busy={state.busy || limit < shown.length}>
-        <thead>
-          <tr>
-            <th>Object</th>
-            <th>{isOver ? 'Result' : 'What happens'}</th>
-            <th>{isOver ? 'Why' : 'Reason and options'}</th>
-            <th class="number">Size</th>
-          </tr>
-        </thead>
-        {groups.filter((group) => group.changes.some((one) => drawn.has(one))).map(groupRows)}
-      </table>
-      {shown.length === 0 && <p class="muted">No matches. Clear the filter to see all objects.</p>}
+      {others.length > 0 && !isFiltered && (
+        <button class="link fold" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
+          <Icon name={showsAll ? 'chevron-down' : 'chevron-right'} class="inline" />
+          {counted(others.length, 'object stays as it is', 'objects stay as they are')}
+        </button>
+      )}
     </Region>
   );
 }
@@ -112,16 +170,17 @@ function SelectionCheckbox(props: {
   state: PlanState;
   changes: Change[];
   name: string;
-  detail: string;
+  hideLabel?: boolean;
 }) {
-  const { state, changes, name, detail } = props;
+  const { state, changes, name, hideLabel = false } = props;
+  if (!state.isEditable) return hideLabel ? null : <>{pageText(name)}</>;
   const all = changes.every(state.isChosen);
   return (
     <Checkbox
-      label={[pageText(name), <span class="second">{pageText(detail)}</span>]}
+      label={pageText(name)}
+      hideLabel={hideLabel}
       value={all}
       mixed={!all && changes.some(state.isChosen)}
-      disabled={!state.isEditable}
       onChange={(chosen) => state.choose(changes, chosen)}
     />
   );
@@ -143,7 +202,7 @@ function CachedRow(props: RowProps) {
 }
 
 function ChangeRow({ state, change, by }: RowProps) {
-  const { id, kind, name, target, bytes, code, asks, result, differences = [] } = change;
+  const { id, kind, name, target, bytes, asks, result, differences = [] } = change;
   const { isEditable } = state;
   const general = objects.conflictPolicyChoice(state.shown.plan, state.choices);
   const choices = { ...state.choices, conflict: general.value };
@@ -170,23 +229,23 @@ function ChangeRow({ state, change, by }: RowProps) {
   return (
     <tr class={status === 'notChosen' ? 'muted' : ''} data-key={`row:${id}`}>
       <th scope="row" title={id}>
-        <SelectionCheckbox
-          {...{ state, detail }}
-          changes={[change]}
-          name={target ? `${name} as ${target}` : name}
-        />
+        <div class="chosen-object">
+          <SelectionCheckbox {...{ state, name }} changes={[change]} hideLabel />
+          <div>
+            <ObjectName state={state} path={id} name={target ? `${name} as ${target}` : name} />
+            <span class="second">{pageText(detail)}</span>
+          </div>
+        </div>
       </th>
       <td>
         <Icon name={icon} class={`inline ${tone}`} /> {badge}
       </td>
       <td>
-        <p>
-          {objects.changeReasonText(change)} {code && !result && <code class="muted">{code}</code>}
-        </p>
+        <p>{objects.changeReasonText(change)}</p>
         {change.destructive && isActiveChange(change) && !result && (
           <p>
             <Icon name="flame" class="inline bad" />
-            <strong>Destructive: existing data will be lost.</strong>
+            Existing data is lost.
           </p>
         )}
         {differences.length > 0 && !result && (

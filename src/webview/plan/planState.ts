@@ -87,12 +87,17 @@ export class PlanState {
     else this.send({ type: 'forget', id });
   };
 
+  open(type: 'diff' | 'history', path: string): void {
+    this.send({ type, path });
+  }
+
   /** Handles a click on any button of the sheet. */
   handleAction = ({ id, on = '' }: { id: string; on?: string | undefined }): void => {
     const only = this.shown.plan.items[Number(on)]?.afterwards?.only;
     if (id === 'afterwards' && only) this.send({ type: id, only });
     if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
     if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });
-    if (id === 'replan' || id === 'otherTarget' || id === 'close') this.send({ type: id });
+    if (id === 'replan' || id === 'otherTarget' || id === 'revert' || id === 'close')
+      this.send({ type: id });
   };
 }

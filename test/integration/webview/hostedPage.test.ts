@@ -129,6 +129,7 @@ describe('The plan of a restore on a platform, in a browser', function () {
       type: 'plan',
       shown: {
         plan,
+        backupName: 'nightly',
         system: 'Upsun / Platform.sh',
         covers: 'Code and data. Git does not change.',
         dryRun: false,

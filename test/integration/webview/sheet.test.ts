@@ -25,4 +25,21 @@ describe('a sheet on a page', () => {
     assert.deepEqual(screen.browserErrors, []);
     await screen.close();
   });
+
+  it('shows a code only behind Details, and a folded section only on request', async () => {
+    const screen = await ScreenPage.open('sheet');
+    const { page } = screen;
+    const notices = [{ tone: 'bad', badge: 'Blocked', title: 'No leader', code: 'x.noLeader' }];
+    const sections = [
+      { id: 'fine', title: 'Notes', text: 'The versions match.', folded: true },
+      { id: 'items', title: 'Problems', notices },
+    ];
+    await screen.reply({ shown: { title: 'Plan', sections } });
+    const text = () => page.locator('main').innerText();
+    assert.match(await text(), /No leader\s+Details\s+Notes$/);
+    await page.getByLabel('Details: No leader').press('Enter');
+    await page.getByText('Notes').click();
+    assert.match(await text(), /x\.noLeader.*The versions match/s);
+    await screen.close();
+  });
 });

@@ -44,6 +44,8 @@ export class PlanPage {
     const plan = itemisedPlan([]);
     const shown = {
       plan,
+      backupName: 'nightly',
+      objects: {},
       system: 'Docker Swarm',
       dryRun: false,
       series: 1,

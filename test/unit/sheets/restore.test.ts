@@ -82,10 +82,7 @@ describe('A restore plan', () => {
   it('names what is deleted first, and counts the names that it leaves out', () => {
     const differences = { key: { added: 1, removed: 300, changed: 0 } };
     const differingPaths = { added: ['kv/a'], removed: ['kv/b', 'kv/c', 'kv/d'], changed: [] };
-    const { sections } = replacedContentsSheet(
-      { ...plan([]), differences, differingPaths },
-      { maxPaths: 2 },
-    );
+    const { sections } = replacedContentsSheet({ ...plan([]), differences, differingPaths }, 2);
     const notices = applicableEntries(applicableEntries(sections)[0]?.notices);
     assert.deepEqual(notices.map(noticeText), [
       'Deleted: 300 keys.\nkv/b\nkv/c\nand 298 more; "cluster-backup diff" lists all',

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import {
   DEFAULT_CHANGES_VIEW,
   groupChanges,
-  acceptQuestions,
+  acceptNotices,
   withResults,
   canChooseNewName,
   canChooseConflictPolicy,
@@ -86,16 +86,11 @@ describe('The rows of a plan for selected objects', () => {
   });
 
   it('show the blockers that can be accepted, also after they were accepted', () => {
-    const asked = (...given: Parameters<typeof acceptQuestions>) =>
-      acceptQuestions(...given).map(({ title, value }) => [title, value]);
-    const title =
-      'Continue despite: The image nginx:1 is not on this engine (1 object, imageMissing)';
-    const accept = ['imageMissing'];
-    assert.deepEqual(asked(CHANGES, {}), [[title, false]]);
-    assert.deepEqual(asked(CHANGES, { accept }), [[title, true]]);
-    assert.deepEqual(asked([], { accept }), [
-      ['Continue despite: imageMissing (0 objects, imageMissing)', true],
-    ]);
+    const asked = (changes: typeof CHANGES, accept: string[]) =>
+      acceptNotices(itemisedPlan(changes), { accept }).map(({ tone, code }) => [tone, code]);
+    assert.deepEqual(asked(CHANGES, []), [['bad', 'imageMissing']]);
+    assert.deepEqual(asked(CHANGES, ['imageMissing']), [['warning', 'imageMissing']]);
+    assert.deepEqual(asked([], ['imageMissing']), [['warning', 'imageMissing']]);
   });
 
   it('are summed up in a sentence', () => {

@@ -28,7 +28,7 @@ export async function planOnPlatform(
     backup,
     items,
     choices,
-    ...defined({ noSafetyBackup }),
+    ...defined({ noSafetyBackup, safetyGroup: safety?.on }),
     fingerprint,
   };
   return { found, safety: { ...safety, mode: safety?.mode ?? hostedMode(deps) } };

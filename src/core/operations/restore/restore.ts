@@ -52,7 +52,11 @@ export async function restore(
     const prepared = await prepareRestore(source, deps, options, locked);
     if (!plan.safetyBackup) return prepared.run(undefined);
     const { id, previous } = await makeSafetyBackupOrFail(deps, prepared.safety, locked);
-    return { ...(await prepared.run(previous)), safetyBackup: id };
+    try {
+      return { ...(await prepared.run(previous)), safetyBackup: id };
+    } catch (error) {
+      throw rewordError(error, () => ({ safetyBackup: id }));
+    }
   });
 }
 

@@ -4,9 +4,11 @@ import { newerFirst } from '../../../core/backups/backup';
 import { selectExactly } from '../../../core/operations/undo/selection';
 import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets } from '../../../core/ports';
+import { applicableEntries } from '../../../core/sheet';
 import { undoableChanges } from '../../editors/comparisonTabs';
 import type { BackupChanges } from '../../editors/comparisonTabs';
 import { UndoPanel } from '../../panels/undoPanel';
+import type { UndoRequest } from '../../panels/undoPanel';
 import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
@@ -25,7 +27,8 @@ export async function undoChanges(
 ): Promise<UndoPanel | undefined> {
   const shown = argument instanceof vscode.Uri ? undoableChanges(services) : undefined;
   const changes = shown ?? (await askForBackups(services));
-  return changes && showPlan(services, changes);
+  if (changes === undefined) return undefined;
+  return showUndoPlan(services, { ...changes, paths: applicableEntries([changes.path]) });
 }
 
 async function askForBackups(services: Services): Promise<BackupChanges | undefined> {
@@ -54,9 +57,9 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
 }
 
 /** Returns undefined if a backup is encrypted and the user cancels. */
-async function showPlan(
+export async function showUndoPlan(
   services: Services,
-  { entry, from, to, choices, path }: BackupChanges,
+  { entry, from, to, choices, paths = [], reverts }: UndoRequest,
   known?: DecryptionSecrets,
 ): Promise<UndoPanel | undefined> {
   const { store, secrets } = services;
@@ -76,16 +79,17 @@ async function showPlan(
       runOperation(services, title, 'planUndo', { ...params, choices: chosen });
     let plan = await planWith(choices);
     // A key can have the path of a folder, which also chooses the keys below it.
-    if (path?.endsWith('/') === true) {
+    if (paths.some((path) => path.endsWith('/'))) {
       const all = plan.changes.map((change) => change.path);
-      plan = await planWith(selectExactly([path], all));
+      plan = await planWith(selectExactly(paths, all));
     }
     return new UndoPanel(services, {
       entry,
       target,
       plan,
       backupNames,
-      planOther: (other) => showPlan(services, other, decryption),
+      reverts,
+      planOther: (other) => showUndoPlan(services, other, decryption),
     });
   });
 }

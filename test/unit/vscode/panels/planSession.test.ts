@@ -24,6 +24,7 @@ function world(options: { dryRun?: boolean; plan?: RestorePlan } = {}) {
   const session: PlanSession = new PlanSession(
     {
       plan: options.plan ?? itemisedPlan([change('service/a')]),
+      backupName: 'nightly',
       dryRun: options.dryRun ?? false,
       series: 1,
       system: 'Docker Swarm',

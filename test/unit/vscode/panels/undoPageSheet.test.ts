@@ -5,6 +5,7 @@ import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
 import {
   canStartUndo,
   undoPageSheet,
+  undoneMessage,
   withUndoAnswer,
 } from '../../../../src/vscode/panels/undoPageSheet';
 import type { UndoPageState } from '../../../../src/vscode/panels/undoPageSheet';
@@ -26,7 +27,9 @@ function stateOf(...changes: Partial<UndoChange>[]): UndoPageState {
   return { plan, backupNames: ['one', 'two'], choices: {} };
 }
 
-const conflictsOf = (state: UndoPageState) => applicableEntries(undoPageSheet(state).sections)[0];
+const sectionOf = (state: UndoPageState, wanted: string) =>
+  applicableEntries(undoPageSheet(state).sections).find(({ id }) => id === wanted);
+const conflictsOf = (state: UndoPageState) => sectionOf(state, 'conflicts');
 const rowsOf = (state: UndoPageState) => applicableEntries(undoPageSheet(state).tables)[0]?.rows;
 const buttonsOf = (state: UndoPageState) =>
   applicableEntries(undoPageSheet(state).actions).map(({ title }) => title);
@@ -35,7 +38,7 @@ describe('the page of an undo', () => {
   it('asks once for a blocker that can be accepted, and keeps the answers', () => {
     const blocked = { action: 'cannot', blocker: 'imageMissing', acceptable: true } as const;
     const state = stateOf(blocked, blocked);
-    const keys = applicableEntries(undoPageSheet(state).notices).flatMap(({ questions }) =>
+    const keys = applicableEntries(sectionOf(state, 'items')?.notices).flatMap(({ questions }) =>
       applicableEntries(questions).map(({ key }) => key),
     );
     assert.deepEqual(keys, ['accept:imageMissing']);
@@ -78,6 +81,36 @@ describe('the page of an undo', () => {
     assert.match(shown, /New name: site-1/);
     assert.doesNotMatch(shown, /mail-1/);
     assert.match(shown, /"Reverted"/);
+  });
+
+  it('lists what changes as links, and folds away what is already undone', () => {
+    const state = stateOf({ action: 'leave' }, {});
+    assert.deepEqual(
+      rowsOf(state)?.map(({ open, actions }) => [open?.on, applicableEntries(actions)[0]?.id]),
+      [['kv/1', 'history']],
+    );
+    const { text, folded } = sectionOf(state, 'kept') ?? {};
+    assert.deepEqual([text, folded], ['kv/0', true]);
+  });
+
+  it('offers to revert an undo, also after a failure, or says why not', () => {
+    const state = stateOf({}, {});
+    const outcomes = [
+      { path: 'kv/0', result: 'done' } as const,
+      { path: 'kv/1', result: 'failed' } as const,
+    ];
+    const error = toErrorInfo(coreErrors.restoreIncomplete({ message: 'Not complete.' }));
+    const revert = { from: 'a', to: 'b', only: ['kv/0'], except: [] };
+    const failed = { outcomes, error, revert, safetyBackup: 'a' };
+    const { verdict } = undoPageSheet({ ...state, result: failed });
+    assert.equal(applicableEntries(verdict?.actions)[0]?.id, 'revert');
+    assert.deepEqual(undoneMessage(state.plan, failed), {
+      level: 'error',
+      text: 'The undo in "prod" failed after 1 of 2 changes.',
+    });
+    const final = undoPageSheet({ ...state, result: { outcomes } }).verdict;
+    assert.deepEqual(applicableEntries(final?.actions), []);
+    assert.match(final?.next ?? '', /no safety backup/);
   });
 
   it('starts only a plan that is up to date', () => {

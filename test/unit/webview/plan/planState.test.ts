@@ -9,7 +9,14 @@ const CHANGES = [change('service/a'), change('service/b')];
 function shown(changes: Partial<ShownPlan> = {}): ShownPlan {
   const plan = itemisedPlan(CHANGES);
   const first = { series: 1, edit: 0, choices: {}, safetyBackup: true, state: 'planned' } as const;
-  return { plan, system: 'Docker Swarm', dryRun: false, ...first, ...changes };
+  return {
+    plan,
+    backupName: 'nightly',
+    system: 'Docker Swarm',
+    dryRun: false,
+    ...first,
+    ...changes,
+  };
 }
 
 function page(first = shown()) {

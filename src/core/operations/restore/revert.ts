@@ -1,0 +1,70 @@
+import type { ErrorInfo } from '../../errors';
+import type { ChangeResult, RestoreChoices } from '../../model';
+import { isHostedPlan } from '../../plan';
+import type { AnyPlan, PlannedChange } from '../../plan';
+import type { Capabilities } from '../../ports';
+import { destructiveLines, isActiveChange, selectorOf } from '../../restoreChoices';
+
+/** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
+export type Revert = { safetyBackup: string; stays: string[] } & (
+  | { by: 'restore'; choices?: RestoreChoices }
+  /** An undo from the safety backup until now. Unlike a restore, it also deletes objects. */
+  | { by: 'undo'; paths: string[] }
+);
+
+/** What a restore returned, or the error that it threw. */
+interface RestoreEnd extends Partial<Pick<ErrorInfo, 'code' | 'category'>> {
+  safetyBackup?: string | undefined;
+  changes?: ChangeResult[] | undefined;
+}
+
+/** Returns how a restore is reverted, or a sentence that says why it can't be. Undefined if it changed nothing. */
+export function revertOf(
+  plan: AnyPlan,
+  end: RestoreEnd,
+  { undo }: Pick<Capabilities, 'undo'>,
+): Revert | string | undefined {
+  const { safetyBackup } = end;
+  const written = writtenChanges(plan.changes ?? [], end.changes);
+  if (!mayHaveChanged(plan, end) || (plan.changes && written.length === 0)) return undefined;
+  if (safetyBackup === undefined)
+    return "There is no safety backup, so this restore can't be reverted.";
+  if (isHostedPlan(plan) || !plan.changes) return { by: 'restore', safetyBackup, stays: [] };
+  const created = written.filter(({ action }) => action === 'create');
+  const updated = written.filter(({ action }) => action === 'update');
+  const canUndo = ({ kind }: PlannedChange) => (undo?.changeKinds ?? undo?.kinds)?.includes(kind);
+  const scope = plan.safetyScope?.only?.map(({ kind, name }) => `${kind}/${name}/`);
+  // A safety backup of some objects does not show that the others were missing.
+  if (scope === undefined && created.some(canUndo) && updated.every(canUndo)) {
+    const stays = created.filter((change) => !canUndo(change)).map(writtenId);
+    return { by: 'undo', safetyBackup, stays, paths: written.filter(canUndo).map(writtenId) };
+  }
+  if (updated.length === 0)
+    return "This restore can't be reverted: it only created objects, which you must delete yourself.";
+  const ids = updated.map(writtenId);
+  // The safety backup can have the data under other names, such as the volumes that a dump was loaded into.
+  const hasOthers = scope?.some((part) => !ids.some((id) => `${id}/`.startsWith(part))) === true;
+  const only = updated.map((change) => selectorOf({ ...change, id: writtenId(change) }));
+  const choices = { conflict: 'replace', ...(!hasOthers && { only }) } as const;
+  return { by: 'restore', safetyBackup, stays: created.map(writtenId), choices };
+}
+
+function mayHaveChanged(plan: AnyPlan, { category, code = '', safetyBackup }: RestoreEnd): boolean {
+  if (category === undefined) return true;
+  // Nothing is changed before the safety backup is complete.
+  if (plan.safetyBackup && safetyBackup === undefined) return false;
+  const isRefused = category === 'refused' || /\.restore(NotSent|Rejected)$/.test(code);
+  // A step before the refusal, such as uninstalling, may have deleted data.
+  return !isRefused || (safetyBackup !== undefined && destructiveLines(plan.items).length > 0);
+}
+
+/** An object that failed may be written in part. Without results, any object may have been written. */
+function writtenChanges(changes: readonly PlannedChange[], results?: readonly ChangeResult[]) {
+  const reached = results?.filter(({ result }) => result === 'done' || result === 'failed');
+  const ids = reached && new Set(reached.map(({ id }) => id));
+  return changes.filter((change) => isActiveChange(change) && (ids?.has(change.id) ?? true));
+}
+
+function writtenId({ id, name, target }: PlannedChange): string {
+  return target !== undefined && id.endsWith(name) ? id.slice(0, -name.length) + target : id;
+}

@@ -1,0 +1,147 @@
+import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import type { SourceRef } from '../../../app/createClusterDependencies';
+import type { PlanOutcome } from '../../../app/messages/planMessages';
+import { toErrorInfo } from '../../../core/errors';
+import type { ErrorInfo } from '../../../core/errors';
+import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
+import { revertOf } from '../../../core/operations/restore/revert';
+import type { Revert } from '../../../core/operations/restore/revert';
+import { isHostedPlan } from '../../../core/plan';
+import type { AnyPlan } from '../../../core/plan';
+import type { DecryptionSecrets } from '../../../core/ports';
+import { commands } from '../../../ids';
+import { restoreChecksText } from '../../../sheets/restore';
+import { REVERT_RESTORE, restoreDialog, restoredMessage } from '../../../sheets/restoreDialog';
+import { spanText } from '../../../text/figures';
+import type { ConfirmedPlan, PlanSession } from '../../panels/planSession';
+import { revealPlan } from '../../panels/restorePlanPanel';
+import type { Services } from '../../services';
+import type { ClusterEntry } from '../../store/clusterStore';
+import { editorAdvice } from '../../ui/messages/errorMessage';
+import { runCommand, showCommandError } from '../runCommand';
+import { runOperation } from '../runOperation';
+
+const SHOW_RESULT = 'Show Result';
+
+/** A plan's page, and what it restores. */
+export interface ShownRestore {
+  entry: ClusterEntry;
+  target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets };
+  page: PlanSession;
+  planRevert: (revert: Revert) => void;
+}
+
+/** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
+export async function confirmAndRestore(
+  services: Services,
+  shown: ShownRestore,
+  { plan, payloads }: ConfirmedPlan,
+): Promise<'over' | 'again'> {
+  const { entry, target, page } = shown;
+  const checkSecrets = await askCheckSecret(services, plan);
+  if (
+    checkSecrets === undefined ||
+    !(await services.ui.confirm(restoreDialog(plan, page.shown.backupName)))
+  ) {
+    page.setOutcome(undefined);
+    return 'again';
+  }
+  page.setOutcome({ kind: 'running' });
+  const start = performance.now();
+  try {
+    const params = { ...target, plan, checkSecrets, payloads };
+    const result = await runOperation(services, `Restore ${plan.cluster}`, 'restore', params);
+    void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
+    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) {
+      void runCommand(services, commands.copyBackups, async () =>
+        (await import('../disasterReadiness')).copyNewBackup(services, entry),
+      );
+    }
+    return 'over';
+  } catch (error) {
+    const info = toErrorInfo(error);
+    const { message, code, changes, safetyBackup } = info;
+    const next = editorAdvice(info.next);
+    const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
+    const revert = revertOf(plan, info, entry.definition.capabilities);
+    page.setOutcome({ kind, message, next, code, changes, safetyBackup, revert });
+    // The page does not offer to repeat a restore of a whole cluster.
+    const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
+    if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
+    else if (isWhole) throw error;
+    else if (kind === 'failed') void showCommandError(services, commands.restoreBackup, info);
+    else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info));
+    return isWhole ? 'over' : 'again';
+  } finally {
+    if (isHostedPlan(plan)) void services.hosted.refresh(entry);
+    void services.store.refreshHealth(entry);
+  }
+}
+
+async function reportResult(
+  services: Services,
+  shown: ShownRestore,
+  result: RestoreResult,
+  duration: string,
+): Promise<void> {
+  const { plan, backupName } = shown.page.shown;
+  const { changes, safetyBackup } = result;
+  const revert = revertOf(plan, result, shown.entry.definition.capabilities);
+  const message = restoreChecksText(plan, result);
+  shown.page.setOutcome({ kind: 'done', message, duration, changes, safetyBackup, revert });
+  const { text, isPartial } = restoredMessage(plan, backupName, typeof revert !== 'string');
+  await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
+}
+
+async function reportIncomplete(
+  services: Services,
+  shown: ShownRestore,
+  error: ErrorInfo,
+  revert: Revert,
+): Promise<void> {
+  services.log.error(`${commands.restoreBackup}: ${error.code}: ${error.message} ${error.next}`);
+  if (error.detail !== undefined) services.log.debug(error.detail);
+  const level = error.category === 'cancelled' ? 'warn' : 'error';
+  await notify(services, shown, level, incompleteText(shown.page.shown.plan, error), revert);
+}
+
+function incompleteText(plan: AnyPlan, { category }: ErrorInfo): string {
+  const start = `The restore of "${plan.cluster}"`;
+  if (category !== 'cancelled') return `${start} failed, and may have changed the cluster.`;
+  return isHostedPlan(plan)
+    ? `${start} was cancelled, but the platform may continue it.`
+    : `${start} was cancelled, and may have changed the cluster.`;
+}
+
+async function notify(
+  { ui, log }: Services,
+  { page, planRevert }: ShownRestore,
+  level: 'info' | 'warn' | 'error',
+  text: string,
+  revert: PlanOutcome['revert'],
+): Promise<void> {
+  const canRevert = typeof revert === 'object';
+  const buttons = [
+    ...(level === 'info' && canRevert ? [] : [SHOW_RESULT]),
+    ...(canRevert ? [REVERT_RESTORE] : []),
+  ];
+  const answer = await ui[level](text, ...buttons);
+  if (answer === REVERT_RESTORE && canRevert) planRevert(revert);
+  if (answer === SHOW_RESULT && !revealPlan(page)) log.show(true);
+}
+
+/** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
+async function askCheckSecret(
+  services: Services,
+  plan: AnyPlan,
+): Promise<Record<string, string> | undefined> {
+  if (plan.asksForSecret === undefined) return {};
+  const { field, reason } = plan.asksForSecret;
+  const value = await services.ui.input({
+    title: `Restore ${plan.cluster}`,
+    prompt: `${reason}. Enter a ${field} from the time of the backup to check the restore with. Leave it empty to keep using the current one.`,
+    password: true,
+  });
+  if (value === undefined) return undefined;
+  return value === '' ? {} : { [field]: value };
+}

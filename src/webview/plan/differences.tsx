@@ -1,0 +1,57 @@
+import type { RestorePlan } from '../../core/plan';
+import { comparisonFacts, effectsOf } from '../../sheets/restore';
+import { countText } from '../../text/figures';
+import { Icon, Region } from '../components/controls';
+import { Facts } from '../components/sheet';
+import { ObjectName } from './objectName';
+import type { PlanState } from './planState';
+
+const FIRST_PATHS = 5;
+
+/** What the restore of a whole cluster deletes, changes and creates. */
+export function Differences({ state, plan }: { state: PlanState; plan: RestorePlan }) {
+  const isDone = state.shown.outcome?.kind === 'done';
+  const list = (paths: string[]) => (
+    <ul class="paths">
+      {paths.map((path) => (
+        <li key={path}>
+          <ObjectName {...{ state, path }} />
+        </li>
+      ))}
+    </ul>
+  );
+  const effects = effectsOf(plan).map(({ change, word, tone, icon, total, text }) => {
+    const paths = plan.differingPaths?.[change] ?? [];
+    const first = total > FIRST_PATHS + 1 ? FIRST_PATHS : total;
+    return (
+      <li key={change} class="item">
+        <Icon name={icon} class={tone} />
+        <div>
+          <h3>{`${word}: ${text}`}</h3>
+          {list(paths.slice(0, first))}
+          {total > first && (
+            <details>
+              <summary>{countText(total - first)} more</summary>
+              {list(paths.slice(first))}
+              {total > paths.length && (
+                <p class="muted">
+                  {countText(total - paths.length)} are not listed: "cluster-backup diff" lists all.
+                </p>
+              )}
+            </details>
+          )}
+        </div>
+      </li>
+    );
+  });
+  const uncounted = plan.differences === undefined ? ' The objects could not be compared.' : '';
+  const lead = isDone
+    ? 'The whole cluster was replaced.'
+    : `The whole cluster is replaced: all that was written since the backup is lost.${uncounted}`;
+  return (
+    <Region id="comparison" title={isDone ? 'What changed' : 'What changes'} subtitle={lead}>
+      <Facts facts={comparisonFacts(plan)} />
+      <ul class="items">{effects}</ul>
+    </Region>
+  );
+}

@@ -1,0 +1,183 @@
+import type { PlanOutcome, ShownPlan } from '../../app/messages/planMessages';
+import { isHostedPlan } from '../../core/plan';
+import type { AnyPlan, PlanLine } from '../../core/plan';
+import { countActions, destructiveLines } from '../../core/restoreChoices';
+import { applicableEntries, errorNotice } from '../../core/sheet';
+import type { Fact, Notice, Question, Section } from '../../core/sheet';
+import { planNotices } from '../../sheets/planLines';
+import * as restore from '../../sheets/restore';
+import {
+  acceptNotices,
+  canChooseConflictPolicy,
+  conflictPolicyChoice,
+} from '../../sheets/restoreChanges';
+import { REVERT_RESTORE } from '../../sheets/restoreDialog';
+import { pageText } from '../../text/escape';
+import { counted } from '../../text/figures';
+import type { PlanState } from './planState';
+
+const OUTCOMES = {
+  asked: { tone: 'info', title: 'Waiting for your confirmation' },
+  running: {
+    tone: 'info',
+    title: 'Being restored',
+    text: 'Follow or cancel it in the notification.',
+  },
+  done: { tone: 'good', title: 'Restored' },
+  failed: { tone: 'bad', title: 'The restore failed' },
+  cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
+} as const;
+
+export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notice {
+  if (outcome) return outcomeVerdict(plan, outcome);
+  if (error)
+    return { ...errorNotice(error), title: 'The plan could not be updated', text: error.message };
+  const items = applicableEntries([...plan.items, reverts?.stays]);
+  const verdict = restore.restoreVerdict({ ...plan, items }, pageText);
+  if (!plan.possible) return verdict;
+  const sentences = [...restore.restoreEffects(plan, pageText), restore.safetyBackupText(plan)];
+  return { ...verdict, text: sentences.join(' ') };
+}
+
+function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
+  const { kind, message, next, code, revert } = outcome;
+  const { conflict, cannot } = countActions(plan.changes ?? []);
+  const skipped = kind === 'done' ? conflict + cannot : 0;
+  return {
+    text: message,
+    next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
+    code,
+    actions: [
+      typeof revert === 'object' && { id: 'revert', title: REVERT_RESTORE, icon: 'discard' },
+    ],
+    ...OUTCOMES[kind],
+    ...(skipped > 0 && {
+      tone: 'warning',
+      title: `Restored, except for ${counted(skipped, 'object')}`,
+    }),
+  };
+}
+
+/** A question that only selects how to restore. The others resolve a blocker or a warning, and stay next to it. */
+function isChoice({ severity, questions = [] }: PlanLine): boolean {
+  if (severity === 'blocker' || questions.length === 0) return false;
+  return severity === 'info' || questions.every((one) => one.options && one.value && !one.action);
+}
+
+/** Sorts the lines of a plan by what the user has to do with them. */
+export function planSections(state: PlanState, isOver: boolean) {
+  const { shown, choices, isEditable } = state;
+  const { plan, reverts } = shown;
+  const isLocked = <T>(one: T) => ({ ...one, disabled: !isEditable });
+  const toNotice = (line: PlanLine): Notice => {
+    const notice = restore.restoreNotice(plan, line, choices);
+    const { questions = [] } = line;
+    const own = applicableEntries(notice.questions).slice(isChoice(line) ? questions.length : 0);
+    return {
+      ...notice,
+      ...(line.severity === 'info' && { badge: undefined }),
+      questions: isOver ? [] : own.map(isLocked),
+      actions: applicableEntries(notice.actions).map((one) => (isOver ? one : isLocked(one))),
+    };
+  };
+  // Only these lines say what a platform replaces.
+  const losses = isHostedPlan(plan) ? destructiveLines(plan.items) : [];
+  const lines = applicableEntries([...plan.items, reverts?.stays]).filter(
+    (line) => !losses.includes(line),
+  );
+  const needsAttention = ({ severity, asks, afterwards }: PlanLine) =>
+    afterwards !== undefined || (!isOver && (severity !== 'info' || asks !== undefined));
+  const others = lines.filter((line) => !needsAttention(line));
+  const notes = others.filter((line) => !isEditable || !isChoice(line));
+  const isDone = shown.outcome?.kind === 'done';
+  const { asksForSecret: asks, noSafetyBackup } = plan;
+  return {
+    replaced: {
+      id: 'replaced',
+      title: isDone ? 'What changed' : 'What changes',
+      text: shown.covers,
+      notices: losses.map(toNotice),
+    },
+    attention: {
+      id: 'items',
+      title: isOver ? 'What is left to do' : 'Before you restore',
+      notices: [
+        ...planNotices(lines.filter(needsAttention), toNotice),
+        ...(isEditable ? acceptNotices(plan, choices) : []),
+        isEditable &&
+          asks && {
+            tone: 'info',
+            title: `Have a ${asks.field} from the time of the backup ready`,
+            text: `${asks.reason}.`,
+          },
+      ],
+    },
+    notes: {
+      id: 'notes',
+      title: counted(notes.length, 'note'),
+      notices: planNotices(notes, toNotice),
+      folded: true,
+    },
+    choices: choicesSection(state, plan.items.filter(isChoice)),
+    facts: [
+      ...restore.restoreFacts(plan),
+      ['Into cluster', plan.cluster, { detail: shown.system }],
+      ['No safety backup', noSafetyBackup],
+      ['Safety backup', shown.outcome?.safetyBackup, { as: 'code' }],
+      ['Duration', shown.outcome?.duration],
+      ['Codes', codesOf(plan), { as: 'code' }],
+    ],
+  } satisfies Record<string, Section | Fact[]>;
+}
+
+function codesOf({ items, changes = [] }: AnyPlan): string {
+  const codes = [...items.filter(isChoice), ...changes].map(({ code }) => code);
+  return [...new Set(applicableEntries(codes))].join('\n');
+}
+
+function choicesSection({ shown, choices, safetyBackup }: PlanState, lines: PlanLine[]): Section {
+  const { plan } = shown;
+  const asked = lines.flatMap((line): Question[] => {
+    const { questions } = restore.restoreNotice(plan, line, choices);
+    const own = applicableEntries(questions).slice(0, line.questions?.length);
+    const effect = applicableEntries([`${line.title}.`, line.detail]).join(' ');
+    // A warning has a row of its own.
+    return own.map((one) =>
+      one === own.at(-1) && line.severity === 'info' ? { ...one, effect } : one,
+    );
+  });
+  const isListed = (answer: string) =>
+    asked.some(({ key, options, submit }) => key === `answer:${answer}` && options && !submit);
+  const answers = Object.entries(choices.answers ?? {}).filter(([answer]) => !isListed(answer));
+  const policy = conflictPolicyChoice(plan, choices);
+  const hasConflict = (plan.changes ?? []).some((change) =>
+    canChooseConflictPolicy(change, { ...choices, conflict: policy.value }),
+  );
+  return {
+    id: 'choices',
+    title: 'Choices',
+    notices: answers.map((answer) => ({
+      tone: 'info',
+      icon: 'reply',
+      title: restore.answerFact(plan, answer, shown.answers).join(': '),
+      actions: [{ id: 'clear', on: answer[0], title: 'Clear' }],
+    })),
+    questions: [
+      ...asked,
+      isHostedPlan(plan) &&
+        plan.possible && {
+          key: 'safety',
+          title: 'Make a safety backup on the platform first',
+          value: safetyBackup && !plan.noSafetyBackup,
+          disabled: !!plan.noSafetyBackup,
+          effect: plan.noSafetyBackup && `Not possible: ${plan.noSafetyBackup}`,
+        },
+      policy.options.length > 0 &&
+        (hasConflict || choices.conflict !== undefined) && {
+          key: 'conflict',
+          title: 'If an object already exists and differs',
+          ...policy,
+        },
+    ],
+  };
+}

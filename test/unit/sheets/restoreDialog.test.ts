@@ -1,0 +1,38 @@
+import assert from 'node:assert/strict';
+import { restoreDialog, restoredMessage } from '../../../src/sheets/restoreDialog';
+import { change, itemisedPlan } from '../../support/pages/samplePlans';
+
+const replaced = (id: string) => change(id, { action: 'update', destructive: true });
+
+describe('the dialog before a restore', () => {
+  it('has the effect, what is lost and the safety backup in four lines', () => {
+    const items = [{ severity: 'warning', code: 'x.old', title: 'The backup is old' } as const];
+    const plan = itemisedPlan([change('kv/new'), replaced('kv/a')], { items });
+    const { message, detail, more } = restoreDialog(plan, 'nightly');
+    assert.deepEqual(`${message}\n${detail}`.split('\n'), [
+      'Restore into cluster "prod"?',
+      'From nightly: create 1 object, change 1 object.',
+      'Existing data is lost from kv/a.',
+      'A safety backup is made first. The plan has 1 warning.',
+    ]);
+    assert.equal(more, undefined);
+  });
+
+  it('keeps the loss and the missing safety backup in view if the names are long', () => {
+    const id = `kv/${'long/'.repeat(40)}end`;
+    const plan = itemisedPlan([replaced(id)], { safetyBackup: false });
+    const { detail, more = '' } = restoreDialog(plan, 'nightly');
+    assert.match(detail, /^Existing data is lost from .{132}…\nNo safety backup/);
+    assert.ok(more.includes('From nightly') && more.includes(id));
+  });
+});
+
+describe('the notification after a restore', () => {
+  it('says in one sentence what was left out, and that there is no way to revert', () => {
+    const plan = itemisedPlan([change('kv/a'), change('kv/b', { action: 'conflict' })]);
+    assert.deepEqual(restoredMessage(plan, 'nightly', false), {
+      text: `Restored "prod" from nightly, except for 1 object; this can't be reverted.`,
+      isPartial: true,
+    });
+  });
+});
