@@ -2,6 +2,7 @@ import type * as vscode from 'vscode';
 import { toErrorInfo } from '../core/errors';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
+import { errorMessage } from './ui/messages/errorMessage';
 
 /**
  * Cleans up after interrupted runs, once for each reachable cluster: for example, restarts services that a consistent
@@ -19,16 +20,18 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
       const done = await client.call('resume', { cluster });
       if (done.length === 0) return;
       for (const line of done) log.info(`${config.name}: ${line}`);
-      void ui.info(`Completed an interrupted run on ${config.name}: ${done.join(' ')}`);
+      void ui.info({
+        text: `Completed an interrupted run on ${config.name}.`,
+        more: done.join(' '),
+      });
     } catch (error) {
       const { code, message, next } = toErrorInfo(error);
       log.warn(`${config.name}: an interrupted run could not be completed: ${code}: ${message}`);
       // Another run has the lock and will clean up. Try again after the next health check.
       if (code === 'vault.locked') attempted.delete(key);
       else {
-        void ui.warn(
-          `${config.name}: an interrupted run could not be completed. ${message} ${next} [${code}]`,
-        );
+        const text = `An interrupted run on ${config.name} could not be completed.`;
+        void ui.warn(errorMessage({ code, message, next }, text));
       }
     }
   };

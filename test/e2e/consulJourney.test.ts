@@ -51,7 +51,7 @@ describe('A person with a Consul cluster', function () {
     await workbench.answer('before-upgrade', { expect: 'Label' });
     await workbench.pick('Back Up Now');
     const told = await (await workbench.notification('Backed up prod')).innerText();
-    assert.match(told, /index \d+, verified/);
+    assert.match(told, /Backed up prod \([\d.]+ kB\)\./);
     const row = await workbench.row(VIEW, 'before-upgrade');
     assert.match(
       (await row.getAttribute('aria-label')) ?? '',

@@ -72,8 +72,9 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.questionMessage(/first two characters/);
     await workbench.answer('before-change', { expect: 'Back Up prod' });
     await workbench.pick('Back Up Now');
-    const question = await workbench.dialogText();
-    assert.match(question, /Warning: Marathon restarts\. Running tasks continue/);
+    assert.match(await workbench.dialogText(), /Marathon restarts/);
+    const question = await workbench.dialogDetails();
+    assert.match(question, /Marathon restarts\. Running tasks continue/);
     assert.match(question, /stays there/);
     dcos.hold('backup');
     await workbench.answerDialog('Back Up');

@@ -165,7 +165,7 @@ describe('A new user with a Consul cluster', function () {
       );
       await workbench.pick('Back Up Now');
       await workbench.answerNotification('Back Up prod', 'Cancel');
-      await workbench.row('Activity', /Back up prod.*cancelled/);
+      await workbench.row('Activity', /^Cancelled: Back up prod/);
       const left = await readdir(join(workbench.folder, 'home'), { recursive: true });
       assert.deepEqual(
         left.filter((f) => f.includes('.partial')),
@@ -189,11 +189,14 @@ describe('A new user with a Consul cluster', function () {
       workbench.quickPickItem('Back Up Now'),
     );
     await workbench.pick('Back Up Now');
-    await workbench.notification('Show Log');
+    await workbench.row('Activity', /^Failed: Back up prod/);
+    const details = await workbench.notificationDetails('nobody');
+    await details.getByText('http.unreachable').last().waitFor();
+    await details.getByText(/^Check /).waitFor();
     await workbench.screenshotsInThemes('first-failed-backup');
     await configure(prodWith({}));
     await workbench.row(VIEW, /^prod.*healthy/);
-    await workbench.answerNotification('nobody', 'Try Again');
+    await details.getByRole('button', { name: 'Try Again' }).click();
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
   });
@@ -246,7 +249,7 @@ describe('A new user with a Consul cluster', function () {
       await workbench.pick('workspace');
     };
     await finishWith(reader);
-    assert.match(await workbench.dialogText(), /would refuse a backup.*acl = "write"/);
+    assert.match(await workbench.dialogDetails(), /would refuse a backup.*acl = "write"/);
     await workbench.answerDialog('Change Settings');
     await finishWith(MASTER_TOKEN);
     await workbench.notification('Added guarded');

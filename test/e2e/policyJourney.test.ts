@@ -149,7 +149,7 @@ describe('A person with a policy', function () {
       },
     });
     try {
-      await workbench.row('Activity', /^Back up prod.*done/);
+      await workbench.row('Activity', /^Background work.*done/);
       await workbench.row(VIEW, SCHEDULED);
       await statusIs('prod: Restorable · just now');
       const some = async () => (await backups()).length > 2 || undefined;
@@ -179,7 +179,7 @@ describe('A person with a policy', function () {
     const [pinned, ...others] = await backups();
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
     const time = oldest.slice(0, 'YYYY-MM-DD hh:mm:ss'.length);
-    const isPinned = workbench.notificationToast(/is pinned\. No policy will delete it/);
+    const isPinned = workbench.notificationToast(/Pinned .*no policy will delete it/);
     await workbench.contextMenu(VIEW, time, 'Manage > Pin Backup', isPinned);
     await workbench.row(VIEW, new RegExp(`^${time}.*pinned`));
     await workbench.hideNotifications();

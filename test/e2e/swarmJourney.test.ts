@@ -67,8 +67,16 @@ describe('A person with a Docker swarm', function () {
     await workbench.answer('before-change', { expect: 'Label' });
     await workbench.pick('Back Up Now');
     const told = await (await workbench.notification('Backed up stack shop')).innerText();
-    assert.match(told, /verified/);
-    assert.match(told, /value of 1 secret/, 'what is not in it is told');
+    assert.match(told, /with \d notes?\./);
+    const details = await workbench.notificationDetails('Backed up stack shop');
+    await details
+      .getByText(/value of 1 secret/)
+      .first()
+      .waitFor();
+    await workbench.page
+      .locator('.tab.active')
+      .getByRole('button', { name: /^Close/ })
+      .click();
     await workbench.row('Activity', /Back up prod.*done/);
     await workbench.hideNotifications();
     const files = await readdir(join(workbench.folder, 'home'), { recursive: true });

@@ -58,7 +58,7 @@ describe('A person with Docker UCP', function () {
     await workbench.pick('Back Up Now');
     const told = await workbench.notification('Backed up prod');
     const text = await told.innerText();
-    for (const part of [/verified/, /Back Up the Swarm Too/]) assert.match(text, part);
+    assert.match(text, /Back Up the Swarm Too/);
     const files = await readdir(join(workbench.workspace, 'vault'), { recursive: true });
     assert.equal(files.filter((f) => f.endsWith('.ucp.tar.gpg')).length, 1);
     await workbench.hideNotifications();

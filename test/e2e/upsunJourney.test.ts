@@ -78,8 +78,8 @@ describe('A person with a project on Upsun', function () {
     await workbench.pick('Back Up Now');
     const question = await workbench.dialogText();
     assert.match(question, /main is paused .*\b15 to 30 seconds/);
-    assert.match(question, new RegExp(`replaces backup ${going} \\(\\d{4}-.* UTC\\)`));
-    assert.match(question, /keeps 2 manual .*environment.* has 2/);
+    assert.match(question, new RegExp(`replaces backup ${going} \\(`));
+    assert.match(await workbench.dialogDetails(), /keeps 2 manual .*environment.* has 2/);
     site.upsun.hold(true);
     await workbench.answerDialog(/^Back Up$/);
     await workbench.notification(/The backup of main.*\d%/);
@@ -87,7 +87,7 @@ describe('A person with a project on Upsun', function () {
     site.upsun.hold(false);
     const told = await workbench.notification('Backed up shop');
     const made = site.backups('main')[0]?.id ?? '';
-    assert.match(await told.innerText(), new RegExp(`as ${made}.*not in the backup folder`, 's'));
+    assert.match(await told.innerText(), new RegExp(`as ${made} on the platform`));
     await workbench.row(VIEW, new RegExp(`ready · .* · manual · consistent · ${made}$`));
     await workbench.row(VIEW, /^main4/);
     assert.ok(!(await workbench.hasRow(VIEW, going)));
@@ -141,7 +141,7 @@ describe('A person with a project on Upsun', function () {
     await page.getByRole('heading', { name: 'The restore failed' }).waitFor();
     await page.getByRole('main').getByText(log).first().waitFor();
     await workbench.hideNotifications();
-    await (await workbench.row('Activity', /^Restore shop.*failed/)).click();
+    await (await workbench.row('Activity', /^Failed: Restore shop/)).click();
     const editor = workbench.page.locator('.editor-instance .view-lines:visible');
     await editor.getByText('The volume').first().waitFor();
     site.upsun.faults.clear();
@@ -153,7 +153,7 @@ describe('A person with a project on Upsun', function () {
     await workbench.contextMenu(VIEW, id, 'Delete Backup…', workbench.dialog());
     assert.match(await workbench.dialogText(), /There is no other copy of backup/);
     await workbench.answerDialog('Delete Permanently');
-    await workbench.notification('Deleted');
+    await workbench.page.locator('.statusbar').getByText('Deleted').waitFor();
     await workbench.row(VIEW, /^staging1/);
     assert.ok(!(await workbench.hasRow(VIEW, id)));
     await workbench.hideNotifications();

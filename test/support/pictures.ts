@@ -118,7 +118,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
       window.notificationToast(/is damaged/),
     );
     await window.row(VIEW, /^Damaged: release-4.2/);
-    await window.row('Activity', /^Verify production.*failed/);
+    await window.row('Activity', /^Failed: Verify production/);
     await shoot(window, 'policy-state');
   } finally {
     await window.close();

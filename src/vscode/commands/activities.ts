@@ -2,7 +2,8 @@ import * as vscode from 'vscode';
 import { ACTIVITY_LOG_SCHEME } from '../editors/activityLogDocuments';
 import type { Services } from '../services';
 import { ageText } from '../../text/figures';
-import { activityTitle } from '../tree/activityTree';
+import { activityTitle } from '../tree/activityRows';
+import type { Activity } from '../../core/operations/activity';
 import type { ActivityNode } from '../tree/activityTree';
 
 /** Cancels an activity that runs in this window. */
@@ -26,8 +27,8 @@ export async function showActivityLog(services: Services, node?: ActivityNode): 
 }
 
 async function pickRunningActivity(services: Services): Promise<ActivityNode | undefined> {
-  const nodes = await services.activities.getChildren();
-  const cancellable = nodes.filter(({ activity }) => services.activities.isLocal(activity.id));
+  const all = await services.activities.list();
+  const cancellable = all.filter(({ id }) => services.activities.isLocal(id));
   return pickActivity(
     services,
     cancellable,
@@ -37,29 +38,24 @@ async function pickRunningActivity(services: Services): Promise<ActivityNode | u
 }
 
 async function pickAnyActivity(services: Services): Promise<ActivityNode | undefined> {
-  const nodes = await services.activities.getChildren();
-  return pickActivity(
-    services,
-    nodes,
-    'Select an activity to show its log',
-    'Nothing has run yet.',
-  );
+  const all = await services.activities.list();
+  return pickActivity(services, all, 'Select an activity to show its log', 'Nothing has run yet.');
 }
 
 async function pickActivity(
   services: Services,
-  nodes: ActivityNode[],
+  activities: readonly Activity[],
   placeHolder: string,
   emptyMessage: string,
 ) {
-  if (nodes.length === 0) {
+  if (activities.length === 0) {
     void services.ui.info(emptyMessage);
     return undefined;
   }
-  const items = nodes.map((node) => ({
-    label: activityTitle(node.activity),
-    description: `${node.activity.state} · ${ageText(new Date(node.activity.started), new Date())}`,
-    node,
+  const items = activities.map((activity) => ({
+    label: activityTitle(activity),
+    description: `${activity.state} · ${ageText(new Date(activity.started), new Date())}`,
+    node: { kind: 'activity', activity } as const,
   }));
   return (await services.ui.pick(items, { placeHolder }))?.node;
 }

@@ -5,7 +5,7 @@ import type { ResolvedCluster } from '../../app/config/resolvedCluster';
 import type { BackupFile, HostedBackup } from '../../core/model';
 import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/plan';
-import { applicableEntries } from '../../core/sheet';
+import { applicableEntries, noticeText } from '../../core/sheet';
 import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
@@ -19,6 +19,8 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseAnyBackup } from './choose';
 import type { BackupArgument, ChosenBackup } from './choose';
+import { fitDialog } from '../ui/messages/dialog';
+import { flashStatusMessage } from '../ui/progress';
 
 /** Backups of one cluster that are to be deleted. */
 interface Removal {
@@ -66,11 +68,19 @@ export async function deleteBackup(
   );
   const singleLabel = rows[0]?.hosted ? 'Delete Permanently' : 'Delete Backup';
   const accept = rows.length === 1 ? singleLabel : `Delete ${rows.length} Backups`;
-  const detail = dialogText({
-    ...sheet,
-    notices: [...applicableEntries(sheet.notices), sheet.verdict],
-  });
-  if (await services.ui.confirm({ message: sheet.title, detail, accept })) {
+  const notices = applicableEntries(sheet.notices);
+  const warnings = notices.filter(({ tone }) => tone === 'warning');
+  const dialog = fitDialog(
+    sheet.title,
+    [sheet.verdict.title, ...warnings.map(({ tone, title }) => noticeText({ tone, title }))],
+    [
+      dialogText({
+        ...sheet,
+        notices: notices.filter((one) => one.text ?? !warnings.includes(one)),
+      }),
+    ],
+  );
+  if (await services.ui.confirm({ ...dialog, accept })) {
     for (const removal of removals) await runDeletion(services, removal);
   }
 }
@@ -134,7 +144,7 @@ async function runDeletion(services: Services, { entry, plans, cluster }: Remova
       backupFolder,
       discard: trashOrDeleteFile,
     });
-    if (cluster !== undefined) void services.ui.info(`Deleted ${subject} of ${clusterName}.`);
+    if (cluster !== undefined) flashStatusMessage('trash', `Deleted ${subject} of ${clusterName}`);
   } finally {
     if (cluster !== undefined) {
       void services.hosted.refresh(entry);

@@ -20,9 +20,9 @@ import { spanText } from '../../text/figures';
 import { planLineText } from './backup/backupPlanText';
 import { copiedText, copyTargets } from '../copyLocations';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
-import { commands } from '../../ids';
+import { commands, views } from '../../ids';
 import { TRY_AGAIN, runCommand, withCurrentEntry } from './runCommand';
-import { runOperation } from './runOperation';
+import { runInBackground, runOperation } from './runOperation';
 import type { Services } from '../services';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../store/clusterStore';
@@ -30,6 +30,13 @@ import { chooseBackup, chooseCluster } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
 import { hasCopies } from './palette/filters';
 import { PALETTE_CAPABILITIES } from './paletteCapabilities';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { messageFrom } from '../ui/messages/message';
+import { errorMessage } from '../ui/messages/errorMessage';
+import type { Message } from '../ui/messages/message';
+import { flashStatusMessage } from '../ui/progress';
+import { backupName } from '../tree/backupItem';
 
 const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
   definition.capabilities.hosted?.rehearse !== undefined;
@@ -63,7 +70,7 @@ export async function rehearseRestore(
   if (chosen === undefined) return;
   const { entry, backup } = chosen;
   const { manifest, path } = backup.files[0];
-  const name = manifest.label ?? manifest.file;
+  const name = `"${backupName(backup)}"`;
   const configured = await configuredDecryption(services, entry);
   const rehearsal = await withDecryption(services, path, configured, (decryption) =>
     runOperation(services, `Rehearse the restore of ${name}`, 'rehearse', {
@@ -73,17 +80,19 @@ export async function rehearseRestore(
     }),
   );
   if (rehearsal === undefined) return;
-  const { result, seconds = 0, message = '' } = rehearsal;
+  const { result, seconds = 0, message: more } = rehearsal;
   if (result === 'ok') {
-    const note = message === '' ? '' : ` ${message}`;
-    void services.ui.info(
-      `${name} can be restored: the rehearsal took ${spanText(seconds)}, and the result matches the backup.${note}`,
-    );
+    const text = `${name} can be restored: the rehearsal took ${spanText(seconds)}.`;
+    notify(services.ui.info, { text, more }, ['Open', commands.openBackup, chosen]);
     return;
   }
-  void services.ui.error(
-    `The restore of ${name} failed in the rehearsal. ${message} Make a new backup and rehearse again.`,
-  );
+  const text = `The restore of ${name} failed in the rehearsal.`;
+  const next = 'Make a new backup and rehearse again.';
+  notify(services.ui.error, { text, more, next }, [
+    'Back Up Now…',
+    commands.createBackup,
+    { entry },
+  ]);
 }
 
 /** Shows the plan, restores into a new environment on the platform, and offers to remove that environment. */
@@ -101,33 +110,49 @@ async function rehearseHosted(
   const linesOf = (severity: PlanLine['severity']) =>
     plan.items.filter((line) => line.severity === severity).map(planLineText);
   if (!plan.possible) {
-    void services.ui.error(`The restore can't be rehearsed now. ${linesOf('blocker').join(' ')}`);
+    const blocked = `The restore can't be rehearsed now: ${linesOf('blocker').join(' ')}`;
+    notify(services.ui.error, messageFrom(blocked), [
+      TRY_AGAIN,
+      commands.rehearseRestore,
+      { entry, hosted },
+    ]);
     return;
   }
   const isConfirmed = await services.ui.confirm({
-    message: `Restore ${backup} into the new environment ${place}?`,
-    detail: linesOf('warning').join('\n\n'),
+    ...fitDialog(
+      `Restore ${backup} into the new environment ${place}?`,
+      plan.items.map(({ severity, title }) => severity === 'warning' && `${title}.`),
+      linesOf('warning'),
+    ),
     accept: 'Rehearse Restore',
   });
   if (!isConfirmed) return;
   const source = { kind: 'hosted' as const, id: plan.backup.id };
   const start = performance.now();
   let outcome: string;
+  let failure: string | undefined;
   try {
     await runOperation(services, title, 'restore', { source, cluster, plan });
     const took = spanText((performance.now() - start) / 1000);
     outcome = `${backup} can be restored: the rehearsal took ${took}.`;
   } catch (error) {
-    outcome = `The restore of ${backup} failed in the rehearsal. ${toErrorInfo(error).message}`;
+    outcome = `The restore of ${backup} failed in the rehearsal.`;
+    failure = toErrorInfo(error).message;
   }
   const shouldRemove = await services.ui.confirm({
-    message: outcome,
-    detail: `The environment ${place} uses resources until you remove it. To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
+    ...fitDialog(
+      outcome,
+      [`The environment ${place} uses resources until you remove it.`],
+      [
+        failure,
+        `To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
+      ],
+    ),
     accept: 'Remove Environment',
   });
   if (!shouldRemove) return;
   await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
-  void services.ui.info(`${place} was removed.`);
+  flashStatusMessage('trash', `Removed ${place}`);
 }
 
 /**
@@ -147,31 +172,33 @@ export async function copyBackupsNow(
   );
   if (entry === undefined) return;
   const { name, backupFolder, policy } = entry.config;
-  const reports = await runOperation(services, `Copy backups of ${name}`, 'copyBackups', {
+  const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;
+  const showActivity = ['Show Activity', `${views.activity}.focus`] as const;
+  const reports = await run(services, `Copy backups of ${name}`, 'copyBackups', {
     backupFolder,
     cluster: name,
     policy,
     targets: copyTargets(entry),
     onReport: (report) => {
       const { to, error } = report;
-      for (const text of defectTexts(report)) void services.ui.warn(text);
+      for (const text of defectTexts(report)) void services.ui.warn(messageFrom(text));
       if (error === undefined || error.code === 'vault.locked') return;
-      const text = `Backups of ${name} could not be copied to ${locationText(to)}. ${error.message} ${error.next}`;
-      void offerToCopyAgain(services, entry, text);
+      const text = `Backups of ${name} could not be copied to ${locationText(to)}.`;
+      void offerToCopyAgain(services, entry, errorMessage(error, text));
     },
   });
   if (reports === undefined) {
     if (isQuiet) return;
-    void services.ui.info(`Backups of ${name} are already being copied.`);
+    notify(services.ui.info, `Backups of ${name} are already being copied.`, showActivity);
     return;
   }
   const done = reports.filter(({ error }) => error === undefined).map(({ to }) => to);
   if (done.length === 0 || isQuiet) return;
-  void services.ui.info(copiedText(entry, done));
+  notify(services.ui.info, messageFrom(copiedText(entry, done)), showActivity);
 }
 
-async function offerToCopyAgain(services: Services, entry: ClusterEntry, text: string) {
-  if ((await services.ui.error(text, TRY_AGAIN)) === undefined) return;
+async function offerToCopyAgain(services: Services, entry: ClusterEntry, message: Message) {
+  if ((await services.ui.error(message, TRY_AGAIN)) === undefined) return;
   const retry = () =>
     copyBackupsNow(services, withCurrentEntry(services, { entry }) as ClusterArgument);
   await runCommand(services, commands.copyBackups, retry, { retry });
@@ -220,7 +247,7 @@ export async function saveRecoverySheet(
   await writeFile(file.fsPath, recoverySheet(clusters, new Date(), missing), { mode: 0o600 });
   await rememberSheet(userFolders(env).state, clusters, new Date());
   for (const settings of clusters.flatMap(({ unread = [] }) => unread)) {
-    void services.ui.warn(unreadWarning(settings));
+    void services.ui.warn(messageFrom(unreadWarning(settings)));
   }
   // The Markdown preview is an extension, which may be disabled.
   await vscode.commands

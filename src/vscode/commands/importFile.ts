@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import * as vscode from 'vscode';
 import { isBackupWithGenericEnding } from '../../app/backupFolderOptions';
 import { commands } from '../../ids';
 import { formatOfFile } from '../../systems/formats';
@@ -12,8 +11,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { chooseCluster } from './choose';
 import { restoreFile } from './restoreBackup';
-
-const OPEN = 'Open';
+import { notify } from '../ui/messages/notify';
 
 /** Handles a file that was dropped on a cluster: restores from it, or imports it into the cluster's backup folder. */
 export async function handleDroppedFile(
@@ -100,22 +98,13 @@ async function importIntoBackupFolder(
   const params = { backupFolder, cluster, path };
   const backup = await runOperation(services, title, 'importFile', params);
   const { verification, bytes } = backup.manifest;
-  const imported = `${file} is now in the backup folder of ${name}`;
-  const notification =
-    verification?.result === 'damaged'
-      ? services.ui.warn(
-          `${imported}, but it is damaged. ${verification.message ?? ''}`.trim(),
-          OPEN,
-        )
-      : verification === undefined
-        ? services.ui.info(
-            `${imported}. It is encrypted, so it is not verified yet. Open it to verify it.`,
-            OPEN,
-          )
-        : services.ui.info(`${imported}: ${bytesText(bytes)}, verified.`, OPEN);
-  void notification.then(async (answer) => {
-    if (answer === OPEN) {
-      await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
-    }
-  });
+  const imported = `Imported ${file} into ${name}`;
+  const open = ['Open', commands.openBackup, { entry, backup: backup.manifest }] as const;
+  const { info, warn } = services.ui;
+  if (verification === undefined) {
+    notify(info, `${imported}, but it is encrypted and not verified until you open it.`, open);
+  } else if (verification.result === 'damaged') {
+    const { message: more, code } = verification;
+    notify(warn, { text: `${imported}, but it is damaged.`, more, code }, open);
+  } else notify(info, `${imported} (${bytesText(bytes)}, verified).`, open);
 }

@@ -7,7 +7,7 @@ import { counted, truncatedListText } from '../../text/figures';
 import { backupsInFolder } from '../../app/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
-import { settings } from '../../ids';
+import { commands, settings } from '../../ids';
 import { timeText } from '../../text/localTime';
 import { changeConfigText } from '../configText';
 import type { Services } from '../services';
@@ -15,6 +15,7 @@ import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
+import { notify } from '../ui/messages/notify';
 
 /** Opens the configuration file of the selected cluster or problem, or one that the user picks. */
 export async function openConfig(
@@ -46,13 +47,11 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
   if (entry === undefined) return;
   const { name, file, backupFolder } = entry.config;
   const { length } = backupsInFolder(entry);
-  const keptNote =
-    length === 0
-      ? 'Its stored secrets are kept.'
-      : `${length === 1 ? 'Its backup is kept' : `Its ${length} backups are kept`} in ${backupFolder}. Its stored secrets are kept too. Add the cluster again under this name to use them.`;
+  const backups = length === 1 ? 'backup and its ' : `${length} backups and its `;
   const isConfirmed = await services.ui.confirm({
     message: `Remove cluster "${name}" from the configuration?`,
-    detail: `Its entry in ${file} will be removed. ${keptNote} The cluster itself is not changed.`,
+    detail: `Its ${length === 0 ? '' : backups}stored secrets are kept.\nThe cluster itself is not changed.`,
+    more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nTo use the backups and secrets, add the cluster again under this name.`,
     accept: 'Remove Cluster',
   });
   if (!isConfirmed) return;
@@ -73,15 +72,14 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
 /** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
 export async function startSchedules({ ui }: Services): Promise<void> {
   await enableSchedules();
-  void ui
-    .info(
-      'Schedules run while this editor is open. To run them all the time, start an agent: cluster-backup agent',
-      'Open Setting',
-    )
-    .then((answer) => {
-      if (answer === undefined) return;
-      void vscode.commands.executeCommand('workbench.action.openSettings', settings.runSchedules);
-    });
+  notify(
+    ui.info,
+    {
+      text: 'Schedules run while this editor is open.',
+      next: 'To run them all the time, start an agent on a server: cluster-backup agent',
+    },
+    ['Open Setting', 'workbench.action.openSettings', settings.runSchedules],
+  );
 }
 
 /** *Acknowledge Vanished Backups…*: accepts their loss, so that the verdict no longer reports it. */
@@ -101,7 +99,8 @@ export async function acknowledgeLoss(
   const times = lost.map(({ created }) => timeText(created));
   const isConfirmed = await services.ui.confirm({
     message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
-    detail: `Vanished from ${backupFolder}: ${truncatedListText(times)}. If you can put the files back, select Cancel. Otherwise the loss is no longer reported. No backup file or copy is deleted.`,
+    detail: `Vanished: ${truncatedListText(times, 3)}.\nThe loss is no longer reported, and nothing is deleted.\nIf you can put the files back, select Cancel.`,
+    more: `Backup folder: ${backupFolder}\nBackups: ${truncatedListText(times, 30)}`,
     accept: 'Acknowledge',
   });
   if (!isConfirmed) return;
@@ -135,8 +134,13 @@ export async function enterSecrets(services: Services, argument?: ClusterArgumen
     ...webhookNeeds(entry.config),
   ].filter((n) => 'secret' in n.reference);
   if (needs.length === 0) {
-    void services.ui.info(
-      `Cluster "${entry.config.name}" does not use stored secrets. To use one, write {"secret": "name"} in the cluster's configuration.`,
+    notify(
+      services.ui.info,
+      {
+        text: `Cluster "${entry.config.name}" does not use stored secrets.`,
+        next: `To use one, write {"secret": "name"} in the cluster's configuration.`,
+      },
+      ['Open Configuration', commands.openConfig, { entry }],
     );
     return;
   }

@@ -10,6 +10,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import { PALETTE_CAPABILITIES } from './paletteCapabilities';
+import { notify } from '../ui/messages/notify';
 
 /**
  * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
@@ -31,12 +32,9 @@ export async function revealProblem(services: Services, argument?: ClusterArgume
   await reveal(entry, lines[0]?.id);
   const line = lines.find(({ code }) => code === SCHEDULES_NOT_RUNNING);
   if (line === undefined) return;
-  void ui.warn(`${entry.config.name}: ${line.text} ${line.next}`, RUN_HERE).then((answer) => {
-    if (answer !== undefined) void vscode.commands.executeCommand(commands.startSchedules);
-  });
+  const message = { text: `${entry.config.name}: ${line.text}`, next: line.next };
+  notify(ui.warn, message, ['Run in This Editor', commands.startSchedules]);
 }
-
-const RUN_HERE = 'Run in This Editor';
 
 /** *Edit Policy (Schedule, Retention)…*: opens the form for a cluster's schedules, retention and verification. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {

@@ -22,6 +22,8 @@ import {
 } from '../../sheets/prune';
 import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
+import { notify } from '../ui/messages/notify';
+import { messageFrom } from '../ui/messages/message';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */
 const MAX_PICK_ITEMS = 500;
@@ -65,9 +67,10 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   const deletable = itemsToDelete(plan);
   if (deletable.length === 0 || plan.stopped) {
     const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
-    void ui[plan.stopped ? 'warn' : 'info'](pruneSummary(plan, timeText), ...actions).then(
-      showIfAsked,
-    );
+    void ui[plan.stopped ? 'warn' : 'info'](
+      messageFrom(pruneSummary(plan, timeText)),
+      ...actions,
+    ).then(showIfAsked);
     return;
   }
   const chosen =
@@ -79,20 +82,27 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   const accept = `Delete ${counted(chosen.length, 'Backup')}`;
   const answer = await ui.decide({
     message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
-    detail: `${pruneSummary(chosenPlan, timeText)} ${onPlatform ? 'The platform deletes them permanently.' : 'The backups are deleted permanently, not moved to the trash.'}`,
+    detail: applicableEntries([
+      onPlatform
+        ? 'The platform deletes them permanently.'
+        : 'The backups are deleted permanently, not moved to the trash.',
+      `This deletes ${pruneAmountText(chosenPlan)}.`,
+      !!plan.lastGood && `The newest restorable backup, of ${timeText(plan.lastGood)}, is kept.`,
+    ]).join('\n'),
     buttons: [accept, SHOW_PLAN],
   });
   await showIfAsked(answer, chosenPlan);
   if (answer !== accept) return;
+  const show = ['Show Cluster', commands.showState, { entry }] as const;
   try {
     const params = { ...target, plan: chosenPlan };
-    void ui.info(
-      pruneResultText(name, await runOperation(services, `Prune ${name}`, 'prune', params)),
-    );
+    const result = await runOperation(services, `Prune ${name}`, 'prune', params);
+    notify(ui.info, messageFrom(pruneResultText(name, result)), show);
   } catch (error) {
     if (!isCancellation(error)) throw error;
     // Some backups may already be deleted.
-    void ui.warn(toErrorInfo(error).message);
+    const text = toErrorInfo(error).message.replace(/^Cancelled\. /, 'Cancelled: ');
+    notify(ui.warn, messageFrom(text), show);
   } finally {
     if (onPlatform) {
       void services.hosted.refresh(entry);
@@ -114,9 +124,10 @@ async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<vo
     const text = `${definition.title} makes and deletes the backups of cluster "${config.name}" according to its own settings, not the policy.`;
     await offer(text, 'Edit Retention on the Platform…', commands.editRetention);
   } else {
-    await ui.warn(
-      `The policy does not delete backups on the platform of cluster "${config.name}": ${noPruningReason(definition) ?? ''}.`,
-    );
+    await ui.warn({
+      text: `The policy does not delete backups on the platform of cluster "${config.name}".`,
+      more: `Reason: ${noPruningReason(definition) ?? ''}.`,
+    });
   }
 }
 

@@ -1,8 +1,10 @@
 import { ulid } from 'ulid';
 import type { Operations, ActivityParams } from '../../app/operations';
-import { withProgress } from '../ui/progress';
+import { withProgress, withStatusBarProgress } from '../ui/progress';
+import type { ProgressHandle } from '../ui/progress';
 import { progressText, RateMeter } from '../ui/progressText';
 import type { Services } from '../services';
+import type { ProgressUpdate } from '../../core/ports';
 
 type RecordedMethod =
   | 'backup'
@@ -37,7 +39,7 @@ type Result<M extends LongMethod> = Awaited<ReturnType<Operations[M]>>;
  * Runs a long operation in its own process and lists it in the Activity view. A cancellable notification shows the
  * phase, amount and rate.
  */
-export async function runOperation<M extends LongMethod>(
+export function runOperation<M extends LongMethod>(
   services: Services,
   title: string,
   method: M,
@@ -47,33 +49,56 @@ export async function runOperation<M extends LongMethod>(
   /** Shown until the first progress update. */
   initialMessage?: string,
 ): Promise<Result<M>> {
+  const run = ({ report }: ProgressHandle) => {
+    if (initialMessage !== undefined) report(initialMessage);
+    const rate = new RateMeter();
+    let percent = 0;
+    let phase = '';
+    return runTracked(services, method, params, abort, (update) => {
+      const perSecond = rate.update(update);
+      if (update.phase !== phase) percent = 0;
+      phase = update.phase;
+      const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
+      const currentPercent = total === 0 ? undefined : Math.min(100, (100 * done) / total);
+      const increment =
+        currentPercent === undefined ? undefined : Math.max(0, currentPercent - percent);
+      report(progressText(update, perSecond), increment);
+      percent = Math.max(percent, currentPercent ?? percent);
+    });
+  };
+  return services.store.refreshAfter(withProgress(title, run, abort));
+}
+
+/** Like `runOperation`, but without a notification. The Activity view shows the progress, and can cancel. */
+export function runInBackground<M extends RecordedMethod>(
+  services: Services,
+  title: string,
+  method: M,
+  params: Omit<Params<M>, keyof ActivityParams>,
+): Promise<Result<M>> {
+  const run = () => runTracked(services, method, params, new AbortController());
+  return services.store.refreshAfter(withStatusBarProgress(title, run));
+}
+
+async function runTracked<M extends LongMethod>(
+  { activities, client }: Services,
+  method: M,
+  params: Omit<Params<M>, keyof ActivityParams>,
+  abort: AbortController,
+  onProgress?: (update: ProgressUpdate) => void,
+): Promise<Result<M>> {
   const activityId = ulid();
-  const ownership = services.activities.track(activityId, abort);
-  const rate = new RateMeter();
-  const running = withProgress(
-    title,
-    ({ report }) => {
-      if (initialMessage !== undefined) report(initialMessage);
-      let percent = 0;
-      let phase = '';
-      return services.client.call(method, { ...params, activityId } as unknown as Params<M>, {
-        own: true,
-        signal: abort.signal,
-        progress: (update) => {
-          services.activities.progress(activityId, update);
-          const perSecond = rate.update(update);
-          if (update.phase !== phase) percent = 0;
-          phase = update.phase;
-          const { done = 0, unit, total = unit === 'percent' ? 100 : 0 } = update;
-          const currentPercent = total === 0 ? undefined : Math.min(100, (100 * done) / total);
-          const increment =
-            currentPercent === undefined ? undefined : Math.max(0, currentPercent - percent);
-          report(progressText(update, perSecond), increment);
-          percent = Math.max(percent, currentPercent ?? percent);
-        },
-      });
-    },
-    abort,
-  );
-  return services.store.refreshAfter(running.finally(() => void ownership.dispose()));
+  const ownership = activities.track(activityId, abort);
+  try {
+    return await client.call(method, { ...params, activityId } as unknown as Params<M>, {
+      own: true,
+      signal: abort.signal,
+      progress: (update) => {
+        activities.progress(activityId, update);
+        onProgress?.(update);
+      },
+    });
+  } finally {
+    ownership.dispose();
+  }
 }

@@ -8,6 +8,7 @@ import type { PlanLine } from '../../core/plan';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { StatefulPage } from './statefulPage';
+import type { DialogText } from '../ui/messages/dialog';
 
 /** A change that is planned, but not saved. */
 export interface PlannedChange {
@@ -15,7 +16,7 @@ export interface PlannedChange {
   /** What would be sent to a platform. */
   request?: string;
   diff: { title: string; before: vscode.Uri; after: vscode.Uri };
-  question: { message: string; detail: string; buttons: [string] } | undefined;
+  question: (DialogText & { buttons: [string] }) | undefined;
   /** Also shows the new settings. */
   save(): Promise<void>;
 }

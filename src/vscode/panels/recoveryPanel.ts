@@ -11,6 +11,7 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { ClusterPanels } from './clusterPanels';
 import { StatefulPage } from './statefulPage';
 import type { PageStatus, SheetRequest } from './statefulPage';
+import { fitDialog } from '../ui/messages/dialog';
 
 const panels = new ClusterPanels((...parts) => new RecoveryPanel(...parts));
 
@@ -116,8 +117,8 @@ class RecoveryPanel {
       }
       answers[field] = value;
     }
-    const detail = `Cluster: ${this.entry.config.name}.\n${step.consequence ?? ''}`.trim();
-    const confirmation = { message: `${step.title}?`, detail, accept: 'Run Step' };
+    const dialog = fitDialog(`${this.entry.config.name}: ${step.title}?`, [step.consequence]);
+    const confirmation = { ...dialog, accept: 'Run Step' };
     if (!step.destructive || (await ui.confirm(confirmation))) return answers;
     throw coreErrors.cancelled({ message });
   }

@@ -6,6 +6,7 @@ import { runOperation } from '../commands/runOperation';
 import { ClusterPanels } from './clusterPanels';
 import { FormPanel } from './formPanel';
 import type { PlannedChange } from './formPanel';
+import { fitDialog } from '../ui/messages/dialog';
 
 export const retentionPanels = new ClusterPanels(
   (...parts) => new RetentionPanel(...parts, 'Retention'),
@@ -27,9 +28,7 @@ export class RetentionPanel extends FormPanel {
     const kindTitle = shown.settings?.kinds.find(({ id }) => id === kind)?.title ?? kind;
     const title = `Retention of ${kindTitle} on ${shown.cluster}`;
     const [line = ''] = plan.request.split('\n');
-    const warnings = plan.items
-      .filter(({ severity }) => severity === 'warning')
-      .map((item) => (item.detail === undefined ? item.title : `${item.title}. ${item.detail}`));
+    const warnings = plan.items.filter(({ severity }) => severity === 'warning');
     return {
       ...plan,
       diff: {
@@ -38,8 +37,11 @@ export class RetentionPanel extends FormPanel {
         after: definitionUri(`${title} (after)`, { of: 'retention', text: plan.after }),
       },
       question: {
-        message: `Change the retention of ${shown.cluster} for ${kindTitle}?`,
-        detail: [...warnings, `This will be sent to the platform: ${line}`].join('\n'),
+        ...fitDialog(
+          `Change the retention of ${shown.cluster} for ${kindTitle}?`,
+          warnings.map((warning) => `${warning.title}.`),
+          [...warnings.map(({ detail }) => detail), `This will be sent to the platform: ${line}`],
+        ),
         buttons: ['Send'],
       },
       save: async () => {

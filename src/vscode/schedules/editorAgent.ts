@@ -15,6 +15,7 @@ import type { SecretNeed } from '../../core/config/secrets';
 import type { Log, RunContext } from '../../core/ports';
 import { assertApproved } from '../secrets/approvals';
 import type { Services } from '../services';
+import { messageFrom } from '../ui/messages/message';
 
 type AgentServices = Omit<Services, 'schedules'>;
 
@@ -138,11 +139,11 @@ async function notifyMissingSecret(
   const text = `Schedules of ${cluster} can't run: ${message}`;
   log.warn(text);
   if ('env' in need.reference) {
-    void ui.warn(`${text} Set it, then restart VS Code.`);
+    void ui.warn({ ...messageFrom(text), next: 'Set it, then restart VS Code.' });
     return false;
   }
   const enter = 'Enter Secret…';
-  if ((await ui.warn(text, enter)) !== enter) return false;
+  if ((await ui.warn(messageFrom(text), enter)) !== enter) return false;
   return (await secrets.ask(need)) !== undefined;
 }
 

@@ -4,6 +4,7 @@ import { toErrorInfo } from '../../core/errors';
 import { settings } from '../../ids';
 import type { Services } from '../services';
 import { areSchedulesEnabled } from '../settings';
+import { errorMessage } from '../ui/messages/errorMessage';
 
 /** An agent that runs in this window. */
 interface RunningAgent {
@@ -74,10 +75,12 @@ export class Schedules implements vscode.Disposable {
   }
 
   #showError(error: unknown): void {
-    const { code, message, next } = toErrorInfo(error);
-    const text = `This window no longer runs schedules: ${message} ${next} [${code}]`;
-    this.services.log.error(text);
-    void this.services.ui.error(text);
+    const info = toErrorInfo(error);
+    const text = 'This window no longer runs schedules.';
+    this.services.log.error(`${text} ${info.code}: ${info.message} ${info.next}`);
+    void this.services.ui.error(errorMessage(info, text), 'Try Again').then((answer) => {
+      if (answer !== undefined) this.#applySetting();
+    });
   }
 
   dispose(): void {

@@ -1,4 +1,4 @@
-import { recipientReportText, testNotifications } from '../../app/notifications/testNotifications';
+import { testNotifications } from '../../app/notifications/testNotifications';
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
@@ -6,6 +6,10 @@ import { OPEN_CONFIG, filterOf } from '../commands/palette/filters';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { withStatusBarProgress } from '../ui/progress';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { commands } from '../../ids';
+import { testResultMessage } from './testResultMessage';
 
 const notifies = filterOf(({ config }: ClusterEntry) => (config.policy?.notices ?? []).length > 0, {
   text: 'No cluster sends notifications: add "notices" to a policy.',
@@ -26,12 +30,11 @@ export async function sendTestNotification(
   );
   if (entry === undefined) return;
   const { name, policy: { notices = [] } = {} } = entry.config;
-  const commands = notices.flatMap((hook) => ('command' in hook ? hook.command.join(' ') : []));
+  const programs = notices.flatMap((hook) => ('command' in hook ? hook.command.join(' ') : []));
   const isAllowed =
-    commands.length === 0 ||
+    programs.length === 0 ||
     (await ui.confirm({
-      message: `Run the notification commands of cluster "${name}"?`,
-      detail: commands.join('\n'),
+      ...fitDialog(`Run the notification commands of cluster "${name}"?`, programs),
       accept: 'Run',
     }));
   if (!isAllowed) return;
@@ -50,9 +53,12 @@ export async function sendTestNotification(
   const reports = await withStatusBarProgress(`Sending a test notification for ${name}`, () =>
     store.refreshAfter(testNotifications([entry.config], options)),
   );
-  const failed = reports.filter(({ error }) => error !== undefined);
-  const text = [...new Set([...failed, ...reports])].map(recipientReportText).join(' ');
-  if (reports.length === 0)
-    void ui.warn(`${name} has no recipient of notifications. Add "notices" to its policy.`);
-  else void ui[failed.length > 0 ? 'error' : 'info'](text);
+  const configure = ['Open Configuration', commands.openConfig, { entry }] as const;
+  if (reports.length === 0) {
+    const text = `${name} has no recipient of notifications.`;
+    notify(ui.warn, { text, next: 'Add "notices" to its policy.' }, configure);
+  } else if (reports.some(({ error }) => error !== undefined)) {
+    const again = ['Try Again', commands.testNotification, { entry }] as const;
+    notify(ui.error, testResultMessage(reports), again, configure);
+  } else notify(ui.info, testResultMessage(reports));
 }

@@ -5,6 +5,7 @@ import type { SystemDefinition } from '../../core/ports';
 import { systemById } from '../../systems/registry';
 import { editorErrors } from '../editorErrors';
 import type { Services } from '../services';
+import { fitDialog } from '../ui/messages/dialog';
 
 /**
  * The parts of a backup that the user must approve, because anyone who can edit the configuration could request them.
@@ -33,8 +34,10 @@ export async function askApproval(
   if (sensitive === undefined || (await isApproved(services, cluster, sensitive))) return true;
   const { name } = cluster.connected;
   const allowed = await services.ui.confirm({
-    message: `Allow this for backups of "${name}"?`,
-    detail: [...sensitive.lines, describeWhoCanDecrypt(cluster)].join('\n'),
+    ...fitDialog(`Allow this for backups of "${name}"?`, [
+      ...sensitive.lines,
+      describeWhoCanDecrypt(cluster),
+    ]),
     accept: 'Allow',
   });
   if (allowed) await services.context.secrets.store(approvalKey(cluster), sensitive.fingerprint);

@@ -47,7 +47,9 @@ export async function askPassphrase(
     if (newest !== undefined) {
       const answer = await ui.decide({
         message: 'This passphrase does not open the newest backup.',
-        detail: `${newest.file} was encrypted with a different passphrase. A new passphrase applies to new backups. The previous one is kept for existing backups.`,
+        detail:
+          'A new passphrase applies to new backups.\nThe previous one is kept for existing backups.',
+        more: `${newest.file} was encrypted with a different passphrase.`,
         buttons: ['Enter Again', USE_AS_NEW],
       });
       if (answer === undefined) return undefined;

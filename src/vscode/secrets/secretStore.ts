@@ -3,6 +3,7 @@ import * as vscode from 'vscode';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import type { TryPassphrase } from './askPassphrase';
 import type { Ui } from '../ui/ui';
+import { messageFrom } from '../ui/messages/message';
 
 /**
  * The secrets in VS Code's secret storage. Each key includes the address that the secret was entered for, so a
@@ -71,7 +72,7 @@ export class SecretStore {
     name: string,
     binding: string,
     value: string,
-    warn = (text: string): unknown => this.ui().warn(text),
+    warn = (text: string): unknown => this.ui().warn(messageFrom(text)),
   ): Promise<void> {
     const { ENCRYPTION_BINDING } = await import('../../core/config/secrets');
     const key = storageKey(name, binding);

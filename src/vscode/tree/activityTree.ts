@@ -7,18 +7,37 @@ import type { ProgressUpdate } from '../../core/ports';
 import { progressText } from '../ui/progressText';
 import type { ClusterStore } from '../store/clusterStore';
 import { contextValue } from './nodes';
-import { spanText } from '../../text/figures';
+import { amountText, spanText } from '../../text/figures';
 import { Observable } from '../store/observable';
 import type { RowSheet } from '../../sheets/row';
 import { sheetTreeItem } from '../ui/renderSheet';
+import { activityTitle, foldActivities, isRefill } from './activityRows';
+import { editorAdvice } from '../ui/messages/errorMessage';
 
 export interface ActivityNode {
   kind: 'activity';
   activity: Activity;
+  /** Background work that belongs to the activity, and has succeeded. */
+  folded?: readonly Activity[];
 }
+
+/** The one row for all other background work that has succeeded. */
+interface BackgroundNode {
+  kind: 'background';
+  folded: readonly Activity[];
+}
+
+type Node = ActivityNode | BackgroundNode;
 
 /** How often the view is refreshed while an activity runs, possibly in another window. */
 const POLL_MS = 2_000;
+
+const ENDINGS: Partial<Record<Activity['state'], string>> = {
+  failed: 'Failed',
+  refused: 'Refused',
+  cancelled: 'Cancelled',
+  interrupted: 'Interrupted',
+};
 
 const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
   running: { icon: 'sync~spin' },
@@ -28,29 +47,6 @@ const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
   cancelled: { icon: 'circle-slash' },
   interrupted: { tone: 'warning' },
 };
-
-const TITLES: Record<Activity['kind'], string> = {
-  backup: 'Back up',
-  restore: 'Restore',
-  verify: 'Verify',
-  delete: 'Delete',
-  export: 'Export',
-  adopt: 'Import a file into',
-  resume: 'Clean up',
-  recover: 'Recover',
-  fetch: 'Download a backup of',
-  retention: 'Set retention of',
-  copy: 'Copy backups of',
-  rehearse: 'Rehearse the restore of',
-  prune: 'Prune',
-};
-
-/** "Back up prod". */
-export function activityTitle({ kind, cluster, subject = '' }: Activity): string {
-  // The activity log records an undo as a restore, so that earlier releases can read it.
-  const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
-  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${cluster}`;
-}
 
 /** The running and finished activities of this window and of all processes that share the activity log. */
 export class ActivityTree extends Observable<undefined> {
@@ -101,20 +97,44 @@ export class ActivityTree extends Observable<undefined> {
     this.#local.get(id)?.abort.abort();
   }
 
-  async getChildren(node?: ActivityNode): Promise<ActivityNode[]> {
-    if (node !== undefined) return [];
+  /** Returns the activities of this window's clusters, newest first. */
+  async list(): Promise<Activity[]> {
     const names = new Set(this.clusters.entries.map(({ config }) => config.name));
     const all = await this.activityLog.list();
-    const activities = all.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
+    return all.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
+  }
+
+  async getChildren(node?: Node): Promise<Node[]> {
+    if (node !== undefined) {
+      return (node.folded ?? []).map((activity) => ({ kind: 'activity', activity }));
+    }
+    const activities = await this.list();
     clearTimeout(this.timer);
     if (activities.some((a) => a.state === 'running')) {
       this.timer = setTimeout(() => this.changed.fire(undefined), POLL_MS);
     }
-    return activities.map((activity) => ({ kind: 'activity', activity }));
+    return foldActivities(activities).map(({ activity, folded }) =>
+      activity === undefined
+        ? { kind: 'background', folded }
+        : { kind: 'activity', activity, folded },
+    );
   }
 
-  getTreeItem(node: ActivityNode): vscode.TreeItem {
+  getTreeItem(node: Node): vscode.TreeItem {
     const now = new Date();
+    const { Collapsed, None } = vscode.TreeItemCollapsibleState;
+    const collapsibleState = node.folded?.length ? Collapsed : None;
+    if (node.kind === 'background') {
+      const sheet: RowSheet = {
+        ...ICONS.done,
+        title: 'Background work',
+        facts: [
+          ['Done', node.folded.length, { row: `${node.folded.length} done` }],
+          ['Newest', node.folded[0]?.started, { as: 'time' }],
+        ],
+      };
+      return sheetTreeItem(sheet, now, { id: 'background', collapsibleState });
+    }
     const { activity } = node;
     const { id, from, state, started, finished = now.toISOString(), error } = activity;
     const isHere = this.clusters.configFiles().some((file) => samePath(dirname(file), from ?? ''));
@@ -122,26 +142,33 @@ export class ActivityTree extends Observable<undefined> {
     const folderSuffix = from === undefined || isHere ? '' : ` in ${basename(from)}`;
     const running = state === 'running';
     const progress = this.#local.get(id)?.progress ?? activity.progress;
+    const ending = ENDINGS[state];
+    const stateText = running && progress ? amountText(progress) || progress.phase : state;
     const interrupted = 'The run was interrupted: its process ended unexpectedly.';
     const sheet: RowSheet = {
       ...ICONS[state],
-      title: activityTitle(activity) + folderSuffix,
+      title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,
       facts: [
-        ['State', state, { row: !running || (progress ? progressText(progress) : 'starting') }],
+        [
+          'State',
+          running && progress ? progressText(progress) : state,
+          { row: ending === undefined && stateText },
+        ],
         ['Started', started, { as: 'time', row: !running }],
-        ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000), { row: true }],
+        ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000)],
         ['Started by', activity.by],
         ['Folder', from],
-        ['Reason', activity.scheduled && 'scheduled by the policy', { row: 'scheduled' }],
-        ['Subject', activity.subject, { row: true }],
+        ['Reason', activity.scheduled && 'scheduled by the policy'],
+        ['Subject', !isRefill(activity) && activity.subject],
       ],
       notices: [
-        error && { tone: 'bad', title: error.message, next: `${error.next} [${error.code}]` },
+        error && { tone: 'bad', title: error.message, next: editorAdvice(error.next) },
         state === 'interrupted' && { tone: 'warning', title: interrupted },
       ],
     };
     return sheetTreeItem(sheet, now, {
       id: `activity:${id}`,
+      collapsibleState,
       contextValue: contextValue('activity', { running, own: this.isLocal(id) }),
       command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
     });

@@ -10,6 +10,9 @@ import { Observable } from '../store/observable';
 import { REMEDIES } from '../tree/remedies';
 import { CONFIG_FILE } from '../../app/environment/userFolders';
 import type { ConfigProblem } from '../../core/config/parse';
+import { messageFrom } from './messages/message';
+import { editorAdvice } from './messages/errorMessage';
+import type { Message } from './messages/message';
 
 /** The delay before an overdue backup is reported, so that an agent can catch up after the machine wakes. */
 const MISSED_DELAY_MS = 2 * 60_000;
@@ -22,7 +25,7 @@ interface ProblemNotification {
   /** Identifies the problem, so that it is shown only once across all windows. */
   key: string;
   severity: 'warning' | 'bad';
-  text: string;
+  message: Message;
   actions: Action[];
 }
 
@@ -101,28 +104,29 @@ export class ProblemNotifier extends Observable {
           `failed:${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
       }[code];
       if (!key) return [];
+      const message = { ...messageFrom(`${name}: ${text}`), next: editorAdvice(line.next) };
       if (code === 'failed') {
         const actions: Action[] = [
           [TRY_AGAIN, commands.createBackup, { entry }],
           ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
         ];
-        return { key, severity, text: `${name}: ${text} ${line.next}`, actions };
+        return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
       }
       const show: Action = ['Show Cluster', commands.showState, { entry }];
       const remedy = REMEDIES[code];
       if (!line.isReason || verdict === undefined || remedy === undefined) {
-        return { key, severity, text: `${name}: ${text}`, actions: [show] };
+        return { key, severity, message, actions: [show] };
       }
       const state = VERDICT_TITLES[verdict.state];
       const actions: Action[] = [[remedy.title, remedy.command, { entry }], show];
-      return { key, severity, text: `${name}: ${state} · ${label}.`, actions };
+      return { key, severity, message: { text: `${name}: ${state} · ${label}.` }, actions };
     });
   }
 
-  async #show({ severity, text, actions }: Omit<ProblemNotification, 'key'>): Promise<void> {
+  async #show({ severity, message, actions }: Omit<ProblemNotification, 'key'>): Promise<void> {
     const { ui } = this.services;
     const titles = actions.map(([title]) => title);
-    const answer = await ui[severity === 'bad' ? 'error' : 'warn'](text, ...titles);
+    const answer = await ui[severity === 'bad' ? 'error' : 'warn'](message, ...titles);
     const [, command, argument] = actions.find(([title]) => title === answer) ?? [];
     if (command === undefined) return;
     await runCommand(this.services, command, async () =>
@@ -136,7 +140,16 @@ function combineNotifications(
 ): Omit<ProblemNotification, 'key'> {
   return {
     severity: notifications.some(({ severity }) => severity === 'bad') ? 'bad' : 'warning',
-    text: `${notifications.length} backup problems need attention: ${notifications.map(({ text }) => text).join(' ')}`,
+    message: {
+      text: `${notifications.length} backup problems need attention.`,
+      notices: notifications.map(({ severity: tone, message: { text, more, next, code } }) => ({
+        tone,
+        title: text,
+        text: more,
+        next,
+        code,
+      })),
+    },
     actions: [['Show Clusters', commands.showState]],
   };
 }

@@ -4,15 +4,7 @@ import type { Message } from './messages/message';
 import { showDialog, showNotification } from './messages/showMessage';
 import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
-
-/** The text of a modal dialog. `message` and `detail` have up to four lines together. */
-export interface DialogText {
-  message: string;
-  /** Includes what is destroyed, and what can't be undone. */
-  detail?: string;
-  /** Shown below `detail` after the user selects Details. */
-  more?: string | undefined;
-}
+import type { DialogText } from './messages/dialog';
 
 /** A modal dialog with one button to continue. */
 export interface Confirmation extends DialogText {

@@ -27,7 +27,7 @@ describe('An untrusted workspace', () => {
       const ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(command);
-      assert.match(ui.told.join(), /not trusted.*\[editor\.untrusted\]/, command);
+      assert.match(ui.details.join(), /not trusted.*\[editor\.untrusted\]/, command);
       assert.deepEqual(ui.asked, [], command);
     }
     services.ui = editorUi;

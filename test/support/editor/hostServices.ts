@@ -8,7 +8,8 @@ import { applicableEntries, factsWithValues, noticeText } from '../../../src/cor
 import { hasDetails } from '../../../src/vscode/ui/messages/message';
 import type { Message } from '../../../src/vscode/ui/messages/message';
 import type { BACK } from '../../../src/vscode/ui/ui';
-import type { DialogText, Ui } from '../../../src/vscode/ui/ui';
+import type { Ui } from '../../../src/vscode/ui/ui';
+import type { DialogText } from '../../../src/vscode/ui/messages/dialog';
 
 /** Activates the extension, and returns the services that it exports for tests. */
 export async function activatedServices(): Promise<Services> {
@@ -120,8 +121,8 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     const at = presses.findIndex((press) => actions.includes(press));
     return Promise.resolve(at < 0 ? undefined : presses.splice(at, 1)[0]);
   };
-  const showDialog = ({ message, detail, more }: DialogText): void => {
-    dialogs.push(applicableEntries([message, detail, more]).join('\n'));
+  const showDialog = ({ message, detail, unabridged, more }: DialogText): void => {
+    dialogs.push(applicableEntries([message, unabridged ?? detail, more]).join('\n'));
   };
   return {
     told,

@@ -112,6 +112,12 @@ export class Questions {
     return (await this.dialog().locator('.dialog-message-container').innerText()).trim();
   }
 
+  /** Selects Details in the modal dialog, and reads the whole text. */
+  async dialogDetails(): Promise<string> {
+    await this.answerDialog('Details');
+    return this.dialogText();
+  }
+
   /** Answers the modal dialog with one of its buttons. */
   async answerDialog(button: string | RegExp): Promise<void> {
     const shown = await this.dialog().elementHandle();

@@ -237,6 +237,13 @@ export class Workbench extends Views {
       .contentFrame();
   }
 
+  /** Selects Details in a notification, and returns the page that opens. */
+  async notificationDetails(text: string | RegExp): Promise<FrameLocator> {
+    await this.answerNotification(text, 'Details');
+    await this.page.locator('.tab.active', { hasText: 'Details' }).waitFor();
+    return this.customEditorFrame();
+  }
+
   /** Changes settings of the running window, and waits until they take effect. */
   async changeSettings(
     settings: Record<string, unknown>,

@@ -4,14 +4,15 @@ import { backupFolderErrors } from '../../../src/backupFolder/errors';
 import { resumeInterruptedRuns } from '../../../src/vscode/resumeInterrupted';
 import type { Services } from '../../../src/vscode/services';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
+import type { Message } from '../../../src/vscode/ui/messages/message';
 
 /** Mocks of the extension's services, which record calls and messages. */
 function mockServices(answers: (string[] | Error)[]) {
   const told: string[] = [];
   let calls = 0;
   let check: (entry: ClusterEntry) => void = () => undefined;
-  const tell = (message: string) => {
-    told.push(message);
+  const tell = ({ text, more, code }: Message) => {
+    told.push([text, more, code].join(' | '));
     return Promise.resolve(undefined);
   };
   const log = { info: () => undefined, warn: () => undefined };
@@ -51,7 +52,7 @@ describe('An interrupted run', () => {
     await checked('known');
     assert.equal(calls(), 1);
     assert.equal(told.length, 1);
-    assert.match(told[0] ?? '', /prod: Brought shop_web back to 2 replicas\./);
+    assert.match(told[0] ?? '', /prod\. \| Brought shop_web back to 2 replicas\./);
     await checked('known', 'b');
     assert.equal(calls(), 2);
     assert.equal(told.length, 1, 'nothing was left there, so nothing is told');
@@ -72,6 +73,6 @@ describe('An interrupted run', () => {
       coreErrors.unexpected({ message: 'The engine said no.' }),
     ]);
     await checked('known');
-    assert.match(told.join(), /not be completed.* The engine said no\. .*\[core\.unexpected\]/);
+    assert.match(told.join(), /not be completed.* The engine said no\. \| core\.unexpected/);
   });
 });

@@ -20,6 +20,9 @@ import type { Probe } from './probeAddress';
 import { isCredentialError } from '../../../sheets/cluster';
 import type { OptionLoader } from './wizardSteps';
 import { resolveDraft, writeClusterEntry } from './draftCluster';
+import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../../ui/messages/dialog';
+import { messageFrom } from '../../ui/messages/message';
+import { editorAdvice } from '../../ui/messages/errorMessage';
 
 const CHANGE = 'Change Settings';
 const CHANGE_CREDENTIALS = 'Change Credentials';
@@ -60,7 +63,7 @@ export async function addCluster(services: Services): Promise<void> {
   const entry = store.entries.find(({ config }) => config.name === name && config.file === file);
   const backUp = 'Back Up Now…';
   const open = 'Open Configuration';
-  void ui.info(`Added ${name}: ${summary}`, backUp, open).then((answer) => {
+  void ui.info(`Added ${name}: ${summary}.`, backUp, open).then((answer) => {
     if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
     if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
   });
@@ -79,9 +82,15 @@ async function testConnectionWithRetry(
       if (isCancellation(error)) throw error;
       const { message, next, code, category } = toErrorInfo(error);
       services.log.warn(`Add cluster ${cluster.name}: ${code}: ${message}`);
+      const title = `The connection test for ${cluster.name} failed.`;
+      const { text, more } = messageFrom(message);
+      const fits = dialogLines(title, text) <= MAX_DIALOG_LINES;
       const answer = await services.ui.decide({
-        message: `The connection test for ${cluster.name} failed.`,
-        detail: `${message} ${next} [${code}]`,
+        ...fitDialog(
+          title,
+          [fits && text],
+          [fits ? more : message, editorAdvice(next), `Error code: ${code}`],
+        ),
         buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
       });
       if (answer === ADD_ANYWAY)
@@ -176,7 +185,7 @@ async function confirmPublicKeys(services: Services, cluster: NewCluster): Promi
   const warnings = await services.client.call('encryptionWarnings', { encryption });
   if (warnings.length === 0) return true;
   const text = warnings.map(({ message, next }) => `${message} ${next}`).join(' ');
-  return (await services.ui.warn(text, 'Add Anyway')) !== undefined;
+  return (await services.ui.warn(messageFrom(text), 'Add Anyway')) !== undefined;
 }
 
 async function testConnection(services: Services, cluster: NewCluster): Promise<ClusterStatus> {

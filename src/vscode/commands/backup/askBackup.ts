@@ -25,6 +25,7 @@ import { withProgress } from '../../ui/progress';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { answerText, askQuestion } from '../askQuestion';
+import { fitDialog } from '../../ui/messages/dialog';
 
 /** A requested backup, before any question is asked. */
 export interface BackupRequest {
@@ -157,7 +158,6 @@ async function askOpenQuestion(
       text.trim() === '' ? 'Enter a value.' : undefined,
     );
   }
-  const { title: message, detail } = line;
-  const decision = { message, ...defined({ detail }), buttons: [action] };
+  const decision = { ...fitDialog(line.title, [line.detail]), buttons: [action] };
   return (await ui.decide(decision)) === undefined ? undefined : first.value;
 }

@@ -2,6 +2,7 @@ import type { PlanLine } from '../../../core/plan';
 import type { Decision } from '../../ui/ui';
 import { noticeText } from '../../../core/sheet';
 import { planNotice, planNotices } from '../../../sheets/planLines';
+import { fitDialog } from '../../ui/messages/dialog';
 
 /** The button that starts the backup without its companion. */
 export const BACK_UP = 'Back Up';
@@ -24,11 +25,13 @@ export function backupWarningDialog(
   companion: string | undefined,
 ): Decision {
   const notices = planNotices(items.filter(({ severity }) => severity !== 'blocker'));
+  const warnings = notices.filter(({ tone }) => tone === 'warning');
   return {
-    message: `${title}?`,
-    detail: notices
-      .map((one) => (one.tone === 'warning' ? 'Warning: ' : '') + noticeText(one))
-      .join('\n\n'),
+    ...fitDialog(
+      `${title}?`,
+      warnings.map(({ tone, title }) => noticeText({ tone, title })),
+      notices.filter((one) => one.text !== undefined || !warnings.includes(one)).map(noticeText),
+    ),
     buttons: companion === undefined ? [BACK_UP] : [BACK_UP, companion],
   };
 }
@@ -37,10 +40,9 @@ export function hasWarnings(items: readonly PlanLine[]): boolean {
   return items.some(({ severity }) => severity === 'warning');
 }
 
-/** Returns the progress text to show until the first data arrives. */
+/** Returns the progress text to show until the first data arrives. The log has the whole plan. */
 export function initialProgressText(items: readonly PlanLine[]): string | undefined {
-  const titles = items.map(({ title }) => noticeText({ tone: 'info', title }));
-  return titles.length === 0 ? undefined : titles.join(' ');
+  return planNotices(items)[0]?.title;
 }
 
 /** Formats a plan line as sentences: its title and its detail. */

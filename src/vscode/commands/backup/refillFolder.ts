@@ -9,6 +9,9 @@ import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
 import { hasCopies } from '../palette/filters';
 import { runOperation } from '../runOperation';
+import { fitDialog } from '../../ui/messages/dialog';
+import { notify } from '../../ui/messages/notify';
+import { commands } from '../../../ids';
 
 /** *Refill Backup Folder from Copies…* */
 export async function refillFolder(services: Services, argument?: ClusterArgument): Promise<void> {
@@ -25,6 +28,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const title = `Refill the backup folder of ${name}`;
   const plan = await runOperation(services, title, 'planRefill', { cluster });
   const { wanted, damaged, unknown, notMounted } = plan;
+  const show = ['Show Cluster', commands.showState, { entry }] as const;
   const gaps = [
     ...unknown.map(({ where }) => `${locationText(where)} can't be read.`),
     ...(damaged.length > 0
@@ -33,22 +37,24 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   ];
   if (wanted.length === 0) {
     if (unknown[0] !== undefined) throw fromErrorInfo(unknown[0].error);
-    void ui.info(gaps[0] ?? `No lost backup of ${name} has a copy.`);
+    notify(ui.info, gaps[0] ?? `No lost backup of ${name} has a copy.`, show);
     return;
   }
-  const target = notMounted
-    ? `A new backup folder is created at ${backupFolder}. If its disk is only unmounted, select Cancel and mount it.`
-    : `Nothing in ${backupFolder} is replaced.`;
-  const isConfirmed = await ui.confirm({
-    message: `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
-    detail: [...refillWarnings(plan), target, ...gaps].join(' '),
-    accept: 'Download',
-  });
-  if (!isConfirmed) return;
+  const dialog = fitDialog(
+    `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
+    [
+      notMounted
+        ? 'A new backup folder is created.\nIf its disk is only unmounted, select Cancel and mount it.'
+        : 'Nothing in the backup folder is replaced.',
+      gaps.length > 0 && 'Some backups may stay lost: see Details.',
+    ],
+    [`Backup folder: ${backupFolder}`, ...gaps, ...refillWarnings(plan)],
+  );
+  if (!(await ui.confirm({ ...dialog, accept: 'Download' }))) return;
   const decryption = await configuredDecryption(services, entry);
   const { refilled, failed } = await store.refreshAfter(
     runOperation(services, title, 'refill', { cluster, plan, decryption }),
   );
   if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
-  void ui.info(`Downloaded ${counted(refilled.length, 'backup')} of ${name}.`);
+  notify(ui.info, `Downloaded ${counted(refilled.length, 'backup')} of ${name}.`, show);
 }

@@ -53,14 +53,13 @@ export async function changePassphrase(
     );
     if (value === undefined) return;
     await secrets.store(reference.secret, need.binding, value);
-    void ui.info(
-      `The new passphrase is stored. New backups of ${clusterNames} will be encrypted with it.`,
-    );
+    void ui.info(`New backups of ${clusterNames} use the new passphrase.`);
   } else {
     const { env } = reference;
-    void ui.info(
-      `The passphrase of "${name}" comes from the environment variable ${env}. Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
-    );
+    void ui.info({
+      text: `The passphrase of "${name}" comes from the environment variable ${env}.`,
+      next: `Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
+    });
   }
   for (const one of store.entries.filter((other) => isSameSecret(passphraseNeedOf(other), need))) {
     // A passphrase from the environment has not changed yet.

@@ -1,5 +1,4 @@
 import { basename } from 'node:path';
-import * as vscode from 'vscode';
 import { readKeyFile } from '../../../app/config/resolvedCluster';
 import { editConfig } from '../../../core/config/edit';
 import type { EncryptionConfig } from '../../../core/config/schema';
@@ -20,6 +19,8 @@ import type { ClusterArgument } from '../choose';
 import { filterOf } from '../palette/filters';
 import { encryptFiles } from './encryptFiles';
 import { passphraseNeedOf } from './previousPassphrases';
+import { fitDialog } from '../../ui/messages/dialog';
+import { notify } from '../../ui/messages/notify';
 
 const TITLE = 'Cluster Backup: Encrypt Backups';
 
@@ -60,19 +61,16 @@ export async function encryptBackups(
   }
   if (await encryptFiles(services, entry, { knownPassphrase: wasOff, warnings })) return;
   if (wasOff) {
-    const message = [`New backups of ${name} will be encrypted.`, ...warnings].join(' ');
-    void (warnings.length === 0 ? ui.info(message) : ui.warn(message));
+    const text = `New backups of ${name} will be encrypted.`;
+    const backUp = ['Back Up Now…', commands.createBackup, { entry }] as const;
+    notify(warnings.length === 0 ? ui.info : ui.warn, { text, more: warnings.join(' ') }, backUp);
     return;
   }
-  const actions = passphraseNeedOf(entry) === undefined ? [] : ['Change Passphrase…'];
-  void ui
-    .info(
-      `Encryption is on for ${name}, and all its backups and copies have the configured encryption.`,
-      ...actions,
-    )
-    .then(
-      (answer) => answer && vscode.commands.executeCommand(commands.changePassphrase, { entry }),
-    );
+  notify(
+    ui.info,
+    `All backups and copies of ${name} have the configured encryption.`,
+    passphraseNeedOf(entry) && ['Change Passphrase…', commands.changePassphrase, { entry }],
+  );
 }
 
 /** Returns the new value of `encryption`, or undefined if the user cancels. A passphrase is stored. */
@@ -132,11 +130,14 @@ async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig
     const encryption = { kind: 'openpgp', publicKeys } as const;
     const warnings = await client.call('encryptionWarnings', { encryption });
     const answer = await ui.decide({
-      message: `Encrypt backups for the keys in ${listText([...paths].map((path) => basename(path)))}?`,
-      detail: [
-        'You need one of the private keys to view, verify or restore a backup.',
-        ...warnings.map(({ message, next }) => `${message} ${next}`),
-      ].join('\n\n'),
+      ...fitDialog(
+        `Encrypt backups for the keys in ${listText([...paths].map((path) => basename(path)))}?`,
+        [
+          'You need one of the private keys to view, verify or restore a backup.',
+          ...warnings.map(({ message }) => message),
+        ],
+        warnings.map(({ next }) => next),
+      ),
       buttons: [use, addMore],
     });
     if (answer !== addMore) return answer === use ? { publicKeys: [...paths] } : undefined;

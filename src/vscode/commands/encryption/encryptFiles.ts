@@ -8,7 +8,6 @@ import {
   isReencryption,
   leftFileText,
   notFinishedText,
-  REPLACEMENT_TEXT,
   replacementsText,
   withSecretAdvice,
 } from '../../../sheets/encryption';
@@ -16,6 +15,10 @@ import { askDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { runOperation } from '../runOperation';
+import { fitDialog } from '../../ui/messages/dialog';
+import { notify } from '../../ui/messages/notify';
+import { commands } from '../../../ids';
+import { counted } from '../../../text/figures';
 
 const ENTER_SECRET = 'Enter Previous Secret…';
 /** A dialog can't be scrolled. The log has all files. */
@@ -35,10 +38,11 @@ interface EncryptOptions {
  */
 export async function encryptFiles(
   services: Services,
-  { config, definition }: ClusterEntry,
+  entry: ClusterEntry,
   { knownPassphrase, warnings = [] }: EncryptOptions,
 ): Promise<boolean> {
   const { secrets, ui } = services;
+  const { config, definition } = entry;
   const { name, policy } = config;
   // The cluster is not contacted, so its token is not needed.
   const withoutTokens = { ...definition, secretFields: [] };
@@ -63,25 +67,37 @@ export async function encryptFiles(
     const secret =
       cluster.encryption.kind === 'openpgp' ? 'one of the private keys' : 'the current passphrase';
     const answer = await ui.decide({
-      message: hasWork
-        ? `Also ${verb.toLowerCase()} ${replacementsText(plan, 'existing backup')} of ${name}?`
-        : notFinishedText(name, plan.left),
-      detail: applicableEntries([
-        hasWork && `${REPLACEMENT_TEXT} Without ${secret}, nobody can open the backups afterwards.`,
-        plan.copies.length > 0 && `The copies are at ${copyLocationsText(plan.copies)}.`,
-        ...leftTexts(services, plan.left, `Select "${ENTER_SECRET}".`),
-        ...plan.warnings.map(({ message, next }) => `${message} ${next}`),
-        ...warnings,
-      ]).join('\n\n'),
+      ...fitDialog(
+        hasWork
+          ? `Also ${verb.toLowerCase()} ${replacementsText(plan, 'existing backup')} of ${name}?`
+          : notFinishedText(name, plan.left),
+        [
+          hasWork && 'Each old file is deleted when its new file is complete.',
+          hasWork && `Without ${secret}, nobody can open the backups.`,
+          remarkOf(plan.left, plan.warnings.length + warnings.length),
+        ],
+        [
+          ...leftTexts(services, plan.left, `Select "${ENTER_SECRET}".`),
+          ...plan.warnings.map(({ message, next }) => `${message} ${next}`),
+          ...warnings,
+          plan.copies.length > 0 && `The copies are at ${copyLocationsText(plan.copies)}.`,
+          hasWork && 'The old IDs keep working.',
+        ],
+      ),
       buttons: applicableEntries([hasWork && start, locked && ENTER_SECRET]),
       leave: hasWork ? 'Not Now' : 'Close',
     });
-    if (answer === start) await showResult(services, name, verb, apply());
+    if (answer === start) await showResult(services, entry, verb, apply());
     if (answer !== ENTER_SECRET || locked === undefined) return true;
     const isRetry = askedFor.has(locked.file);
     askedFor.add(locked.file);
     cluster.decryption = await withPreviousSecret(services, cluster.decryption, locked, isRetry);
   }
+}
+
+function remarkOf(left: readonly LeftFile[], warnings: number): string | undefined {
+  if (left.length > 0) return 'Some files stay as they are: see Details.';
+  return warnings > 0 ? `See Details for ${counted(warnings, 'warning')}.` : undefined;
 }
 
 /** Asks for the secret of a file. It is not stored, because no file needs it afterwards. */
@@ -107,28 +123,33 @@ async function withPreviousSecret(
 
 async function showResult(
   services: Services,
-  name: string,
+  entry: ClusterEntry,
   verb: string,
   running: Promise<Replacements>,
 ): Promise<void> {
   const { ui } = services;
-  const again = 'run "Encrypt Backups…" again.';
+  const { name } = entry.config;
+  const again = ['Encrypt Backups…', commands.encryptBackups, { entry }] as const;
   const result = await running.catch((error: unknown) => {
     if (!isCancellation(error)) throw error;
   });
   if (result === undefined) {
-    void ui.warn(
-      `Cancelled. Some files of ${name} may still be unencrypted, or have the old encryption. To continue, ${again}`,
-    );
+    const text = `Cancelled: some files of ${name} may still be unencrypted, or have the old encryption.`;
+    notify(ui.warn, text, again);
     return;
   }
   const done = `${verb}ed ${replacementsText(result)} of ${name}.`;
   if (result.left.length === 0) {
-    void ui.info(done);
+    notify(ui.info, done, ['Show Cluster', commands.showState, { entry }]);
     return;
   }
-  const texts = leftTexts(services, result.left, `To enter its secret, ${again}`);
-  void ui.warn([notFinishedText(name, result.left), ...texts, done].join(' '));
+  const texts = leftTexts(
+    services,
+    result.left,
+    'To enter its secret, run "Encrypt Backups…" again.',
+  );
+  const notices = texts.map((title) => ({ tone: 'warning', title }) as const);
+  notify(ui.warn, { text: notFinishedText(name, result.left), more: done, notices }, again);
 }
 
 /** Logs all files that are left, and returns the texts of the first. */

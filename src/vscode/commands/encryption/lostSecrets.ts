@@ -20,7 +20,11 @@ export async function reportLostSecrets(services: Services): Promise<void> {
   if (affected.length === 0) return;
   const names = listText(affected.map(({ entry }) => entry.config.name));
   const answer = await ui.warn(
-    `VS Code has lost the stored secrets of ${names}, for example because its keyring has changed. The backups are unchanged. Enter the secrets again.`,
+    {
+      text: `VS Code has lost the stored secrets of ${names}.`,
+      more: 'Its keyring may have changed. The backups are unchanged.',
+      next: 'Enter the secrets again.',
+    },
     'Enter Secrets…',
   );
   if (answer === undefined) return;

@@ -8,6 +8,8 @@ import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { withProgress } from '../../ui/progress';
 import { progressText } from '../../ui/progressText';
+import { notify } from '../../ui/messages/notify';
+import { commands } from '../../../ids';
 
 /** Returns the secret that a cluster's backups are encrypted with, if it is a passphrase. */
 export function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNeed | undefined {
@@ -49,9 +51,8 @@ export async function askPreviousPassphrases(
       password: true,
     });
     if (!passphrase) {
-      void ui.warn(
-        `No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}. To add a previous passphrase later, run "Enter Secrets…" on the cluster.`,
-      );
+      const text = `No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}.`;
+      notify(ui.warn, text, ['Enter Secrets…', commands.enterSecrets, { entry }]);
       return;
     }
     const results = await tryOnAllBackups(services, entry, { passphrase });
@@ -62,5 +63,6 @@ export async function askPreviousPassphrases(
     note = isUseful ? 'That passphrase is stored. ' : 'That passphrase was wrong. ';
     locked = stillLocked;
   }
-  void ui.info(`The stored passphrases now open all backups of ${name} that have a passphrase.`);
+  const text = `The stored passphrases now open all backups of ${name} that have a passphrase.`;
+  notify(ui.info, text, ['Show Cluster', commands.showState, { entry }]);
 }

@@ -21,7 +21,7 @@ const EDITOR_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/"cluster-backup create" with --new-vault, or .* in the editor/, '“Back Up Now…”'],
   [/"cluster-backup create [^"]* --new-passphrase"/, '“Back Up Now…”'],
   [/"cluster-backup refill"/, '“Refill Backup Folder from Copies…”'],
-  [/"cluster-backup copy"/, '“Update Backup Copies Now”'],
+  [/"cluster-backup copy"/, '“Copy Backups Now”'],
   [/"cluster-backup notify"/, '“Send Test Notification”'],
   [/"cluster-backup delete [^"]*"/, '“Delete Backup…”'],
   [/"cluster-backup find --all TEXT"/, '“Search All Backups…”'],
@@ -38,9 +38,15 @@ export function editorAdvice(next: string): string {
   return EDITOR_ADVICE.reduce((text, [line, command]) => text.replace(line, command), next);
 }
 
-/** An error as a notification: what happened, with the rest, the next step and the code as details. */
-export function errorMessage({ message, next, code }: Shown): Message {
-  const headline = HEADLINES.find(([codes]) => codes.test(code))?.[1];
+/**
+ * An error as a notification: what happened, with the rest, the next step and the code as details.
+ *
+ * @param headline replaces the error's first sentence, which then is a detail too
+ */
+export function errorMessage(
+  { message, next, code }: Shown,
+  headline = HEADLINES.find(([codes]) => codes.test(code))?.[1],
+): Message {
   const start = headline === undefined ? messageFrom(message) : { text: headline, more: message };
   return { ...start, next: editorAdvice(next), code };
 }

@@ -1,7 +1,7 @@
 import { applicableEntries, factsWithValues, noticeText } from '../../../core/sheet';
 import type { Sheet } from '../../../core/sheet';
 import { warningsOf } from '../../../sheets/row';
-import { bytesText } from '../../../text/figures';
+import { bytesText, counted } from '../../../text/figures';
 import { editorAdvice } from './errorMessage';
 import { messageFrom } from './message';
 import type { Message } from './message';
@@ -22,6 +22,9 @@ export function resultMessage(sheet: Sheet): [level: 'info' | 'warn' | 'error', 
   }
   const bytes = factsWithValues(facts).find(([, , { as }]) => as === 'bytes')?.[1];
   const size = bytes === undefined ? '' : ` (${bytesText(Number(bytes))})`;
-  const text = verdict ? noticeText(verdict) : `${title}${size}.`;
+  // A note may name what the backup does not contain.
+  const notes = notices.filter(({ badge }) => badge === 'Note').length;
+  const remark = notes === 0 ? '' : `, with ${counted(notes, 'note')}`;
+  const text = verdict ? noticeText(verdict) : `${title}${size}${remark}.`;
   return ['info', notices.length === 0 ? { text } : { text, notices, facts }];
 }

@@ -34,18 +34,23 @@ export async function showNotification(
 }
 
 /** Shows a modal dialog. Details shows it again with all its text, because it would cover a page. */
-export async function showDialog({ more, ...dialog }: Decision): Promise<string | undefined> {
+export async function showDialog({
+  more,
+  unabridged,
+  ...dialog
+}: Decision): Promise<string | undefined> {
   const { message, detail, buttons, leave } = dialog;
-  const options = {
-    modal: true,
-    ...(detail !== undefined && { detail: printable(withLocalTimes(detail)) }),
-  };
-  const items: vscode.MessageItem[] = buttons.map((title) => ({ title }));
-  if (more) items.push({ title: DETAILS });
+  const options = { modal: true, ...(detail && { detail: printable(withLocalTimes(detail)) }) };
+  const titles = applicableEntries([
+    ...(unabridged === undefined ? buttons : []),
+    (more ?? unabridged) !== undefined && DETAILS,
+  ]);
+  const items: vscode.MessageItem[] = titles.map((title) => ({ title }));
   if (leave !== undefined) items.push({ title: leave, isCloseAffordance: true });
   const answer = await vscode.window.showWarningMessage(printable(message), options, ...items);
   if (answer?.title === DETAILS) {
-    return showDialog({ ...dialog, detail: applicableEntries([detail, more]).join('\n\n') });
+    const whole = [unabridged ?? detail, more].filter(Boolean).join('\n\n');
+    return showDialog({ ...dialog, detail: whole });
   }
   return answer?.isCloseAffordance === true ? undefined : answer?.title;
 }

@@ -13,7 +13,7 @@ import { restorableObjects, undoableChanges } from '../../../../src/vscode/edito
 import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
-import { activityTitle } from '../../../../src/vscode/tree/activityTree';
+import { activityTitle } from '../../../../src/vscode/tree/activityRows';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import { definitionUri } from '../../../../src/vscode/editors/definitionUris';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -265,7 +265,7 @@ describe('Browsing a backup', function () {
     assert.deepEqual(JSON.parse(String(body)), ['many/7']);
     await panel.receive({ type: 'replan' });
     assert.ok(panel.page.shown.result?.revert, 'the undo can still be undone');
-    const titles = (await services.activities.getChildren()).map((n) => activityTitle(n.activity));
+    const titles = (await services.activities.list()).map(activityTitle);
     assert.equal(titles[0], 'Undo changes in prod');
   });
 

@@ -373,8 +373,8 @@ describe('Backups on a platform, in the editor', function () {
         ['live', 'feature/x', { activate: 'yes' }, undefined],
       );
       assert.match(
-        ui.told.join(),
-        /Backed up shop as newest: .*main.*on the platform, not in the backup folder/,
+        ui.details.join(),
+        /Backed up shop as newest on the platform.*not in the backup folder.*main/,
       );
     });
 
@@ -518,7 +518,7 @@ describe('Backups on a platform, in the editor', function () {
         /Delete backup "\d{4}-\d\d-\d\d \d\d:\d\d" of cluster "shop"\?/,
       );
       assert.equal(ran('remove').length, 1);
-      assert.match(ui.told.join(), /Deleted \d{4}-.* of shop/);
+      assert.deepEqual(ui.told, []);
       await until('the list anew', () => ran('listHosted').length > 0);
     });
 
@@ -530,7 +530,7 @@ describe('Backups on a platform, in the editor', function () {
         items: [{ severity: 'blocker', code: 'x.busy', title: 'It is being restored' }],
       });
       const ui = await run(commands.deleteBackup, {}, argument);
-      assert.match(ui.told.join(), /It is being restored\..*editor\.deleteBlocked/);
+      assert.match(ui.details.join(), /It is being restored\..*editor\.deleteBlocked/);
       assert.deepEqual(ran('remove'), []);
     });
   });
@@ -564,7 +564,7 @@ describe('Backups on a platform, in the editor', function () {
     it('are offered in the same list for deletion', async () => {
       assert.equal(entry('masters').backups.length, 1);
       const ui = await run(commands.deleteBackup, { picks: ['masters', 'newest'], confirm: true });
-      assert.match(ui.told.join(), /Deleted newest/);
+      assert.match(ui.asked.join(), /Delete backup "newest/);
       assert.equal(entry('masters').backups.length, 1);
     });
 

@@ -51,7 +51,7 @@ describe('Passphrases in the editor', () => {
     const ui = scriptedUi({ inputs: ['another passphrase', 'another passphrase'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.changePassphrase, { entry: entry() });
-    assert.match(ui.told.join(), /new passphrase is stored.* backups of kept/);
+    assert.match(ui.told.join(), /New backups of kept.* use the new passphrase/);
     assert.deepEqual(await decryption(), {
       passphrase: 'another passphrase',
       previousPassphrases: ['one passphrase'],

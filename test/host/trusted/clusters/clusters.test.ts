@@ -155,7 +155,7 @@ describe('Clusters in the editor', function () {
     services.ui = ui;
     await vscode.commands.executeCommand(tree.getTreeItem(row).command?.command ?? '', row);
     await until('the error is shown again', () => ui.told.length === 2);
-    assert.match(ui.told[1] ?? '', /nobody.*\[Try Again\] \[Open Configuration\]$/);
+    assert.match(ui.told[1] ?? '', /nobody.*\[Try Again\] \[Open Configuration\] \[Details\]$/);
 
     await consul.request('PUT', '/v1/kv/kept', { body: 'x' });
     const correctAndRetry = async () => {
@@ -267,7 +267,7 @@ describe('Clusters in the editor', function () {
     });
     services.ui = { ...ui, openFile: () => Promise.resolve(vscode.Uri.file(keyFile)) };
     await vscode.commands.executeCommand(commands.encryptBackups);
-    assert.ok(ui.told.includes('Encrypted 1 backup of prod.'), ui.told.join());
+    assert.ok(ui.told.includes('Encrypted 1 backup of prod. [Show Cluster]'), ui.told.join());
     const [cluster] = services.store.entries;
     assert.deepEqual(cluster?.config.encryption, { publicKeys: [keyFile] });
     const [backup, ...others] = cluster.backups;
@@ -294,8 +294,8 @@ describe('Clusters in the editor', function () {
       services.ui = ui;
       await vscode.commands.executeCommand(commands.encryptBackups);
       return {
-        question: ui.asked.at(-1),
-        told: ui.told.filter((one) => /forget|agent|encrypted/.test(one)),
+        question: ui.dialogs.at(-1),
+        told: ui.details.filter((one) => /forget|agent|encrypted/.test(one)),
       };
     };
     const full = await encrypt('full');

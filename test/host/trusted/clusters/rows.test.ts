@@ -103,10 +103,7 @@ describe('Rows of the Clusters view', () => {
     let ui = scriptedUi({ picks: ['Import into Backup Folder'] });
     services.ui = ui;
     await drop('from a friend.snap');
-    assert.match(
-      ui.told.join(),
-      /from a friend\.snap is now in the backup folder .*prod.* is damaged/,
-    );
+    assert.match(ui.told.join(), /Imported from a friend\.snap into prod, but it is damaged/);
     assert.deepEqual(
       rows().map(({ backup }) => backup.files[0].manifest.file),
       ['from a friend.snap'],
@@ -123,8 +120,8 @@ describe('Rows of the Clusters view', () => {
       const writer = await services.activityLog.start({ kind: 'verify', cluster, by: 'test' });
       await writer.finish({ state: 'done' });
     }
-    const shown = await services.activities.getChildren();
-    const names = new Set(shown.map(({ activity }) => activity.cluster));
+    const shown = await services.activities.list();
+    const names = new Set(shown.map(({ cluster }) => cluster));
     assert.deepEqual([...names], ['prod']);
     // Another folder may have a cluster of that name.
     for (const from of ['/srv/blog', workspaceFolder()]) {

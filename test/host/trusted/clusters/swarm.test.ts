@@ -91,7 +91,7 @@ describe('A swarm in the editor', function () {
     const ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['the-shop'] });
     services.ui = ui;
     await vscode.commands.executeCommand(commands.backUpItem, await item('stacks', 'shop'));
-    assert.match(ui.told.join(), /Backed up stack shop of prod: .*verified/);
+    assert.match(ui.told.join(), /Backed up stack shop of prod \(/);
     const path = entry().backups[0]?.files[0].path;
     assert.ok(path);
     return path;
@@ -193,7 +193,7 @@ describe('A swarm in the editor', function () {
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
     assert.deepEqual(entry().backups[0]?.files[0].manifest.scope?.parts, ['definitions']);
     assert.match(ui.told.join(), /Backed up prod/);
-    assert.match(ui.told.join(), /value of 1 secret/, 'what is not in it is told at once');
+    assert.match(ui.details.join(), /with \d notes?\..*value of 1 secret/);
 
     services.ui = scriptedUi({ picks: ['Parts', 'Back Up Now'], ticks: [undefined] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });

@@ -180,10 +180,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({ inputs: ['from-manager'] });
       services.ui = ui;
       await vscode.commands.executeCommand(commands.fetchHosted, { entry: entry(), hosted: ready });
-      assert.match(
-        ui.told.join(),
-        /nightly\.tar to the backup folder of prod: 2\.05 kB, .*verified/,
-      );
+      assert.match(ui.told.join(), /nightly\.tar to the backup folder of prod \(2\.05 kB\)/);
       const [run] = called.filter((c) => c.method === 'fetchHosted');
       assert.equal(run?.params['id'], 'b7e1');
       assert.equal(run.params['label'], 'from-manager');
@@ -194,7 +191,7 @@ describe('A UCP or MKE cluster in the editor', function () {
         entry: entry(),
         hosted: failed,
       });
-      assert.match(no.told.join(), /It failed\..*editor\.notFetchable/);
+      assert.match(no.details.join(), /It failed\..*editor\.notFetchable/);
       assert.equal(ran('fetchHosted').length, 1);
     });
 
@@ -222,7 +219,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({ picks: ['Back Up Now'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), ['prod']);
-      assert.match(ui.told.join(), /Backed up prod: .* \[Open\] \[Back Up the Swarm Too\]/);
+      assert.match(ui.told.join(), /Backed up prod .* \[Open\] \[Back Up the Swarm Too\]/);
     });
 
     it('shows warnings first, and makes no backup if the user declines', async () => {
@@ -230,7 +227,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({ picks: ['Back Up Now'], decisions: [undefined] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), []);
-      assert.match(ui.asked.join(), /Back Up prod\?\nWarning: UCP stops on manager1\./);
+      assert.match(ui.asked.join(), /Back Up prod\?\nUCP stops on manager1\./);
       const again = scriptedUi({ picks: ['Back Up Now'], decisions: ['Back Up'] });
       await backUp(again);
       assert.deepEqual(ran('backup'), ['prod']);
@@ -243,7 +240,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       const ui = scriptedUi({ picks: ['Back Up Now'] });
       await backUp(ui);
       assert.deepEqual(ran('backup'), []);
-      assert.match(ui.told.join(), /Another one runs\..*editor\.backupBlocked/);
+      assert.match(ui.details.join(), /Another one runs\..*editor\.backupBlocked/);
     });
 
     it('lets the user select a manager, and plans again for that manager', async () => {
@@ -286,7 +283,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       await backUp(ui);
       const [run] = called.filter((c) => c.method === 'backup');
       assert.equal(run?.params['mode'], 'api');
-      assert.match(ui.told[0] ?? '', /manager1:\/var\/backups, .*not in the backup folder\./);
+      assert.match(ui.details[0] ?? '', /not in the backup folder\..*manager1:\/var\/backups/);
       await until('the fetch', () => ran('fetchHosted').length === 1);
     });
   });

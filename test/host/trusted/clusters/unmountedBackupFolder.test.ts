@@ -61,7 +61,7 @@ describe('An empty backup folder that had backups before', () => {
     assert.ok(entry);
     const no = scriptedUi({ confirm: false });
     await assert.rejects(confirmNewBackupFolder({ ui: no }, entry), { code: 'core.cancelled' });
-    assert.match(no.asked.join(), /is missing.* not be mounted/);
+    assert.match(no.dialogs.join(), /is missing.* not be mounted/);
     assert.equal(await confirmNewBackupFolder({ ui: scriptedUi({ confirm: true }) }, entry), true);
   });
 });

@@ -144,7 +144,7 @@ describe('Notifications in a window', () => {
     await vscode.commands.executeCommand(commands.testNotification, {
       entry: services.store.entries[0],
     });
-    assert.match(ui.told.join(), /policy\.notices\.0 .*the test notification arrived\./);
+    assert.match(ui.told.join(), /^The test notification reached \S+\. \[Details\]$/);
   });
 
   it('do not report a cancelled run or a manual run', async () => {

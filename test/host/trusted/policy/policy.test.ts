@@ -145,7 +145,7 @@ describe('A policy in the editor', () => {
       let ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pinBackup, row(old.id));
-      assert.match(ui.told.join(), /is pinned\. No policy will delete it/);
+      assert.match(ui.told.join(), /Pinned .*no policy will delete it\. \[Unpin\]/);
       // The configuration was just written, so it and the list may be reloaded meanwhile.
       await until('its row says so', () => /pinned/.test(String(item().description)));
       assert.match(item().contextValue ?? '', /\+pinned/);
@@ -155,7 +155,7 @@ describe('A policy in the editor', () => {
       ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.unpinBackup, row(old.id));
-      assert.match(ui.told.join(), /no longer pinned\. .*polic/);
+      assert.match(ui.told.join(), /Unpinned .*next prune will delete it/);
       await until('it is no more', () => row(old.id).backup.files[0].manifest.pin === undefined);
     });
   });
@@ -208,7 +208,8 @@ describe('A policy in the editor', () => {
       const ui = scriptedUi({});
       services.ui = ui;
       await vscode.commands.executeCommand(commands.pruneCluster, { entry: entry() });
-      assert.match(ui.told.join(), /Pruning of cluster "prod" is paused.*damaged.*\[Show Plan\]/);
+      assert.match(ui.told.join(), /Pruning of cluster "prod" is paused\. \[Show Plan\]/);
+      assert.match(ui.details.join(), /damaged/);
       assert.equal(ids().length, 3);
     });
 

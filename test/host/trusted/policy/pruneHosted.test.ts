@@ -104,12 +104,12 @@ describe('Prune… for backups on a platform', function () {
     let ui = await prune({ ticks: [undefined], decisions: [undefined] });
     assert.match(
       ui.asked.join('\n'),
-      /Delete 2 backups .*platform .*"prod"\?[^]*keeps 2 backups[^]*permanently/,
+      /Delete 2 backups .*platform .*"prod"\?[^]*permanently[^]*2 of 4 backups/,
     );
     assert.equal(deletions(), 0);
     // Unticked backups are kept this time.
     ui = await prune({ ticks: [[auto(2)]], decisions: ['Delete 1 Backup'] });
-    assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"\.$/);
+    assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"\. \[Show Cluster\]$/);
     assert.deepEqual(there(), [auto(3), auto(4), 'by-hand']);
     assert.equal(deletions(), 1);
     await until('the tree', () => rows().join() === [auto(3), auto(4), 'by-hand'].join());

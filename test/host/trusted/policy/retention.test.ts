@@ -128,7 +128,7 @@ describe('The panel for retention on a platform', () => {
     await review(panel);
     await send(panel);
     assert.deepEqual(methods(), ['retention', 'planRetention']);
-    assert.match(ui.asked.join(), new RegExp(`${name}.*Production[^]*Backup a2 goes[^]*PATCH /`));
+    assert.match(ui.dialogs.join(), new RegExp(`${name}.*Production[^]*Backup a2 goes[^]*PATCH /`));
     assert.equal(panel.shown.problem?.cancelled, true);
     assert.ok(panel.shown.review, 'the review is lost');
     assert.equal(panel.shown.busy, undefined);
@@ -246,7 +246,7 @@ describe('The panel for retention on a platform', () => {
         services.ui = ui;
         await vscode.commands.executeCommand(commands.editRetention, { entry: entryOf('plain') });
         await until('the refusal', () => ui.told.length > 0);
-        assert.match(ui.told.join(), /Consul.* has no retention settings.*core\.unsupported/);
+        assert.match(ui.details.join(), /Consul.* has no retention settings.*core\.unsupported/);
       } finally {
         services.client.call = real;
       }

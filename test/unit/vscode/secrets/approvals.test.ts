@@ -33,8 +33,8 @@ function editor(answer: boolean) {
       },
     },
     ui: {
-      confirm: ({ detail }: { detail?: string }) => {
-        asked.push(detail ?? '');
+      confirm: ({ detail, unabridged }: { detail?: string; unabridged?: string }) => {
+        asked.push(unabridged ?? detail ?? '');
         return Promise.resolve(answer);
       },
     },

@@ -27,13 +27,11 @@ describe('The texts before a backup', () => {
     );
   });
 
-  it('list warnings first in the dialog, and offer the companion backup if there is one', () => {
+  it('show warnings in the dialog and notes as its details, and offer the companion backup if there is one', () => {
     const asked = backupWarningDialog('Back Up prod', [calm, stops], 'Back Up the Swarm Too');
     assert.equal(asked.message, 'Back Up prod?');
-    assert.equal(
-      asked.detail,
-      'Warning: The containers of UCP stop on manager1.\n\nNothing is stopped. From 3.2 on the containers keep running.',
-    );
+    assert.equal(asked.detail, 'The containers of UCP stop on manager1.');
+    assert.equal(asked.more, 'Nothing is stopped. From 3.2 on the containers keep running.');
     assert.deepEqual(asked.buttons, ['Back Up', 'Back Up the Swarm Too']);
     assert.deepEqual(backupWarningDialog('Back Up prod', [stops], undefined).buttons, ['Back Up']);
   });
@@ -41,10 +39,7 @@ describe('The texts before a backup', () => {
   it('need no dialog if there are no warnings', () => {
     assert.ok(!hasWarnings([calm]));
     assert.ok(hasWarnings([calm, stops]));
-    assert.equal(
-      initialProgressText([calm, stops]),
-      'Nothing is stopped. The containers of UCP stop on manager1.',
-    );
+    assert.equal(initialProgressText([calm, stops]), 'The containers of UCP stop on manager1');
     assert.equal(initialProgressText([]), undefined);
   });
 

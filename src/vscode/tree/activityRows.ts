@@ -1,0 +1,70 @@
+import type { Activity } from '../../core/operations/activity';
+
+const TITLES: Record<Activity['kind'], string> = {
+  backup: 'Back up',
+  restore: 'Restore',
+  verify: 'Verify',
+  delete: 'Delete from',
+  export: 'Export from',
+  adopt: 'Import into',
+  resume: 'Clean up',
+  recover: 'Recover',
+  fetch: 'Download from',
+  retention: 'Set retention of',
+  copy: 'Copy',
+  rehearse: 'Rehearse',
+  prune: 'Prune',
+};
+
+/** The activity log records a refill as an import, and an undo as a restore, so that earlier releases can read it. */
+export function isRefill({ kind, subject }: Activity): boolean {
+  return kind === 'adopt' && subject === 'copies';
+}
+
+/** "Back up prod". */
+export function activityTitle(activity: Activity): string {
+  const { kind, cluster, subject = '' } = activity;
+  if (isRefill(activity)) return `Refill ${cluster}`;
+  const isUndo = kind === 'restore' && /^undo from .+ to /.test(subject);
+  return `${isUndo ? 'Undo changes in' : TITLES[kind]} ${cluster}`;
+}
+
+/** A row of the Activity view, with the activities that are folded into it. Without `activity`, it only groups. */
+export interface FoldedActivities {
+  activity?: Activity;
+  folded: Activity[];
+}
+
+/** A copy that starts this soon after a backup or a restore was started by it. */
+const FOLLOWS_MS = 60_000;
+
+/**
+ * Folds background work that succeeded: a copy into the row of its backup, all other work into one row. Whatever runs
+ * or did not succeed keeps its own row.
+ *
+ * @param activities newest first
+ */
+export function foldActivities(activities: readonly Activity[]): FoldedActivities[] {
+  const own = activities.filter((one) => !isQuiet(one));
+  const rows = new Map(own.map((activity) => [activity, { activity, folded: [] as Activity[] }]));
+  const background: FoldedActivities = { folded: [] };
+  for (const one of activities.filter(isQuiet)) {
+    const cause = own.find((other) => isCopyAfter(other, one));
+    ((cause && rows.get(cause)) ?? background).folded.push(one);
+  }
+  return activities.flatMap(
+    (one) => rows.get(one) ?? (one === background.folded[0] ? background : []),
+  );
+}
+
+function isQuiet({ state, scheduled, kind }: Activity): boolean {
+  return state === 'done' && (scheduled === true || kind === 'copy');
+}
+
+function isCopyAfter({ kind, cluster, from, finished = '' }: Activity, copy: Activity): boolean {
+  if (copy.kind !== 'copy' || copy.scheduled === true) return false;
+  if (!['backup', 'restore'].includes(kind) || cluster !== copy.cluster || from !== copy.from)
+    return false;
+  const pause = Date.parse(copy.started) - Date.parse(finished);
+  return pause >= 0 && pause <= FOLLOWS_MS;
+}

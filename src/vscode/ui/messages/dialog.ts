@@ -1,0 +1,45 @@
+import { applicableEntries } from '../../../core/sheet';
+import type { List } from '../../../core/sheet';
+
+export const MAX_DIALOG_LINES = 4;
+/** VS Code wraps the text of a dialog at about this width. */
+const LINE_CHARS = 80;
+const READ_ON = 'Select Details to read the rest and to continue.';
+
+/** The text of a modal dialog. `message` and `detail` have up to four lines together. */
+export interface DialogText {
+  message: string;
+  /** Includes what is destroyed, and what can't be undone. */
+  detail?: string;
+  /** Shown below `detail` after the user selects Details. */
+  more?: string | undefined;
+  /** The whole of `detail`, if it did not fit. The user can continue only after Details has shown it. */
+  unabridged?: string;
+}
+
+/** Counts the lines of texts as a dialog shows them. */
+export function dialogLines(...texts: readonly string[]): number {
+  const lines = texts.flatMap((text) => text.split('\n'));
+  return lines.reduce((sum, { length }) => sum + Math.ceil(length / LINE_CHARS), 0);
+}
+
+/**
+ * Builds a dialog from texts of unknown length.
+ *
+ * @param mustRead what the user has to see before continuing, the most important first
+ * @param more paragraphs that may stay unread
+ */
+export function fitDialog(
+  message: string,
+  mustRead: List<string>,
+  more?: List<string>,
+): DialogText {
+  const lines = applicableEntries(mustRead);
+  const whole = lines.join('\n');
+  const dialog = { message, more: applicableEntries(more).join('\n\n') || undefined };
+  if (dialogLines(message, whole) <= MAX_DIALOG_LINES) return { ...dialog, detail: whole };
+  const fitting = lines.filter(
+    (_, at) => dialogLines(message, ...lines.slice(0, at + 1), READ_ON) <= MAX_DIALOG_LINES,
+  );
+  return { ...dialog, detail: [...fitting, READ_ON].join('\n'), unabridged: whole };
+}
