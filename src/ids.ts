@@ -80,6 +80,18 @@ export const views = {
 /** The view type that opens a backup of any format. The name is released. */
 export const backupEditor = 'clusterBackup.raftState';
 
+/** The read-only tools for the editor's assistant. */
+export const tools = {
+  verdicts: 'clusterBackup_getVerdicts',
+  backups: 'clusterBackup_listBackups',
+  search: 'clusterBackup_searchBackups',
+  history: 'clusterBackup_getObjectHistory',
+  compare: 'clusterBackup_compareBackups',
+  restorePlan: 'clusterBackup_planRestore',
+} as const;
+
+export type ToolName = (typeof tools)[keyof typeof tools];
+
 export const settings = {
   healthInterval: 'clusterBackup.health.interval',
   safetyBackup: 'clusterBackup.restore.safetyBackup',

@@ -16,6 +16,8 @@ export const editorErrors = errorTable('editor', {
   },
   /** The folder of a cluster at a time can't be added to the window or removed from it now. */
   folderNotChanged: { category: 'refused', next: 'Wait a moment, then try again.' },
+  /** The editor's assistant called a tool with an input that can't be used. */
+  toolInput: { category: 'usage', next: 'Correct the input, and call the tool again.' },
   /** There is nothing to choose from. */
   noItems: {
     category: 'usage',

@@ -46,11 +46,12 @@ export async function readLiveContents(
 export async function readLiveListing(
   deps: Pick<ClusterDependencies, 'adapter' | 'definition' | 'format'>,
   context: RunContext,
+  scope?: BackupScope,
 ): Promise<Listing> {
   if (deps.format.walker === undefined) throw notComparableError(deps.definition);
   const lister = new Lister(deps.format);
   try {
-    const source = await startLiveBackup(deps, context);
+    const source = await startLiveBackup(deps, context, scope);
     // Leaving the loop destroys the stream.
     for await (const chunk of source.stream as AsyncIterable<Buffer>) await lister.push(chunk);
     await lister.finish();
