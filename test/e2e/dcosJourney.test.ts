@@ -138,14 +138,14 @@ describe('A person with DC/OS Enterprise', function () {
     const page = workbench.customEditorFrame();
     await page.getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
-    assert.match(question, /makes a safety backup first/);
+    assert.match(question, /A safety backup is made first/);
     assert.match(question, /Tasks .*started after the backup .*killed/);
     dcos.hold('restore');
     await workbench.answerDialog('Restore prod');
     await workbench.notification(/STATUS_RESTORING/);
     dcos.hold(undefined);
     const told = await workbench.notification('Restored "prod" from before-change', 90_000);
-    assert.match(await told.innerText(), /safety backup before-restore.* on the platform/);
+    assert.match(await told.innerText(), /Revert Restore/);
     await page.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     await workbench.row(VIEW, /^before-restore.*ready/);
     const web = dcos.groups.groups?.flatMap(({ apps = [] }) => apps);

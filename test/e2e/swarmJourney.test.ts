@@ -125,6 +125,22 @@ describe('A person with a Docker swarm', function () {
       .waitFor();
   });
 
+  it('sees only the changed service in the plan, and opens its diff', async () => {
+    await workbench.runCommand('View: Close All Editors');
+    const web = page().getByRole('button', { name: 'shop_web', exact: true });
+    await workbench.contextMenu(VIEW, 'before-change', 'Restore…', web);
+    await page()
+      .getByRole('button', { name: /objects stay as they are/ })
+      .waitFor();
+    assert.equal(await page().getByRole('row', { name: /Keep/ }).count(), 0);
+    await workbench.screenshotsInThemes('swarm-plan');
+    await web.click();
+    const now = workbench.page.locator('.monaco-diff-editor .original .view-lines');
+    await workbench.page.getByRole('tab', { name: /shop_web: prod now ↔ before-change/ }).waitFor();
+    await now.getByText('COLOUR=blue').waitFor();
+    await workbench.runCommand('View: Close All Editors');
+  });
+
   it('plans a restore onto an engine that is in no swarm', async () => {
     const text = await readFile(configuration(), 'utf8');
     const next = { system: 'swarm', host: empty.host };
@@ -152,8 +168,7 @@ describe('A person with a Docker swarm', function () {
     await queue.focus();
     await workbench.page.keyboard.press('Space');
     await page()
-      .getByText(/1 not chosen/)
-      .first()
+      .getByRole('row', { name: /shop_queue.*Not chosen/s })
       .waitFor();
     assert.equal(await queue.isChecked(), false);
     // The focus is kept although the plan was recomputed.
@@ -177,7 +192,10 @@ describe('A person with a Docker swarm', function () {
   it('restores what the plan shows after a confirmation', async () => {
     await page().getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
-    assert.match(question, /Restore into cluster "next"\? .* create \d+ objects/);
+    assert.match(
+      question,
+      /Restore into cluster "next"\?.*From before-change: create \d+ objects/s,
+    );
     await workbench.answerDialog('Cancel');
     await page().getByRole('button', { name: 'Restore…' }).click();
     await workbench.answerDialog('Restore next');
@@ -185,5 +203,15 @@ describe('A person with a Docker swarm', function () {
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     const services = await empty.docker('service', 'ls', '--format', '{{.Name}}');
     assert.deepEqual(services.trim().split('\n').sort(), ['shop_queue', 'shop_web']);
+  });
+
+  it('plans to revert the restore, which deletes the services and names what stays', async () => {
+    await page().getByRole('button', { name: 'Revert Restore…' }).click();
+    await page()
+      .getByRole('row', { name: /service\/shop_web.*Delete/s })
+      .waitFor();
+    await page()
+      .getByRole('heading', { name: /that the restore created stay/ })
+      .waitFor();
   });
 });

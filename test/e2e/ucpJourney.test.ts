@@ -103,7 +103,8 @@ describe('A person with Docker UCP', function () {
     assert.match(question, /MKE 3\.8\.1 is uninstalled before the restore\./);
     await workbench.answerDialog('Restore prod');
     const told = await workbench.notification('Restored "prod"', 150_000);
-    assert.match(await told.innerText(), /Healthy managers: 1 of 1/);
+    assert.match(await told.innerText(), /Revert Restore/);
+    await page().getByRole('main').getByText('Healthy managers: 1 of 1').waitFor();
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     await workbench.row(VIEW, /^prod.*healthy/);
     await workbench.row('Activity', /Restore prod.*done/);

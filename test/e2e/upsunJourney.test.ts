@@ -109,19 +109,17 @@ describe('A person with a project on Upsun', function () {
     await page.getByText('All data of staging').first().waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
-    assert.match(question, /makes a safety backup first/);
+    assert.match(question, /A safety backup is made first/);
     assert.match(question, /All data of staging \(staging\) are replaced/);
-    assert.match(question, /Restore the code: No\b/);
     await workbench.answerDialog('Restore shop');
     const told = await workbench.notification('Restored', 90_000);
-    const before = site.backups('staging')[0]?.id ?? '';
-    assert.match(
-      await told.innerText(),
-      new RegExp(`previous state is in safety backup ${before}`),
-    );
     await page.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
     assert.deepEqual(site.sent(/restore$/), [{ environment_name: 'staging', restore_code: false }]);
     assert.deepEqual(site.sent(/\/staging\/backup$/), [{ safe: true }]);
+    await told.getByRole('button', { name: 'Revert Restore…' }).click();
+    await page.getByText('Reverts a restore').waitFor();
+    assert.equal(await page.getByLabel('Environment to restore to').inputValue(), 'staging');
+    await page.getByRole('button', { name: 'Close' }).click();
     await workbench.hideNotifications();
   });
 

@@ -95,7 +95,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     }
     const plan = page.getByRole('heading', { name: 'Restore plan: production' });
     await window.contextMenu(VIEW, 'release-4.3', 'Restore…', plan);
-    await page.getByText('What will be replaced').first().waitFor();
+    await page.getByText('What changes').first().waitFor();
     await shoot(window, 'restore-plan');
 
     await window.runCommand('View: Close All Editors');

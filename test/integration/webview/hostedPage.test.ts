@@ -145,9 +145,13 @@ describe('The plan of a restore on a platform, in a browser', function () {
   it('shows the backup, the default answers and the safety backup', async () => {
     await show();
     const text = await page.page.locator('main').innerText();
-    assert.match(text, /Upsun \/ Platform\.sh/);
+    assert.match(
+      text,
+      /What changes.*All of main is replaced.*Choices.*Environment to restore to/s,
+    );
+    assert.doesNotMatch(text, /Note|x\.target/);
     assert.match(text, /Git does not change/);
-    assert.match(text, /The platform makes a safety backup first/);
+    assert.match(text, /A safety backup is made first/);
     assert.doesNotMatch(text, /Not answered/);
     const list = page.page.getByLabel(target.title);
     assert.equal(await list.inputValue(), 'main');

@@ -21,6 +21,8 @@ const many = (differing: Partial<PlannedChange> = {}): PlannedChange[] =>
     }),
   );
 
+const created = (length: number) => Array.from({ length }, (_, at) => change(`kv/new${at}`));
+
 describe('The page of a restore plan in a browser', function () {
   this.timeout(180_000);
   let page: PlanPage;
@@ -54,7 +56,7 @@ describe('The page of a restore plan in a browser', function () {
     });
     const again = await page.show({
       plan: itemisedPlan(many({ chosen: false }), {
-        // A notice appears above the rows, which must not move the visible ones.
+        // A new notice must not move the visible rows.
         items: [{ severity: 'warning', code: 'x', title: 'Something new', detail: 'to be read' }],
       }),
       edit: 1,
@@ -130,11 +132,9 @@ describe('The page of a restore plan in a browser', function () {
 
   it('offers to group by stack only if an object is in a stack', async () => {
     const groupings = () => page.page.getByLabel('Group by').locator('option').allInnerTexts();
-    await page.show({ plan: itemisedPlan([change('kv/late')]) });
+    await page.show({ plan: itemisedPlan(created(10)) });
     assert.deepEqual(await groupings(), ['Nothing', 'Kind']);
-    await page.show({
-      plan: itemisedPlan([change('service/web', { group: 'shop', groupKind: 'stack' })]),
-    });
+    await page.show({ plan: itemisedPlan(many().slice(0, 10)) });
     assert.deepEqual(await groupings(), ['Stack', 'Kind']);
   });
 
@@ -170,7 +170,7 @@ describe('The page of a restore plan in a browser', function () {
   });
 
   it('opens the rename field with a button, and Escape discards the name while Enter keeps it', async () => {
-    const plan = itemisedPlan([change('volume/n1/data', { renamable: true })]);
+    const plan = itemisedPlan([change('volume/n1/data', { renamable: true }), ...created(10)]);
     await page.show({ plan });
     const opener = page.page.getByRole('button', { name: 'Rename data…' });
     const field = page.page.getByLabel('New name:');
@@ -211,41 +211,60 @@ describe('The page of a restore plan in a browser', function () {
     await page.page.locator('#restore:enabled').waitFor();
   });
 
-  it('keeps a heading visible below the page header when it is scrolled to', async () => {
-    await page.show({ plan: itemisedPlan(many()) });
-    const heading = page.page.getByRole('heading', { name: 'What happens to each object' });
-    await heading.evaluate((element) => element.scrollIntoView());
-    const top = (await heading.boundingBox())?.y ?? 0;
-    const header = await page.page.locator('header.head').boundingBox();
-    assert.ok(top >= (header?.y ?? 0) + (header?.height ?? 0), `${top}`);
-    assert.ok(top < 200);
+  it('lists what changes, and folds away what is kept, the notes and the codes', async () => {
+    const kept = created(10).map((one) => ({ ...one, action: 'leave' as const }));
+    const items = [
+      { severity: 'info', code: 'x.fine', title: 'The versions match' } as const,
+      { severity: 'warning', code: 'x.old', title: 'The backup is old' } as const,
+    ];
+    await page.show({ plan: itemisedPlan([...kept, change('service/web')], { items }) });
+    const text = () => page.page.locator('main').innerText();
+    assert.match(await text(), /What changes.*web.*The backup is old.*1 note/s);
+    assert.doesNotMatch(await text(), /Keep|versions match|x\.old/);
+    await page.page.getByRole('button', { name: '10 objects stay as they are' }).press('Enter');
+    assert.equal(await page.page.getByRole('row', { name: /Keep/ }).count(), 10);
   });
 
-  it('shows a finished restore as results, and can filter for failures', async () => {
-    const changes = [change('service/a', { renamable: true }), change('service/b')];
-    const plan = itemisedPlan(changes);
-    await page.show({ plan });
-    await page.page.getByRole('heading', { name: 'What will be done' }).waitFor();
-    await page.page.getByRole('button', { name: 'create' }).click();
-    await page.show({ plan, outcome: { kind: 'running' } });
-    await page.page.getByRole('heading', { name: 'What is being done' }).waitFor();
-    await page.show({
-      plan,
-      outcome: {
-        kind: 'failed',
-        changes: [
-          { id: 'service/a', result: 'failed', message: 'The engine said no' },
-          { id: 'service/b', result: 'done' },
-        ],
-      },
+  it('opens the diff and the history of an object, also in the plan for a whole cluster', async () => {
+    const { changes: _, ...whole } = itemisedPlan([], {
+      differences: { key: { added: 0, changed: 0, removed: 1 } },
+      differingPaths: { added: [], changed: [], removed: ['kv/late'] },
     });
-    const text = await page.page.locator('main').innerText();
-    assert.doesNotMatch(text, /What happens|will be done|Reason and options|Rename/);
-    assert.match(text, /Result for each object\s+1 done, 1 failed\./);
+    await page.show({ plan: whole });
+    const button = (name: string) => page.page.getByRole('button', { name, exact: true });
+    await button('kv/late').press('Enter');
+    await button('Show History of kv/late').click();
+    const plan = itemisedPlan([change('service/web'), change('dump/db')]);
+    await page.show({ plan, series: 2, objects: { kinds: ['service'] } });
+    await button('web').click();
+    assert.equal(await button('db').count(), 0);
+    assert.deepEqual((await page.sent()).slice(1), [
+      { type: 'diff', path: 'kv/late' },
+      { type: 'history', path: 'kv/late' },
+      { type: 'diff', path: 'service/web' },
+    ]);
+  });
+
+  it('shows a failed restore as results, with a button that reverts it or the reason for none', async () => {
+    const plan = itemisedPlan([change('service/a', { renamable: true }), ...created(10)]);
+    await page.show({ plan });
+    await page.page.getByRole('button', { name: '11 create' }).click();
+    const changes = plan.changes?.map(({ id }) =>
+      id === 'service/a'
+        ? { id, result: 'failed' as const, message: 'The engine said no' }
+        : { id, result: 'done' as const },
+    );
+    const revert = { by: 'restore' as const, safetyBackup: 'S', stays: [] };
+    await page.show({ plan, outcome: { kind: 'failed', changes, revert } });
+    assert.doesNotMatch(await page.page.locator('main').innerText(), /What changes|Rename/);
     await page.page.getByRole('button', { name: '1 failed' }).click();
-    const rows = page.page.locator('tbody tr:not(.group)');
-    assert.deepEqual(await rows.count(), 1);
-    assert.match(await rows.innerText(), /Failed\s+The engine said no/);
+    assert.match(await page.page.locator('tbody tr').innerText(), /Failed\s+The engine said no/);
+    const button = page.page.getByRole('button', { name: 'Revert Restore…' });
+    await button.click();
+    assert.deepEqual((await page.sent()).at(-1), { type: 'revert' });
+    await page.show({ plan, outcome: { kind: 'done', revert: 'There is no safety backup.' } });
+    assert.match(await page.page.locator('.banner').innerText(), /no safety backup/);
+    assert.equal(await button.count(), 0);
   });
 
   it('accepts answers, a secret and accepted risks for a restore of a whole cluster', async () => {
@@ -316,7 +335,7 @@ describe('The page of a restore plan in a browser', function () {
     await find.getByRole('row', { name: /queue.*Blocked/s }).waitFor();
     await find.getByLabel(title).selectOption('node9');
     await find.getByLabel('If an object already exists').selectOption('replace');
-    await find.getByRole('checkbox', { name: /imageMissing/ }).check();
+    await find.getByLabel('Continue anyway').check();
     const last = (await page.sent()).at(-1);
     assert.deepEqual(last?.type === 'choose' && last.choices, {
       answers: { 'node:node1': 'node9' },

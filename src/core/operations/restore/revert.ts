@@ -55,7 +55,8 @@ function mayHaveChanged(plan: AnyPlan, { category, code = '', safetyBackup }: Re
   if (plan.safetyBackup && safetyBackup === undefined) return false;
   const isRefused = category === 'refused' || /\.restore(NotSent|Rejected)$/.test(code);
   // A step before the refusal, such as uninstalling, may have deleted data.
-  return !isRefused || (safetyBackup !== undefined && destructiveLines(plan.items).length > 0);
+  const hasDeleted = !isHostedPlan(plan) && destructiveLines(plan.items).length > 0;
+  return !isRefused || (hasDeleted && safetyBackup !== undefined);
 }
 
 /** An object that failed may be written in part. Without results, any object may have been written. */

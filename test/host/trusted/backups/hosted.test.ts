@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupOfFile } from '../../../../src/core/backups/backup';
 import type { Operations } from '../../../../src/app/operations';
-import { coreErrors } from '../../../../src/core/errors';
+import { coreErrors, rewordError } from '../../../../src/core/errors';
 import type { ContentsItem, HostedBackup } from '../../../../src/core/model';
 import type { HostedRestorePlan, RemovePlan } from '../../../../src/core/plan';
 import type { BackupPlan } from '../../../../src/core/ports';
@@ -429,7 +429,7 @@ describe('Backups on a platform, in the editor', function () {
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);
       assert.equal(page()?.outcome?.kind, 'done');
-      assert.match(ui.told.join(), /Restored "shop" from newest .* before-1 on the platform/);
+      assert.match(ui.told.join(), /Restored "shop" from newest\. \[Revert Restore…\]/);
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
 
@@ -455,6 +455,21 @@ describe('Backups on a platform, in the editor', function () {
       await until('the plan anew', () => page()?.outcome === undefined && page()?.edit === 1);
       handlePlanRequest('shop', { type: 'close' });
       await done;
+    });
+
+    it('offer to revert a restore that failed after its safety backup', async () => {
+      const broken = coreErrors.unexpected({ message: 'It broke.' });
+      fakes.restore = () =>
+        Promise.reject(rewordError(broken, () => ({ safetyBackup: 'before-1' })));
+      const { ui, done } = begin({ confirm: true, presses: ['Revert Restore…'] });
+      await until('the page', () => page()?.state === 'planned');
+      handlePlanRequest('shop', { type: 'restore', edit: 0 });
+      await done;
+      assert.match(ui.told.join(), /failed, and may have changed the cluster/);
+      assert.ok(page()?.reverts);
+      assert.match(JSON.stringify(ran('planRestore').at(-1)?.params['source']), /"before-1"/);
+      assert.equal(ran('restore').length, 1);
+      handlePlanRequest('shop', { type: 'close' });
     });
 
     it('are restored after a dry run only when the user asks and confirms', async () => {

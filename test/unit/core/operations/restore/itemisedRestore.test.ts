@@ -239,6 +239,8 @@ describe('a restore of selected objects', () => {
         assert.equal(error.code, 'core.restoreIncomplete');
         assert.match(error.message, /1 of 3 done.*letter\/b \(no ink\).*not started: letter\/c/);
         assert.match(error.next, /safety backup \w{26}\.$/);
+        assert.ok(error.next.endsWith(`${error.safetyBackup ?? 'none'}.`));
+        assert.equal(error.changes?.length, 3);
         return true;
       },
     );
