@@ -1,4 +1,4 @@
-import { listLocation } from '../listLocation';
+import { assertLocationResponds, listLocation } from '../listLocation';
 import { locationText } from '../../core/copies/copyAddress';
 import { toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
@@ -26,6 +26,8 @@ interface CopyParams
   /** A policy started the operation. */
   scheduled?: boolean | undefined;
 }
+
+const TEST_FILE = '.cluster-backup-test';
 
 /** @throws `copies.badAddress` */
 export function assertNotBackupFolder(to: string, backupFolder: string): void {
@@ -83,6 +85,33 @@ export function createCopyOperations({ record }: Runtime) {
         undefined,
         (reports) => reports?.find(({ error }) => error !== undefined)?.error,
       ),
+
+    /** Tests that a new location can be listed and written. */
+    async testLocation(
+      { backupFolder, cluster, at }: BackupFolderLocation & { at: string },
+      { log, signal }: Pick<RunContext, 'log' | 'signal'>,
+    ): Promise<void> {
+      assertNotBackupFolder(at, backupFolder);
+      await assertLocationResponds(at, cluster, signal);
+      const store = withCopyTimeouts(await openCopyLocation(at), locationText(at));
+      try {
+        await store.write(TEST_FILE, 'Cluster Backup has tested this location.\n', signal);
+        // A key that may not delete is enough for copies, and protects them.
+        await store.remove(TEST_FILE, signal).catch((error: unknown) => {
+ log.warn(`${TEST_FILE} is kept: ${toErrorInfo(error).message}`);
+});
+      } finally {
+        store.close();
+      }
+    },
+
+    /** Returns the names of the remotes in the user's rclone configuration. */
+    async rcloneRemotes(_: object, { signal }: Pick<RunContext, 'signal'>): Promise<string[]> {
+      const { RcloneProgram } = await import('../../backupFolder/copies/rcloneProgram');
+      const { out, error } = await new RcloneProgram('This location').run(['listremotes'], signal);
+      if (error !== undefined) throw error;
+      return out.match(/^.+(?=:\r?$)/gm) ?? [];
+    },
 
     /** Lists a cluster's copies at one location. It is meant for the background, so it waits for a slow location. */
     async listLocation(

@@ -1,4 +1,4 @@
-import { applyEdits, findNodeAtLocation, format, modify, parseTree } from 'jsonc-parser';
+import { applyEdits, findNodeAtLocation, format, getNodeValue, modify, parseTree } from 'jsonc-parser';
 import type { Edit, JSONPath } from 'jsonc-parser';
 import { configErrors } from './configErrors';
 import type { PolicyConfig } from './policy';
@@ -78,6 +78,16 @@ export function addCluster(text: string, name: string, entry: Record<string, unk
     throw configErrors.nameTaken({ message: `The file already has a cluster named "${name}".` });
   }
   return editConfig(text, ['clusters', name], entry);
+}
+
+/** Adds a location to a cluster's `copies`. A list of its own replaces the file's, so a new one starts with those. */
+export function addCopyLocation(text: string, cluster: string, address: string): string {
+  const tree = parseTree(text, [], { allowTrailingComma: true });
+  const path = ['clusters', cluster, 'copies'];
+  const [own, shared] = [path, ['copies']].map((at) => tree && findNodeAtLocation(tree, at));
+  if (own !== undefined) return editConfig(text, [...path, -1], address);
+  const inherited = (shared?.children ?? []).map((node): unknown => getNodeValue(node));
+  return editConfig(text, path, [...inherited, address]);
 }
 
 function layoutOf(text: string) {

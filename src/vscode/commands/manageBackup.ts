@@ -4,6 +4,7 @@ import * as vscode from 'vscode';
 import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
 import { backupName } from '../tree/backupItem';
 import { filesInFolder } from '../../core/backups/backup';
+import type { StoredBackup } from '../../core/backups/backup';
 import { labelProblem } from '../../core/model';
 import { commands } from '../../ids';
 import { newBackupSheet } from '../../sheets/result';
@@ -14,6 +15,7 @@ import { runOperation } from './runOperation';
 import type { Services } from '../services';
 import { chooseBackup, chooseHosted } from './choose';
 import type { BackupArgument, ClusterArgument } from './choose';
+import { filterOf } from './palette/filters';
 import { flashStatusMessage } from '../ui/progress';
 import { notify } from '../ui/messages/notify';
 import { resultMessage } from '../ui/messages/resultMessage';
@@ -101,7 +103,9 @@ export async function pinBackup(
     services,
     argument,
     question,
-    (backup) => isInFolder(backup) && backup.pinned !== pin,
+    filterOf((backup: StoredBackup) => isInFolder(backup) && backup.pinned !== pin, {
+      text: pin ? 'Every backup is already pinned.' : 'No backup is pinned.',
+    }),
   );
   if (chosen === undefined) return;
   const { config } = chosen.entry;

@@ -15,6 +15,7 @@ import { enableSchedules } from '../settings';
 import type { ProblemNode } from '../tree/nodes';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
+import { OPEN_CONFIG, filterOf } from './palette/filters';
 import { notify } from '../ui/messages/notify';
 
 /** Opens the configuration file of the selected cluster or problem, or one that the user picks. */
@@ -127,12 +128,15 @@ export async function refreshClusters(
 
 /** Asks for every stored secret of a cluster, including those that are already set, so that they can be changed. */
 export async function enterSecrets(services: Services, argument?: ClusterArgument): Promise<void> {
-  const entry = await chooseCluster(services, argument, 'Select a cluster to enter its secrets');
+  const needsOf = ({ config, definition }: ClusterEntry) =>
+    [...secretNeeds(config, definition), ...webhookNeeds(config)].filter((n) => 'secret' in n.reference);
+  const hasSecrets = filterOf((one: ClusterEntry) => needsOf(one).length > 0, {
+    text: 'No cluster uses stored secrets.',
+    next: OPEN_CONFIG,
+  });
+  const entry = await chooseCluster(services, argument, 'Select a cluster to enter its secrets', hasSecrets);
   if (entry === undefined) return;
-  const needs = [
-    ...secretNeeds(entry.config, entry.definition),
-    ...webhookNeeds(entry.config),
-  ].filter((n) => 'secret' in n.reference);
+  const needs = needsOf(entry);
   if (needs.length === 0) {
     notify(
       services.ui.info,

@@ -11,6 +11,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
+import { filterOf } from './palette/filters';
 import {
   withNamesAsLabels,
   narrowPrunePlan,
@@ -39,7 +40,10 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
     services,
     argument,
     'Select a cluster to prune its backups',
-    canPrune,
+    filterOf<ClusterEntry>(canPrune, {
+      text: 'No cluster has a policy that deletes backups.',
+      next: { button: 'Edit Policy…', command: commands.editPolicy },
+    }),
   );
   if (entry === undefined) return;
   const { name, policy } = entry.config;

@@ -1,9 +1,9 @@
-import * as vscode from 'vscode';
 import { commands } from '../../../ids';
 import type { CommandId } from '../../../ids';
 import { copyTargets } from '../../copyLocations';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
+import { notify } from '../../ui/messages/notify';
 
 /** Why a command has nothing to offer, and the command that changes that. */
 export interface Advice {
@@ -23,13 +23,7 @@ export function filterOf<T>(applies: (candidate: T) => boolean, whenNone: Advice
 
 /** Shows the advice without waiting for an answer. Its command gets the cluster, if there is one. */
 export function showAdvice({ ui }: Services, { text, next }: Advice, entry?: ClusterEntry): void {
-  if (next === undefined) {
-    void ui.info(text);
-    return;
-  }
-  void ui
-    .info(text, next.button)
-    .then((answer) => answer && vscode.commands.executeCommand(next.command, entry && { entry }));
+  notify(ui.info, text, next && [next.button, next.command, entry && { entry }]);
 }
 
 export const ADD_CLUSTER = { button: 'Add Cluster…', command: commands.addCluster };

@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { locationsOf } from '../../../../src/core/copies/copyAddress';
+import { commands } from '../../../../src/ids';
+import type { Services } from '../../../../src/vscode/services';
+import { editorUi } from '../../../../src/vscode/ui/ui';
+import { startMockS3 } from '../../../mocks/s3';
+import type { MockS3 } from '../../../mocks/s3';
+import { removeFolder } from '../../../programs/folders';
+import { freePort } from '../../../programs/ports';
+import {
+  activatedServices,
+  configure,
+  scriptedUi,
+  unconfigure,
+  workspaceFolder,
+} from '../../../support/editor/hostServices';
+import type { Answers } from '../../../support/editor/hostServices';
+
+describe('Add Location for Copies…', function () {
+  this.timeout(120_000);
+  let services: Services;
+  let s3: MockS3;
+  const environment = { ...process.env };
+  const at = (name: string) => join(workspaceFolder(), 'locations', name);
+  const entry = () => services.store.entries[0] ?? assert.fail();
+  const run = async (answers: Answers, command: string = commands.addLocation) => {
+    const ui = (services.ui = scriptedUi(answers));
+    await vscode.commands.executeCommand(command);
+    return ui;
+  };
+
+  before(async () => {
+    services = await activatedServices();
+    s3 = await startMockS3();
+    await mkdir(at(''));
+    await writeFile(at('aws'), '[team]\naws_access_key_id = ONE\naws_secret_access_key = secret\n');
+    await writeFile(at('rclone.conf'), '[nas]\ntype = local\n');
+    Object.assign(process.env, {
+      AWS_EC2_METADATA_DISABLED: 'true',
+      AWS_SHARED_CREDENTIALS_FILE: at('aws'),
+      RCLONE_CONFIG: at('rclone.conf'),
+    });
+    // The next process gets these variables.
+    await services.client.dispose();
+  });
+  beforeEach(async () => {
+    const address = `http://127.0.0.1:${await freePort()}`;
+    const prod = { system: 'consul', address, backupFolder: './vault' };
+    await configure(services, { clusters: { prod } });
+  });
+  after(async () => {
+    services.ui = editorUi;
+    await unconfigure(services);
+    for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
+    Object.assign(process.env, environment);
+    await services.client.dispose();
+    await s3.close();
+    await removeFolder(at(''));
+  });
+
+  it('is offered by the commands that need a location, like the next step of other commands', async () => {
+    for (const [command, told] of [
+      [commands.copyBackups, /no .*location.* \[Add Location for Copies…\]/i],
+      [commands.refillFolder, /\[Add Location for Copies…\]/],
+      [commands.changePassphrase, /\[Encrypt Backups…\]/],
+      [commands.testNotification, /\[Open Configuration\]/],
+      [commands.pruneCluster, /\[Edit Policy…\]/],
+      [commands.labelBackup, /no backup of prod.* \[Back Up Now…\]/],
+      [commands.deleteBackup, /\[Back Up Now…\]/],
+    ] as const) {
+      assert.match((await run({}, command)).told.join(), told, command);
+    }
+  });
+
+  it('saves no folder that fails the test', async () => {
+    const answers = { picks: ['prod', 'Folder'], inputs: [at('aws/copies')] };
+    const ui = await run({ ...answers, decisions: [undefined] });
+    assert.match(ui.dialogs.join(), /The test of the location failed/);
+    assert.deepEqual(locationsOf(entry().config), []);
+  });
+
+  it('saves a bucket with its profile after a correction, and warns once', async () => {
+    const settings = [s3.address, 'us-east-1', 'team'];
+    const ui = await run({
+      picks: ['prod', 'S3 Bucket'],
+      inputs: ['nothing', ...settings, 'backups/consul', ...settings],
+      decisions: ['Change Settings', 'Copy Unencrypted'],
+    });
+    assert.deepEqual(locationsOf(entry().config), [
+      `s3://backups/consul?endpoint=${s3.address}&region=us-east-1&profile=team`,
+    ]);
+    assert.equal(ui.dialogs.filter((text) => text.includes('not encrypted')).length, 1);
+  });
+
+  it('saves a remote only after the warning was accepted, and leaves no file there', async () => {
+    const answers = { picks: ['prod', 'rclone Remote', 'nas'], inputs: [at('nas')] };
+    await run({ ...answers, decisions: [undefined] });
+    assert.deepEqual(locationsOf(entry().config), []);
+    await run({ ...answers, decisions: ['Copy Unencrypted'] });
+    assert.deepEqual(locationsOf(entry().config), [`rclone:nas:${at('nas')}`]);
+    assert.deepEqual(await readdir(at('nas')), []);
+  });
+});
