@@ -7,6 +7,7 @@ import type { RunningConsul } from '../programs/consul/server';
 import { plainEnvironment, startProcess } from '../programs/processes';
 import { waitFor } from '../programs/wait';
 import { isolatedEnvironment } from '../support/machines/isolation';
+import { PALETTE_WORDS } from '../support/editor/paletteWords';
 import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
@@ -175,6 +176,15 @@ describe('A person with a policy', function () {
     ]);
   });
 
+  it('finds each feature in the palette by its word', async () => {
+    await key('F1');
+    for (const word of Object.keys(PALETTE_WORDS)) {
+      await workbench.typeIntoPick(`>${word}`);
+      await workbench.quickPickItem(new RegExp(`Cluster Backup: .*${word}`, 'i')).waitFor();
+    }
+    await key('Escape');
+  });
+
   it('pins a backup, and prunes with a plan that shows its reasons', async () => {
     const [pinned, ...others] = await backups();
     const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
@@ -209,21 +219,53 @@ describe('A person with a policy', function () {
     await workbench.page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
   });
 
+  it('adds a folder for copies, and finds the copies there', async () => {
+    await workbench.runCommand('Cluster Backup: Add Location for Copies…');
+    await workbench.pick('prod');
+    await workbench.quickPickItem('S3 Bucket').waitFor();
+    await workbench.screenshotsInThemes('location-type');
+    await workbench.pick('Folder');
+    await workbench.answer('./vault/copies', { expect: 'Enter the path of the folder' });
+    await workbench.questionMessage('outside the backup folder');
+    await workbench.answer('./nas');
+    await workbench.notification('will be copied to ./nas');
+    await workbench.screenshotsInThemes('location-added');
+    await workbench.answerNotification('will be copied to ./nas', 'Copy Backups Now');
+    assert.match(await configuration(), /\/\/ the old servers[^]*"copies": \[\s*"\.\/nas"/);
+    const newest = join(workbench.workspace, 'nas', 'prod', (await backups()).at(-1) ?? '');
+    await waitFor('the copy', () => readFile(newest), { timeoutMs: 60_000 });
+  });
+
   it('opens the cluster at a time as a folder, and compares and copies its files', async () => {
     const { page: window, workspace } = workbench;
     await workbench.hideNotifications();
-    const question = window.locator('.quick-input-box input:visible');
-    await workbench.contextMenu(VIEW, /^prod/, 'History > Open Cluster at a Time…', question);
-    const now = await question.inputValue();
-    await question.fill('2001-01-01');
-    await workbench.questionMessage(/no backup .*"prod".* before 2001-01-01 23:59:59/);
-    await question.fill(now);
-    await workbench.questionMessage(/^Using backup \w+ of "prod" from /);
+    await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.pick('prod');
+    await workbench.quickPickItem(/pinned/).waitFor();
+    await workbench.screenshotsInThemes('cluster-at-a-time-backups');
+    await workbench.typeIntoPick('banana 14:00');
+    await workbench.quickPickItem('is not a valid time').waitFor();
+    await workbench.screenshotsInThemes('cluster-at-a-time-invalid');
+    await workbench.typeIntoPick('yesterday 14:00');
+    await workbench.quickPickItem(/\d{4} 14:00:00 UTC.*No backup is that old/).waitFor();
+    await workbench.typeIntoPick('now');
+    await workbench.quickPickItem(/:\d\d UTC.*Uses the backup of/).waitFor();
     await workbench.screenshotsInThemes('cluster-at-a-time-question');
     await key('Enter');
+    assert.match(await workbench.dialogText(), /has to reload/);
+    await workbench.screenshotsInThemes('cluster-at-a-time-reload');
+    const opened = window.context().waitForEvent('page');
+    await workbench.answerDialog('Open in New Window');
+    const other = await opened;
+    await other.getByRole('treeitem', { name: 'kv', exact: true }).waitFor({ timeout: 90_000 });
+    await other.close();
 
+    await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
+    await workbench.pick('prod');
+    await workbench.pick(/newest/i);
+    await workbench.answerDialog('Reload This Window');
     // The window becomes a workspace and reloads, so the folder is read from its URI alone.
-    await workbench.row(EXPLORER, /^prod at .*\(UTC\)/);
+    await workbench.row(EXPLORER, /^prod at .* UTC/);
     await workbench.expand(EXPLORER, /^kv$/);
     const text = window.locator('.monaco-editor .view-lines');
     await (await workbench.row(EXPLORER, /^limits$/)).click();

@@ -98,8 +98,8 @@ export function createCopyOperations({ record }: Runtime) {
         await store.write(TEST_FILE, 'Cluster Backup has tested this location.\n', signal);
         // A key that may not delete is enough for copies, and protects them.
         await store.remove(TEST_FILE, signal).catch((error: unknown) => {
- log.warn(`${TEST_FILE} is kept: ${toErrorInfo(error).message}`);
-});
+          log.warn(`${TEST_FILE} is kept: ${toErrorInfo(error).message}`);
+        });
       } finally {
         store.close();
       }

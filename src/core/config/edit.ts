@@ -1,4 +1,11 @@
-import { applyEdits, findNodeAtLocation, format, getNodeValue, modify, parseTree } from 'jsonc-parser';
+import {
+  applyEdits,
+  findNodeAtLocation,
+  format,
+  getNodeValue,
+  modify,
+  parseTree,
+} from 'jsonc-parser';
 import type { Edit, JSONPath } from 'jsonc-parser';
 import { configErrors } from './configErrors';
 import type { PolicyConfig } from './policy';

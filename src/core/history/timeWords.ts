@@ -6,8 +6,8 @@ const DAY = 86_400_000;
 const MAX_CHARS = 80;
 
 /**
- * The library calculates on this machine's clock, and is an hour off across its changes. So it works 400 years earlier,
- * when the calendar was the same and no clock changed.
+ * The library calculates on this machine's clock, and is an hour off at a time that this clock skips. So it works 400
+ * years earlier, when the calendar was the same and no clock changed.
  */
 const CALENDAR_CYCLE_YEARS = 400;
 

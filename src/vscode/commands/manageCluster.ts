@@ -129,12 +129,19 @@ export async function refreshClusters(
 /** Asks for every stored secret of a cluster, including those that are already set, so that they can be changed. */
 export async function enterSecrets(services: Services, argument?: ClusterArgument): Promise<void> {
   const needsOf = ({ config, definition }: ClusterEntry) =>
-    [...secretNeeds(config, definition), ...webhookNeeds(config)].filter((n) => 'secret' in n.reference);
+    [...secretNeeds(config, definition), ...webhookNeeds(config)].filter(
+      (n) => 'secret' in n.reference,
+    );
   const hasSecrets = filterOf((one: ClusterEntry) => needsOf(one).length > 0, {
     text: 'No cluster uses stored secrets.',
     next: OPEN_CONFIG,
   });
-  const entry = await chooseCluster(services, argument, 'Select a cluster to enter its secrets', hasSecrets);
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to enter its secrets',
+    hasSecrets,
+  );
   if (entry === undefined) return;
   const needs = needsOf(entry);
   if (needs.length === 0) {

@@ -4,6 +4,8 @@ import type { Message } from './messages/message';
 import { showDialog, showNotification } from './messages/showMessage';
 import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
+import { pickOrType } from './typedPick';
+import type { TypedPick } from './typedPick';
 import type { DialogText } from './messages/dialog';
 
 /** A modal dialog with one button to continue. */
@@ -34,8 +36,6 @@ export interface Step {
 /** Options of an input box. `validateInput` returns an error message. */
 export type InputOptions = Omit<vscode.InputBoxOptions, 'validateInput'> & {
   validateInput?: (value: string) => string | undefined;
-  /** Returns what a valid value means, which is shown while the user types. */
-  describeInput?: (value: string) => string | undefined;
 };
 
 /** The result of a step when the user selects Back. */
@@ -55,6 +55,7 @@ export interface Ui {
     options: vscode.QuickPickOptions,
     moreItems?: Promise<readonly T[]>,
   ): Promise<T | undefined>;
+  pickOrType<T>(options: TypedPick<T>): Promise<T | undefined>;
   /** A multi-select. Items with `picked` are checked initially. */
   pickMany<T extends PickItem>(
     items: readonly T[],
@@ -107,18 +108,14 @@ const KEEP_OPEN = { ignoreFocusOut: true };
 /** The implementation with VS Code's dialogs. */
 export const editorUi: Ui = {
   pick: pickOne,
+  pickOrType,
   pickMany,
-  input: async ({ prompt = '', validateInput, describeInput, ...options }) =>
+  input: async ({ prompt = '', validateInput, ...options }) =>
     vscode.window.showInputBox({
       ...options,
       ...KEEP_OPEN,
       prompt: editorText(prompt),
-      validateInput: (value) => {
-        const problem = escapeOptional(validateInput?.(value));
-        const message = escapeOptional(describeInput?.(value));
-        if (problem !== undefined || message === undefined) return problem;
-        return { message, severity: vscode.InputBoxValidationSeverity.Info };
-      },
+      validateInput: (value) => escapeOptional(validateInput?.(value)),
     }),
   pickStep,
   pickManyStep,

@@ -50,6 +50,8 @@ export async function unconfigure(services: Services): Promise<void> {
 export interface Answers {
   /** Labels of quick picks, in order. */
   picks?: (string | RegExp)[];
+  /** What is typed into the quick picks that take a text, before their next pick. */
+  typed?: string[];
   /** The labels to select in multi-select quick picks, in order. `undefined` accepts the preselection. */
   ticks?: (readonly (string | RegExp)[] | undefined)[];
   /** Texts of input boxes, in order; undefined is Escape. */
@@ -91,6 +93,7 @@ export function scriptedUi(answers: Answers): Ui & Seen {
   const told: string[] = [];
   const asked: string[] = [];
   const picks = [...(answers.picks ?? [])];
+  const typed = [...(answers.typed ?? [])];
   const inputs = [...(answers.inputs ?? [])];
   const ticks = [...(answers.ticks ?? [])];
   /** Returns the label as displayed, with its icon. */
@@ -132,6 +135,10 @@ export function scriptedUi(answers: Answers): Ui & Seen {
     pick: async (items, options, later) => {
       asked.push(options.placeHolder ?? '');
       return choose([...(await items), ...((await later) ?? [])]);
+    },
+    pickOrType: ({ title, itemsFor }) => {
+      asked.push(title);
+      return Promise.resolve(choose(itemsFor(typed.shift() ?? ''))?.value);
     },
     pickMany: (items, options) => {
       asked.push(options.placeHolder ?? '');

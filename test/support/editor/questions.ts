@@ -39,6 +39,11 @@ export class Questions {
     });
   }
 
+  /** Replaces the text of the quick pick on screen. */
+  async typeIntoPick(text: string): Promise<void> {
+    await this.quickInput().locator('.quick-input-box input').first().fill(text);
+  }
+
   /** Selects entries of a multi-select quick pick, and accepts. */
   async pickMany(labels: readonly (string | RegExp)[]): Promise<void> {
     // Keys pressed before the list appears are lost.

@@ -4,8 +4,18 @@ import type { Step, Ui } from '../../ui/ui';
 
 const KINDS = [
   { id: 'folder', icon: 'folder', label: 'Folder', detail: 'On another disk, or a mounted share' },
-  { id: 's3', icon: 'cloud', label: 'S3 Bucket', detail: 'Amazon S3, MinIO, Backblaze B2 and others' },
-  { id: 'rclone', icon: 'remote', label: 'rclone Remote', detail: 'SFTP, WebDAV, Azure and others' },
+  {
+    id: 's3',
+    icon: 'cloud',
+    label: 'S3 Bucket',
+    detail: 'Amazon S3, MinIO, Backblaze B2 and others',
+  },
+  {
+    id: 'rclone',
+    icon: 'remote',
+    label: 'rclone Remote',
+    detail: 'SFTP, WebDAV, Azure and others',
+  },
 ] as const;
 
 const BUCKET_OPTIONS = ['endpoint', 'region', 'profile'] as const;
@@ -21,7 +31,10 @@ type Answers = Partial<Record<Field, string>>;
 
 const INPUTS = {
   folder: { prompt: 'Enter the path of the folder.', placeHolder: '/mnt/nas/backups' },
-  bucket: { prompt: 'Enter the bucket, and optionally a folder in it.', placeHolder: 'backups/consul' },
+  bucket: {
+    prompt: 'Enter the bucket, and optionally a folder in it.',
+    placeHolder: 'backups/consul',
+  },
   endpoint: {
     prompt: 'Enter the address of the service, or nothing for Amazon S3.',
     placeHolder: 'https://minio.example:9000',

@@ -1,10 +1,8 @@
 import * as vscode from 'vscode';
-import { fromErrorInfo } from '../../../core/errors';
-import { chooseBackupAtTime } from '../../../core/history/backupAtTime';
-import type { BackupAtTime } from '../../../core/history/backupAtTime';
-import { parsePastTime } from '../../../core/history/pastTime';
-import { wallTimeText, zonedTimeText } from '../../../core/history/zonedTime';
-import type { TimeProblem } from '../../../core/history/zonedTime';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { wallTimeText } from '../../../core/history/zonedTime';
+import { fullTimeText } from '../../../text/localTime';
 import { editorErrors } from '../../editorErrors';
 import {
   clusterFolderUri,
@@ -12,26 +10,28 @@ import {
   resetClusterFolder,
 } from '../../editors/clusterFolders';
 import type { Services } from '../../services';
-import type { ClusterEntry } from '../../store/clusterStore';
 import { chooseCluster } from '../choose';
 import type { ClusterArgument } from '../choose';
+import { PALETTE_CAPABILITIES } from '../paletteCapabilities';
+import { chooseBackupByTime } from './chooseTime';
+
+const NEW_WINDOW = 'Open in New Window';
+const RELOAD = 'Reload This Window';
+
+interface Folder {
+  uri: vscode.Uri;
+  name: string;
+}
 
 /** *Open Cluster at a Time…*: adds the backup of a time to the Explorer, as a read-only folder. */
 export async function openAtTime(services: Services, argument?: ClusterArgument): Promise<void> {
-  const canBrowse = ({ definition }: ClusterEntry) => definition.capabilities.inside !== undefined;
-  const entry = await chooseCluster(services, argument, 'Select a cluster to open', canBrowse);
+  const { browse } = PALETTE_CAPABILITIES;
+  const entry = await chooseCluster(services, argument, 'Select a cluster to open', browse);
   if (entry === undefined) return;
   const { name: cluster, policy } = entry.config;
-  if (entry.backups.length === 0) {
-    if (entry.unknown[0] !== undefined) throw fromErrorInfo(entry.unknown[0].error);
-    throw editorErrors.noBackups({
-      message: `Cluster "${cluster}" has no backups in its backup folder.`,
-      next: 'Back up the cluster first.',
-    });
-  }
-  const zone = policy?.timeZone ?? 'UTC';
-  const used = (await askForTime(services, entry, zone))?.used;
+  const used = await chooseBackupByTime(services, entry, `Open ${cluster} at a Time`);
   if (used === undefined) return;
+  const zone = policy?.timeZone ?? 'UTC';
   const copiedName = `${cluster} ${wallTimeText(used.created, zone).replaceAll(':', '.')}`;
   const uri = clusterFolderUri(used.id, copiedName);
   const open = openClusterFolders().find((folder) => folder.uri.authority === uri.authority);
@@ -42,10 +42,20 @@ export async function openAtTime(services: Services, argument?: ClusterArgument)
   }
   const count = vscode.workspace.workspaceFolders?.length ?? 0;
   const restarts = count === 0 || vscode.workspace.workspaceFile === undefined;
-  if (restarts) assertCanRestart(services);
+  const folder = { uri, name: `${cluster} at ${fullTimeText(used.created)}` };
+  if (restarts) {
+    const answer = await services.ui.decide({
+      message: `Open ${cluster} in a new window?`,
+      detail: 'To add the folder to this window, VS Code has to reload it.',
+      buttons: [NEW_WINDOW, RELOAD],
+    });
+    if (answer === NEW_WINDOW) await openInNewWindow(services, folder);
+    if (answer !== RELOAD) return;
+    assertCanRestart(services);
+  }
   // Before the change, which may end this process.
   await vscode.commands.executeCommand('workbench.view.explorer');
-  changeFolders(count, 0, { uri, name: `${cluster} at ${zonedTimeText(used.created, zone)}` });
+  changeFolders(count, 0, folder);
   if (restarts) return;
   // The new folder comes last, where the files of other folders can push it out of sight.
   const added = vscode.workspace.onDidChangeWorkspaceFolders(() => {
@@ -60,7 +70,15 @@ export async function closeAtTime(services: Services, argument: unknown): Promis
   const isInFolder = ({ scheme, authority }: vscode.Uri) =>
     scheme === argument.scheme && authority === argument.authority;
   const folder = openClusterFolders().find(({ uri }) => isInFolder(uri));
-  if (folder?.index === 0) assertCanRestart(services);
+  if (folder?.index === 0) {
+    const isConfirmed = await services.ui.confirm({
+      message: `Close ${folder.name}?`,
+      detail: 'VS Code reloads the extensions of this window when its first folder is closed.',
+      accept: 'Close and Reload',
+    });
+    if (!isConfirmed) return;
+    assertCanRestart(services);
+  }
   const tabs = vscode.window.tabGroups.all.flatMap((group) => group.tabs);
   await vscode.window.tabGroups.close(
     tabs.filter(({ input, isDirty }) => !isDirty && urisOfTab(input).some(isInFolder)),
@@ -68,38 +86,19 @@ export async function closeAtTime(services: Services, argument: unknown): Promis
   if (folder !== undefined) changeFolders(folder.index, 1);
 }
 
-/** Shows while the user types which backup a time selects. */
-async function askForTime(
-  { ui }: Services,
-  { config, backups, unknown }: ClusterEntry,
-  zone: string,
-): Promise<BackupAtTime | undefined> {
-  const choose = (text: string): BackupAtTime | TimeProblem => {
-    const parsed = parsePastTime(text, zone, new Date());
-    if ('problem' in parsed) return parsed;
-    const at = { cluster: config.name, time: parsed.time, zone, policy: config.policy };
-    const choice = chooseBackupAtTime(backups, at);
-    if ('problem' in choice) return choice;
-    const unread = unknown[0] && `Not searched: ${unknown[0].error.message}`;
-    const parts = [choice.message, choice.warning, parsed.warning, unread];
-    return { ...choice, message: parts.filter((part) => part !== undefined).join(' ') };
-  };
-  const oldest = wallTimeText(Math.min(...backups.map(({ created }) => created)), zone);
-  const text = await ui.input({
-    title: `Open "${config.name}" at a Time`,
-    prompt: `Enter a date, or a date and a time. The time zone is ${zone}. The oldest backup is from ${oldest}.`,
-    value: wallTimeText(Date.now(), zone),
-    validateInput: (value) => {
-      const choice = choose(value);
-      return 'problem' in choice ? `${choice.problem.message} ${choice.problem.next}` : undefined;
-    },
-    describeInput: (value) => {
-      const choice = choose(value);
-      return 'problem' in choice ? undefined : choice.message;
-    },
+/** The new window also gets the folders of this one, because their configuration leads to the backup. */
+async function openInNewWindow({ context }: Services, added: Folder): Promise<void> {
+  const folders = [...(vscode.workspace.workspaceFolders ?? []), added].map(({ uri, name }) =>
+    uri.scheme === 'file' ? { path: uri.fsPath, name } : { uri: uri.toString(), name },
+  );
+  const storage = (context.storageUri ?? context.globalStorageUri).fsPath;
+  const file = join(storage, `${added.uri.path}.code-workspace`);
+  await mkdir(storage, { recursive: true });
+  await writeFile(file, JSON.stringify({ folders }));
+  await vscode.commands.executeCommand('vscode.openFolder', vscode.Uri.file(file), {
+    forceNewWindow: true,
+    noRecentEntry: true,
   });
-  const choice = text === undefined ? undefined : choose(text);
-  return choice === undefined || 'problem' in choice ? undefined : choice;
 }
 
 /** VS Code restarts its extensions when the first folder changes, or a window becomes a workspace. */

@@ -13,8 +13,9 @@ import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName, hasFile } from '../../tree/backupItem';
-import { backupPicks, chooseBackup, chooseCluster } from '../choose';
+import { backupPicks, chooseCluster } from '../choose';
 import { runOperation } from '../runOperation';
+import { chooseBackupByTime } from './chooseTime';
 
 /**
  * *Undo Changes…*: shows the plan for undoing what changed between two backups, or since one.
@@ -39,8 +40,7 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
     ({ definition }) => definition.capabilities.undo !== undefined,
   );
   if (entry === undefined) return undefined;
-  const before = 'Select a backup from before the changes';
-  const from = (await chooseBackup(services, { entry }, before, hasFile))?.backup;
+  const from = await chooseBackupByTime(services, entry, 'Undo Changes Since');
   if (from === undefined) return undefined;
   const now = {
     icon: 'pulse',

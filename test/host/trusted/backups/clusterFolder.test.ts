@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
+import { fullTimeText, timeText } from '../../../../src/text/localTime';
 import { clusterFolderUri } from '../../../../src/vscode/editors/clusterFolders';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
@@ -89,9 +90,20 @@ describe('The folder of a cluster at a time', function () {
     assert.equal(ui.told.length, 1);
   });
 
+  it('is found by the time that the editor shows for its backup, and reloads nothing unasked', async () => {
+    const created = entry().backups[0]?.created ?? 0;
+    const answers = { typed: [timeText(created)], picks: [fullTimeText(created)] };
+    const ui = (services.ui = scriptedUi({ ...answers, decisions: [undefined] }));
+    await vscode.commands.executeCommand(commands.openAtTime, { entry: entry() });
+    assert.match(ui.dialogs.join(), /has to reload/);
+    assert.equal(vscode.workspace.workspaceFolders?.length, 1);
+  });
+
   it('is not opened if that would stop a running activity', async () => {
     const ui = (services.ui = scriptedUi({
-      inputs: [entry().backups[0]?.files[0].manifest.created],
+      typed: ['now'],
+      picks: ['UTC'],
+      decisions: ['Reload This Window'],
     }));
     const running = services.activities.track('running', new AbortController());
     await vscode.commands.executeCommand(commands.openAtTime, { entry: entry() });

@@ -135,6 +135,12 @@ describe('A time in words, around clock changes and on a machine in any zone', (
     });
   });
 
+  it("can be a time that the machine's clock skips", () => {
+    process.env['TZ'] = BERLIN;
+    const now = Date.parse('2026-03-29T04:30Z');
+    assert.equal(read('2 hours ago', 'UTC', now).time, now - 2 * HOUR);
+  });
+
   it('means the same as the date of yesterday', () => {
     check(fc.option(clocks, { nil: '' }), (clock, zone, now) => {
       const dated = read(`${dateOf(now, zone, 1)} ${clock}`, zone, now);

@@ -1,0 +1,40 @@
+import * as vscode from 'vscode';
+import { toQuickPickRows } from './quickPickItems';
+import type { PickItem, QuickPickRow } from './quickPickItems';
+
+/** A quick pick whose items follow from what the user has typed. */
+export interface TypedPick<T> {
+  title: string;
+  placeHolder: string;
+  /** An item without a value only explains, and can't be picked. */
+  itemsFor: (text: string) => readonly (PickItem & { value?: T })[];
+}
+
+export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefined> {
+  const pick = vscode.window.createQuickPick<QuickPickRow<PickItem & { value?: T }>>();
+  Object.assign(pick, {
+    title: options.title,
+    placeholder: options.placeHolder,
+    ignoreFocusOut: true,
+  });
+  const update = (text: string) => {
+    pick.items = toQuickPickRows(
+      options.itemsFor(text).map((one) => ({ ...one, alwaysShow: true })),
+    );
+  };
+  update('');
+  pick.onDidChangeValue(update);
+  try {
+    return await new Promise((resolve) => {
+      pick.onDidAccept(() => {
+        // After fast typing, the selection is still an item for an earlier text.
+        const row = pick.items.find((one) => pick.selectedItems.includes(one)) ?? pick.items[0];
+        if (row?.item.value !== undefined) resolve(row.item.value);
+      });
+      pick.onDidHide(() => resolve(undefined));
+      pick.show();
+    });
+  } finally {
+    pick.dispose();
+  }
+}
