@@ -26,6 +26,7 @@ import { PolicyStatusStore } from './vscode/store/policyStatusStore';
 import { createDropController } from './vscode/tree/dropController';
 import { FocusedRows } from './vscode/tree/focusedRows';
 import { ActivityTree } from './vscode/tree/activityTree';
+import { registerVerdictBadges } from './vscode/tree/clusterItem';
 import { ClusterTree } from './vscode/tree/clusterTree';
 import { editorUi } from './vscode/ui/ui';
 import { userFolders } from './app/environment/userFolders';
@@ -86,7 +87,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   const reveal = async (entry: ClusterEntry, backup?: string) => {
     const options = { select: true, focus: true };
     const node = tree.clusterNode(entry);
-    if (node !== undefined) await view.reveal(node, options);
+    if (node !== undefined) await view.reveal(node, { ...options, expand: true });
     const row = backup === undefined ? undefined : tree.backupNode(entry, backup);
     if (row !== undefined) await view.reveal(row, options);
   };
@@ -128,6 +129,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     tree,
     view,
     focused,
+    registerVerdictBadges(),
     view.onDidCollapseElement(({ element }) => tree.onCollapsed(element)),
     services.activities,
     vscode.window.registerTreeDataProvider(views.activity, services.activities),

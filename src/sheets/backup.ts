@@ -2,6 +2,7 @@ import { takenAtOf } from '../core/policy/policyBackup';
 import { isOtherFileCode } from '../core/operations/verify/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import type { StoredBackup } from '../core/backups/backup';
+import { safetyBackupName } from '../core/backups/safetyName';
 import { locationText } from '../core/copies/copyAddress';
 import { copyStateText } from '../core/copies/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
@@ -11,6 +12,7 @@ import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
+import { TO_BE_PRUNED } from './row';
 
 /** The decision of a cluster's policy about a backup. Part of the `--json` output. */
 export interface PolicyFacts {
@@ -64,13 +66,13 @@ function stateTexts(backup: BackupFile) {
     : STATES[state];
 }
 
-/** Returns the label, else the origin, else the time, because scheduled backups differ only in their time. */
+/** Returns the label, else the time, because scheduled backups differ only in their time. */
 export function backupDisplayName(
   { label, origin, file, created }: Manifest,
   time = utcTimeText,
 ): string {
+  if (origin.kind === 'safety') return safetyBackupName(label);
   if (label !== undefined) return label;
-  if (origin.kind === 'safety') return 'Before a restore';
   return origin.kind === 'adopted' ? file : time(created);
 }
 
@@ -127,7 +129,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
   const originTexts = {
     manual: 'hand',
     schedule: origin.schedule === undefined ? 'a schedule' : `schedule ${origin.schedule}`,
-    safety: 'a restore, as a safety backup',
+    safety: 'a restore or an undo, as a safety backup',
     adopted: 'import of a file',
   };
   const successText = verification?.of === 'stored' ? 'checksum ok (contents not read)' : 'ok';
@@ -136,16 +138,14 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     ['ID', manifest.id, { as: 'code' }],
     ['Cluster', manifest.cluster],
     ['Cluster type', applicableEntries([manifest.system.kind, manifest.system.version]).join(' ')],
-    ['Label', manifest.label],
+    ['Label', origin.kind === 'safety' ? safetyBackupName(manifest.label) : manifest.label],
     verification === undefined
       ? ['Verified', 'never', { row: unverifiedText }]
       : ['Verified', verification.at, { as: 'time', detail: result, row: unverifiedText }],
-    ['Verification', policy.checkOverdue && 'OVERDUE', { row: 'verification overdue' }],
+    ['Verification', policy.checkOverdue && 'OVERDUE'],
     ['Pinned', manifest.pin && 'yes', { row: 'pinned' }],
     ['Made by', originTexts[origin.kind], { row: origin.kind === 'schedule' }],
-    policy.keep
-      ? ['Kept', policy.why]
-      : ['To be deleted', policy.why, { row: 'will be deleted at the next prune' }],
+    policy.keep ? ['Kept', policy.why] : ['To be deleted', policy.why, { row: TO_BE_PRUNED }],
     takenAt === undefined
       ? [
           'Created',
@@ -155,7 +155,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
       : ['Created', takenAt, { as: 'time', row: true }],
     changes && ['Since previous backup', changesText(changes), { row: changeSigns(changes) }],
     ['Size', manifest.bytes, { as: 'bytes', row: true }],
-    ['Raft index', snapshot.index, { row: contentsSummaryText(snapshot.index, {}) }],
+    ['Raft index', snapshot.index],
     ['Raft term', snapshot.term],
     ['Snapshot', snapshot.id, { as: 'code' }],
     ['Unpacked', snapshot.size, { as: 'bytes' }],
@@ -248,7 +248,7 @@ export function backupsTable(
       encryptionText(manifest.encryption),
       verified.join(', '),
       showsKept && (keptBy ?? (pinned ? 'pin' : '-')),
-      manifest.label ?? (manifest.origin.kind === 'manual' ? '' : `(${manifest.origin.kind})`),
+      labelCell(manifest),
     ]);
     return { cells };
   });
@@ -266,6 +266,11 @@ export function backupsTable(
     { title: 'Label' },
   ]);
   return { id: 'backups', title: '', noun: ['backup', 'backups'], columns, rows };
+}
+
+function labelCell({ label, origin: { kind } }: Manifest): string {
+  if (kind === 'safety') return safetyBackupName(label);
+  return label ?? (kind === 'manual' ? '' : `(${kind})`);
 }
 
 function encryptionFact(

@@ -7,11 +7,9 @@ export function backupFolderLabels({
   format,
   capabilities: { exports },
 }: Pick<SystemDefinition, 'format' | 'capabilities'>):
-  { title: string; plural: string; heading: string } | undefined {
+  { title: string; plural: string } | undefined {
   if (format === undefined) return undefined;
-  if (exports === undefined) return { title: 'Backup', plural: 'Backups', heading: 'Backups' };
-  // The system also has backups on its platform, so the heading must name the backup folder.
-  return { ...exports, heading: `${exports.plural} in the Backup Folder` };
+  return exports ?? { title: 'Backup', plural: 'Backups' };
 }
 
 /** Returns a row's label for a backup folder that can't be read, and whose contents are therefore unknown. */
@@ -28,11 +26,6 @@ export function isBackupCountUnknown({
   awaitsCopies,
 }: BackupFolderListing): boolean {
   return backups.length === 0 && (unknown.length > 0 || awaitsCopies);
-}
-
-/** Formats the number of a cluster's backups. */
-export function backupCountText(entry: BackupFolderListing): string {
-  return isBackupCountUnknown(entry) ? 'unknown' : String(entry.backups.length);
 }
 
 /** Whether the system's files in the backup folder are backups that can be restored. */

@@ -1,18 +1,14 @@
 import { backupFolderErrorOf } from '../app/clusterEntry';
 import type { ClusterEntry } from '../app/clusterEntry';
-import type { PolicyConfig } from '../core/config/policy';
-import type { ClusterStatus } from '../core/model';
-import { formatIntervalText } from '../core/retention/interval';
-import { applicableEntries, noticeText } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
-import type { Fact, Notice } from '../core/sheet';
-import { defined } from '../core/util/defined';
-import { ageText, capitalised, counted, spanText } from '../text/figures';
+import type { Fact } from '../core/sheet';
+import { ageText, counted, spanText } from '../text/figures';
+import { timeText } from '../text/localTime';
 import { nextBackupText, otherProblemLabels, verdictDisplay } from './clusterState';
 import type { ClusterState } from './clusterState';
-import { verdictNotice } from './verdict';
 import type { RowSheet } from './row';
-import { backupCountText, backupFolderLabels } from './backupFolder';
+import { backupFolderLabels } from './backupFolder';
 
 export const HEALTH_DISPLAY = {
   healthy: { word: 'healthy', tone: 'good' },
@@ -50,87 +46,52 @@ export function clusterWarnings({ warnings, health }: ClusterEntry): string[] {
   return [...new Set([...warnings, ...(health.state === 'known' ? health.status.warnings : [])])];
 }
 
-/** Builds the sheet of a cluster: its verdict first, then its own health. */
+/** Builds the row of a cluster: its verdict first, then its own health. */
 export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Date): RowSheet {
   const { config, definition, health } = cluster;
-  const { name, encryption, policy } = config;
   const { label, tone, icon } = verdictDisplay(state, now);
-  const verdict = state.verdict && { ...verdictNotice(state.verdict, now), icon };
   const word = healthText(cluster);
   // The health shows the others.
   const lines = state.lines.filter(({ code }) => code !== 'unreachable' && code !== 'noLeader');
   const warnings = clusterWarnings(cluster);
-  const backupFolder = backupFolderLabels(definition);
-  const error = health.state === 'unreachable' ? health.error : undefined;
-  const encryptionLabel =
-    encryption !== 'none' && ('passphrase' in encryption ? 'passphrase' : 'OpenPGP keys');
+  const backup = state.verdict?.backup;
   return {
-    title: name,
-    screenReaderTitle: `Cluster ${name}`,
-    screenReaderHint: verdict && noticeText(verdict),
+    title: config.name,
+    subtitle: definition.title,
+    screenReaderTitle: `Cluster ${config.name}`,
+    screenReaderHint: applicableEntries([definition.title, lines[0]?.text]).join('. '),
     tone,
-    icon,
-    ...defined({ verdict }),
+    icon: definition.icon,
+    verdict: { tone, icon, title: label, text: lines[0]?.text },
     words: [
       label,
       word,
       ...otherProblemLabels({ lines }),
-      definition.title,
       warnings.length > 0 && counted(warnings.length, 'warning'),
     ],
     facts: [
-      ['Cluster type', definition.title],
-      ['Address', definition.secretBinding(config.connection)],
-      ['Health', word],
-      ['Reason', error?.message],
-      ['What to do', error?.next],
-      ...(health.state === 'known' ? statusFacts(health.status, health.at) : []),
-      backupFolder && [backupFolder.plural, backupCountText(cluster)],
-      backupFolder && ['Backup folder', config.backupFolder],
-      backupFolder && ['Encryption', encryptionLabel || 'none'],
-      ['Policy', policy && policySummary(policy)],
+      [
+        'Restorable backup',
+        backup && (backup.undated ? 'age not known' : timeText(backup.created, now)),
+      ],
       ['Next backup', state.next !== undefined && nextBackupText(state.next, now)],
       rehearsalFact(cluster, now),
-    ],
-    notices: [
-      ...lines
-        .filter(({ isReason }) => !isReason)
-        .map(({ severity, text, next }) => ({ tone: severity, title: text, next })),
-      ...warnings.map((title): Notice => ({ tone: 'warning', title })),
+      ['Health', word, { detail: healthDetail(health) }],
+      ['Address', definition.secretBinding(config.connection)],
+      backupFolderLabels(definition) && ['Backup folder', config.backupFolder],
     ],
   };
 }
 
-function statusFacts(
-  { quorum, servers, site, ...status }: ClusterStatus,
-  at: Date,
-): (Fact | undefined)[] {
-  const voters =
-    quorum && `${quorum.alive} of ${quorum.total} voters alive, ${quorum.needed} needed`;
-  return [
-    ['Reason', status.reason],
-    ['Version', status.version],
-    site && [capitalised(site.kind), site.name],
-    ['Leader', status.leader ?? 'none'],
-    ['Quorum', voters],
-    ...servers.map(({ name, address = '', leader, voter, healthy }): Fact => {
-      const role = leader ? 'leader' : voter ? 'follower' : 'non-voter';
-      return [name, `${address} ${role}, ${healthy ? 'healthy' : 'failing'}`];
-    }),
-    ['Last checked', at.toISOString(), { as: 'time' }],
-  ];
-}
-
-/** "every day, the newest 7; every week, the newest 4; by hand, the newest 10; 40 in total". */
-function policySummary({ schedules = [], manualCount, maxBackups }: PolicyConfig): string {
-  const parts = applicableEntries([
-    ...schedules.map(
-      ({ interval, count }) => `${formatIntervalText(interval)}, the newest ${count}`,
-    ),
-    manualCount !== undefined && `by hand, the newest ${manualCount}`,
-    maxBackups !== undefined && `${maxBackups} in total`,
+function healthDetail(health: ClusterEntry['health']): string | undefined {
+  if (health.state !== 'known') return undefined;
+  const { reason, version, leader, quorum } = health.status;
+  const facts = applicableEntries([
+    version && `version ${version}`,
+    leader && `leader ${leader}`,
+    quorum && `${quorum.alive} of ${quorum.total} voters alive`,
   ]);
-  return parts.join('; ') || 'keeps every backup';
+  return reason ?? facts.join(', ');
 }
 
 function rehearsalFact({ definition, backups, ...backupFolder }: ClusterEntry, now: Date): Fact {
@@ -141,13 +102,9 @@ function rehearsalFact({ definition, backups, ...backupFolder }: ClusterEntry, n
   if (last !== undefined) {
     const result = last.result === 'ok' ? 'succeeded' : 'failed';
     const took = last.seconds === undefined ? '' : `, took ${spanText(last.seconds)}`;
-    const row = `rehearsal ${result}${took}`;
-    return [name, `${result} ${ageText(last.at, now)}${took}`, { row }];
+    return [name, `${result} ${ageText(last.at, now)}${took}`];
   }
-  if (definition.capabilities.hosted?.rehearse) {
-    return [name, 'runs on the platform, see the Activity view for results'];
-  }
-  if (!definition.loadRehearsal) return [name, "this cluster type can't be rehearsed here"];
+  if (!definition.loadRehearsal) return [name, undefined];
   const isKnown = backupFolder.listed && !backupFolderErrorOf(backupFolder);
-  return [name, isKnown ? 'none yet' : 'not known, because the backup folder was not read'];
+  return [name, isKnown ? 'none yet' : 'not known'];
 }

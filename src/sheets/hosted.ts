@@ -1,13 +1,15 @@
+import { SAFETY_LABEL } from '../core/backups/platformBackups';
+import { SAFETY_BACKUP } from '../core/backups/safetyName';
 import type { ErrorInfo } from '../core/errors';
-import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../core/model';
+import type { HostedBackup, HostedPart, HostedState } from '../core/model';
+import { parseScheduledLabel } from '../core/policy/hostedPolicy';
 import type { SystemDefinition } from '../core/ports';
 import type { RetentionDecision } from '../core/retention/decide';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet, Table, Tone } from '../core/sheet';
-import { ageText, bytesText, spanText } from '../text/figures';
+import { ageText, bytesText } from '../text/figures';
 import { timeText } from '../text/localTime';
 import { utcTimeText } from '../text/terminal';
-import type { RowSheet } from './row';
 
 /** A backup on a platform, and its cluster. */
 export interface HostedSubject {
@@ -49,58 +51,64 @@ const booleanText = (value: boolean | undefined, yes = 'yes', no = 'no') =>
 export const hostedOriginText = ({ automated }: HostedBackup) =>
   booleanText(automated, 'automated', 'manual');
 
-const isUnusable = ({ state, restore }: HostedBackup) =>
+/** A platform that reports whether a backup can be restored may not report when it finished. */
+export const isUnfinished = ({ finished, restore }: HostedBackup) =>
+  finished === undefined && restore === undefined;
+
+export const isUnusable = ({ state, restore }: HostedBackup) =>
   state === 'ready' && typeof restore === 'string';
 
-/** If a platform has no labels, the time is a better title than the ID. */
-export function hostedLabel({ entry, hosted: { created, name } }: HostedSubject): string {
+/** The end of a name that was generated for a backup: its time, and perhaps its label. */
+const GENERATED_NAME = /-\d{8}T\d{6}Z(?:-(?<label>.+?))?(?:\.tar)?$/;
+
+/** Returns the label, else the time, which is a better title than an ID or a generated name. */
+export function hostedLabel({ entry, hosted }: HostedSubject): string {
+  const { created, name } = hosted;
+  if (name === SAFETY_LABEL) return SAFETY_BACKUP;
+  if (created === undefined) return name;
   const isNameless = entry.definition.capabilities.modes.every(({ unlabelled }) => unlabelled);
-  return isNameless && created !== undefined ? timeText(created) : name;
+  if (isNameless || parseScheduledLabel(hosted)) return timeText(created);
+  const generated = GENERATED_NAME.exec(name);
+  return generated ? (generated?.groups?.['label'] ?? timeText(created)) : name;
 }
 
 /**
- * Returns everything that the platform reports, in the order in which a row shows it.
+ * Returns everything that the platform reports.
  *
  * @param options.group the platform's term for its groups
  */
 export function hostedFacts(
   backup: HostedBackup,
   { group, decision }: Pick<HostedSubject, 'decision'> & { group?: string | undefined },
-  now: Date,
+  _now?: Date,
 ): Fact[] {
-  const { id, name, state, finished, encrypted, where, restore, expires } = backup;
-  const { word, text } = hostedStateDisplay(backup);
-  // A platform that reports whether a backup can be restored may not report when it finished.
-  const isUnfinished = finished === undefined && restore === undefined;
-  const secondsLeft = (Date.parse(expires ?? '') - now.getTime()) / 1000;
+  const { id, name, finished, encrypted, where, restore, expires } = backup;
+  const { text } = hostedStateDisplay(backup);
   const reported = new Map(backup.facts);
-  const expiry = expires && (secondsLeft > 0 ? `expires in ${spanText(secondsLeft)}` : 'expired');
   const possibilityText = (can?: true | string) =>
     can === true ? 'possible' : can && `not possible: ${can}`;
   return [
     ['ID', id, { as: 'code' }],
     ['Name', name !== id && name],
     [group ?? 'Group', backup.group],
-    ['State', text, { row: isUnusable(backup) ? 'not restorable' : word }],
-    ['Finished', isUnfinished && 'not finished', { row: state === 'ready' || state === 'unknown' }],
-    decision?.keep === false
-      ? ['To be deleted', decision.why, { row: 'will be deleted at the next prune' }]
-      : ['Kept', decision?.why],
-    ['Created', backup.created, { as: 'time', row: true }],
+    ['State', text],
+    ['Finished', isUnfinished(backup) && 'not finished'],
+    decision?.keep === false ? ['To be deleted', decision.why] : ['Kept', decision?.why],
+    ['Created', backup.created, { as: 'time' }],
     ['Finished', finished, { as: 'time' }],
-    ['Size', backup.bytes, { as: 'bytes', row: true }],
-    ['Encrypted', booleanText(encrypted), { row: encrypted && 'encrypted' }],
-    ['Origin', hostedOriginText(backup), { row: true }],
-    ['Mode', reported.get('Mode') ?? backup.mode, { row: backup.mode }],
-    ['Expires', reported.get('Expires') ?? expires, { row: expiry }],
-    ['Location', where, { row: where !== backup.group }],
+    ['Size', backup.bytes, { as: 'bytes' }],
+    ['Encrypted', booleanText(encrypted)],
+    ['Origin', hostedOriginText(backup)],
+    ['Mode', reported.get('Mode') ?? backup.mode],
+    ['Expires', reported.get('Expires') ?? expires],
+    ['Location', where],
     ['Restore', possibilityText(restore)],
     ['Download', possibilityText(backup.fetch)],
     ...backup.facts.filter(([fact]) => fact !== 'Mode' && fact !== 'Expires'),
   ];
 }
 
-function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
+export function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
   const { state, restore } = hosted;
   const { tone, icon, word, reason } = hostedStateDisplay(hosted);
   const restores = entry.definition.capabilities.hosted?.restore !== undefined;
@@ -115,39 +123,6 @@ function hostedVerdict({ entry, hosted }: HostedSubject): Notice {
   }
   const text = `This backup ${restores ? 'can be restored' : 'is stored on the platform'}.`;
   return { tone, title: 'Ready', text, next: reason };
-}
-
-/** Builds the part of the sheet for a row and its tooltip. */
-export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
-  const { entry, hosted, decision } = subject;
-  const title = hostedLabel(subject);
-  const { group } = entry.definition.capabilities.hosted ?? {};
-  const [, ...facts] = hostedFacts(hosted, { group, decision }, now);
-  return {
-    ...(isUnusable(hosted) ? { tone: 'warning' } : HOSTED_STATES[hosted.state]),
-    title,
-    screenReaderTitle: `Backup ${title}`,
-    verdict: hostedVerdict(subject),
-    // Last, because the ID is copied and searched for, not read.
-    facts: [...facts, ['ID', hosted.id, { as: 'code', row: title !== hosted.name }]],
-  };
-}
-
-/** Builds the row of a restore, or of a component of a backup or restore. */
-export function hostedPartRow(part: HostedPart | HostedRestore): RowSheet {
-  const { name, at }: Partial<HostedPart & HostedRestore> = part;
-  const { tone, icon, word, text, reason } = hostedStateDisplay(part, name ? 'ready' : 'done');
-  return {
-    tone,
-    icon,
-    title: name ?? 'Restore',
-    screenReaderTitle: name && `Component ${name}`,
-    facts: [
-      ['State', text, { row: word }],
-      ['Time', at, { as: 'time', row: true }],
-      ['Error', reason, { row: part.error }],
-    ],
-  };
 }
 
 /** The state of the last request to the platform. */
@@ -171,7 +146,7 @@ function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefin
 }
 
 /** Builds the sheet of a backup on a platform, for its page and for `show`. */
-export function hostedSheet(subject: HostedSubject & ListingState, now: Date): Sheet {
+export function hostedSheet(subject: HostedSubject & ListingState, _now?: Date): Sheet {
   const { entry, hosted, gone = false } = subject;
   const { parts = [], restores = [], restore } = hosted;
   const platform = entry.definition.capabilities.hosted;
@@ -192,7 +167,7 @@ export function hostedSheet(subject: HostedSubject & ListingState, now: Date): S
     title: hostedLabel(subject),
     subtitle: `${entry.definition.title}, cluster ${entry.config.name} · ${platformTitle}`,
     verdict: isUpdating ? { ...verdict, next: 'This page updates automatically.' } : verdict,
-    facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {}, now)],
+    facts: [['Covers', platform?.covers], ...hostedFacts(hosted, platform ?? {})],
     sections: [
       { id: 'parts', title: 'Components', facts: parts.map(partFact) },
       { id: 'restores', title: 'Restores of this backup', notices: restoreNotices },

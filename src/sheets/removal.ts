@@ -71,5 +71,5 @@ function backupDetails(
   }
   // The title is not a question, because this is also the result of a dry run.
   const title = `Plan: delete a backup on the platform of cluster "${cluster}"`;
-  return { title, facts: hostedFacts(backup, terminal, terminal.now) };
+  return { title, facts: hostedFacts(backup, terminal) };
 }

@@ -8,9 +8,14 @@ export interface RowSheet extends Sheet, Partial<Pick<Notice, 'tone' | 'icon'>> 
   words?: List<string>;
   /** Replaces the title for screen readers: "Volumes of prod". */
   screenReaderTitle?: string | undefined;
+  /** Replaces all that screen readers read. */
+  spoken?: List<string>;
   /** What screen readers read last. */
   screenReaderHint?: string | undefined;
 }
+
+/** Marks a backup that the next prune deletes. */
+export const TO_BE_PRUNED = 'to be pruned';
 
 /** Returns the texts that a row shows next to its title. */
 export function rowFacts(
@@ -23,6 +28,11 @@ export function rowFacts(
     return as === 'bytes' ? bytesText(Number(value)) : String(value);
   });
   return [...new Set(applicableEntries([...(labels ?? []), ...texts]))].filter(Boolean);
+}
+
+/** Puts a problem before a name, because a narrow view cuts off the end. */
+export function rowTitle(problem: string | false | undefined, name: string): string {
+  return problem ? `${problem}: ${name}` : name;
 }
 
 /** Formats a result as one line: its title, and the facts of its row. */

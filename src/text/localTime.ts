@@ -44,7 +44,7 @@ function zoneText(date: Date): string {
 
 /** A UTC time as a word of a sentence. A time in quotes, or in a path, is part of somebody's name for something. */
 const UTC_TIME =
-  /"[^"\n]*"|(?<=[ (])(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z| UTC)(?=[.,;:)]*(?:\s|$))/g;
+  /"[^"\n]*"|(?<=^|[ (])(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)(?:Z| UTC)(?=[.,;:)]*(?:\s|$))/g;
 
 /** Rewrites the UTC times in a sentence that was written for the command line too, such as an error. */
 export function withLocalTimes(sentence: string, now = new Date()): string {

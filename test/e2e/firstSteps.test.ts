@@ -95,10 +95,8 @@ describe('A new user with a Consul cluster', function () {
       await workbench.hideNotifications();
     }
     await finishedStep('backUp').waitFor();
-    const time = /^\d{4}-/;
-    const [newer = '', older = ''] = (await workbench.rows(VIEW))
-      .filter((row) => time.test(row))
-      .map((row) => row.slice(0, 'YYYY-MM-DD hh:mm:ss'.length));
+    const time = /^\d+ \w+ \d\d:/;
+    const [newer, older] = [/newest restorable/, /^\d+ \w+ \d\d:(?!.*newest restorable)/];
     await (await workbench.row(VIEW, newer)).click();
     // The page that opens takes the focus.
     await workbench.customEditorFrame().getByRole('heading', { name: 'Verified' }).waitFor();
@@ -212,7 +210,8 @@ describe('A new user with a Consul cluster', function () {
       assert.match(rows[0] ?? '', problem);
       await workbench.row(VIEW, 'Using the last valid configuration');
       await workbench.row(VIEW, /^prod.*healthy/);
-      await workbench.row(VIEW, /^\d{4}-/);
+      await workbench.row(VIEW, /^\d+ \w+ \d\d:/);
+      await workbench.assertFirstWordsVisible(VIEW);
     }
     await workbench.screenshotsInThemes('first-last-valid');
   });

@@ -31,6 +31,6 @@ function kindText(origin: Origin): string {
 /** An import may be of another cluster, so it must not displace a backup that was made here. */
 function purposeText({ scheduled, safety, imported }: Origin): string {
   if (scheduled) return 'by a schedule';
-  if (safety) return 'before a restore';
+  if (safety) return 'as a safety backup';
   return imported ? 'elsewhere' : 'by hand';
 }

@@ -8,10 +8,10 @@ import { editorErrors } from '../editorErrors';
 import type { PickItem } from '../ui/quickPickItems';
 import type { Services } from '../services';
 import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
-import { NEWEST_RESTORABLE, backupRow } from '../tree/backupItem';
+import { NEWEST_RESTORABLE, backupRow } from '../../sheets/rows/backupRow';
 import { healthText } from '../../sheets/cluster';
 import { verdictDisplay } from '../../sheets/clusterState';
-import { hostedRow } from '../../sheets/hosted';
+import { hostedRow } from '../../sheets/rows/hostedRow';
 import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
 import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './palette/filters';
@@ -246,21 +246,22 @@ async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: 
   );
   const now = new Date();
   return matching.map((hosted) => {
-    const { title, facts, icon = 'warning' } = hostedRow({ entry, hosted }, now);
-    const description = rowFacts({ words: [hosted.group], facts }, now).join(' · ');
+    const { title, words = [], icon = 'warning' } = hostedRow({ entry, hosted }, now);
+    const name = !title.endsWith(hosted.name) && hosted.name;
+    const description = rowFacts({ words: [hosted.group, ...words, name] }, now).join(' · ');
     return { icon, label: title, description, hosted };
   });
 }
 
 /** Returns the quick pick items for a cluster's backups, and marks the newest restorable one. */
 export function backupPicks(
-  { backups, config }: ClusterEntry,
+  { backups, config, definition }: ClusterEntry,
   filter: (backup: StoredBackup) => boolean = () => true,
 ): (PickItem & { backup: StoredBackup })[] {
   const now = new Date();
   const newest = newestRestorable(backups, config, now);
   return backups.filter(filter).map((backup) => {
-    const { sheet, label, facts, time } = backupRow(backup, now);
+    const { sheet, label, facts, time } = backupRow(backup, now, { system: definition });
     const { icon, title } = sheet.verdict;
     const description = applicableEntries([time, backup === newest && NEWEST_RESTORABLE]).join(
       ' · ',

@@ -17,7 +17,7 @@ import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { ageText, bytesText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../copyLocations';
-import { REMEDIES } from '../tree/remedies';
+import { remedyFor } from '../tree/remedies';
 
 /** A cluster, and all that is known about it. */
 export interface ClusterFindings {
@@ -82,7 +82,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
 }
 
 function remedyOf(
-  { entry, platformError }: ClusterFindings,
+  { entry, state, platformError }: ClusterFindings,
   { code, id }: ClusterProblem,
 ): (Action & { title: string }) | undefined {
   const { health, unknown, definition } = entry;
@@ -97,7 +97,7 @@ function remedyOf(
   if (code === 'noLeader' && definition.capabilities.recovery === undefined) return undefined;
   // Only the platform can finish its backup.
   if (code === 'unverified' && entry.dependsOnPlatform) return undefined;
-  const remedy = REMEDIES[code];
+  const remedy = remedyFor(code, state.verdict);
   const backup = entry.backups.find((one) => one.id === id);
   return remedy && { title: remedy.title, command: remedy.command, argument: { entry, backup } };
 }

@@ -1,37 +1,41 @@
 import * as vscode from 'vscode';
-import { clusterSheet, healthText } from '../../sheets/cluster';
-import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
+import type { Verdict } from '../../core/backups/verdict';
+import { clusterSheet } from '../../sheets/cluster';
 import type { ClusterState } from '../../sheets/clusterState';
-import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
 import { sheetTreeItem } from '../ui/renderSheet';
-import { contextValue } from './nodes';
-import { isFolderMissing } from './problemNodes';
+import { clusterMenu } from './menus';
 import type { ClusterNode } from './nodes';
 
-/** The row of a cluster, with the flags of its menu. */
+const VERDICT_SCHEME = 'cluster-backup-verdict';
+
+/** The icon shows the cluster type, and a long name can hide the verdict's words, so the row ends with a sign. */
+const BADGES: Readonly<Record<Verdict['state'], [sign: string, color?: string]>> = {
+  restorable: ['✓'],
+  atRisk: ['!', 'list.warningForeground'],
+  notRestorable: ['✕', 'list.errorForeground'],
+  unknown: ['?', 'list.warningForeground'],
+};
+
 export function clusterItem(
   { entry }: ClusterNode,
   now: Date,
   state: ClusterState,
 ): vscode.TreeItem {
-  const word = healthText(entry);
+  const path = state.verdict?.state;
   return sheetTreeItem(clusterSheet(entry, state, now), now, {
     id: `cluster:${entry.key}`,
-    collapsibleState: vscode.TreeItemCollapsibleState.Expanded,
-    contextValue: contextValue('cluster', {
-      reachable: entry.health.state === 'known',
-      locked: word === 'needs a secret',
-      leaderless: word === 'no leader',
-      unscheduled: state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING),
-      vanished: state.lines.some(({ code }) => code === 'vanished' || code === 'missing'),
-      folderLost: isFolderMissing(entry) || state.lines.some(({ code }) => code === 'onlyCopy'),
-      recoverable: PALETTE_CAPABILITIES.recover(entry),
-      retention: PALETTE_CAPABILITIES.retention(entry),
-      prunes: PALETTE_CAPABILITIES.prune(entry),
-      copies: PALETTE_CAPABILITIES.copies(entry),
-      notifies: (entry.config.policy?.notices ?? []).length > 0,
-      restores: PALETTE_CAPABILITIES.restore(entry),
-      inside: PALETTE_CAPABILITIES.inside(entry),
-    }),
+    contextValue: clusterMenu(entry, state),
+    ...(path && { resourceUri: vscode.Uri.from({ scheme: VERDICT_SCHEME, path }) }),
+  });
+}
+
+/** Gives each cluster's row the badge of its verdict. */
+export function registerVerdictBadges(): vscode.Disposable {
+  return vscode.window.registerFileDecorationProvider({
+    provideFileDecoration({ scheme, path }) {
+      if (scheme !== VERDICT_SCHEME || !Object.hasOwn(BADGES, path)) return undefined;
+      const [badge, color] = BADGES[path as Verdict['state']];
+      return { badge, ...(color && { color: new vscode.ThemeColor(color) }) };
+    },
   });
 }

@@ -1,36 +1,30 @@
 import * as vscode from 'vscode';
 import { defined } from '../../core/util/defined';
 import { applicableEntries } from '../../core/sheet';
-import {
-  backupCountText,
-  isBackupCountUnknown,
-  restoresFromBackupFolder,
-  backupFolderLabels,
-} from '../../sheets/backupFolder';
-import { ageText } from '../../text/figures';
+import { NEWEST_RESTORABLE } from '../../sheets/rows/backupRow';
 import { sheetTreeItem } from '../ui/renderSheet';
 import type { ContentsStore, HostedStore } from '../store/onDemandStore';
 import type { ChangesStore } from '../store/changesStore';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import type { PolicyStatusStore } from '../store/policyStatusStore';
-import { NEWEST_RESTORABLE, backupItem } from './backupItem';
+import { backupItem } from './backupItem';
+import { backupsNode, listsBackups } from './backupsNode';
 import { clusterItem } from './clusterItem';
 import { groupNode } from './contentsNodes';
-import { hostedGroupNode } from './hostedNodes';
-import { PAGE_SIZE, contextValue, noteNode, paginate } from './nodes';
-import type { BackupNode, ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
+import type { ClusterNode, ClusterTreeNode as Node, SheetNode } from './nodes';
 import { clusterProblemNodes, configProblemNodes } from './problemNodes';
-import { BACK_UP } from './remedies';
 
 const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
 
-/** The clusters, and below each one its objects, its backups on the platform and those in the backup folder. */
+/** The clusters, and below each one its problems, its backups and its objects. */
 export class ClusterTree extends Observable<Node | undefined> {
   readonly onDidChangeTreeData = this.onDidChange;
   /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
   readonly #clusters = new Map<string, ClusterNode>();
   readonly #headings = new Map<string, SheetNode[]>();
+  /** Of the rows that lead to a backup which is revealed. */
+  readonly #parents = new WeakMap<Node, Node>();
 
   constructor(
     private readonly store: ClusterStore,
@@ -46,7 +40,7 @@ export class ClusterTree extends Observable<Node | undefined> {
       store.onDidChange((entry) => this.changed.fire(entry && this.#clusters.get(entry.key))),
       policyStatus.onDidChange((entry) => entry && redraw(entry)),
       contents.onDidChange((entry) => redraw(entry, 'group')),
-      hosted.onDidChange((entry) => redraw(entry, 'hostedGroup')),
+      hosted.onDidChange((entry) => redraw(entry, 'backups')),
     );
     if (changes) this.subscriptions.push(changes.onDidChange((entry) => redraw(entry, 'backups')));
   }
@@ -54,7 +48,12 @@ export class ClusterTree extends Observable<Node | undefined> {
   getTreeItem(node: Node): vscode.TreeItem {
     const now = new Date();
     const { policyStatus } = this;
-    if (node.kind === 'cluster') return clusterItem(node, now, policyStatus.of(node.entry));
+    if (node.kind === 'cluster') {
+      const item = clusterItem(node, now, policyStatus.of(node.entry));
+      // Several clusters start collapsed, so that all verdicts are in sight.
+      item.collapsibleState = this.store.entries.length > 1 ? Collapsed : Expanded;
+      return item;
+    }
     const isNewestRestorable = ({ id }: { id: string }) =>
       node.entry !== undefined && policyStatus.of(node.entry).verdict?.backup?.id === id;
     if (node.kind === 'backup') {
@@ -65,14 +64,14 @@ export class ClusterTree extends Observable<Node | undefined> {
       });
     }
     const sheet = node.sheet(now);
-    if (node.hosted && isNewestRestorable(node.hosted)) sheet.words = [NEWEST_RESTORABLE];
-    const { kind, id, menu = kind, command, children } = node;
+    if (node.hosted && isNewestRestorable(node.hosted))
+      sheet.words = [...(sheet.words ?? []), NEWEST_RESTORABLE];
+    const { kind, id, menu = kind, command, children, expanded } = node;
     return sheetTreeItem(sheet, now, {
       ...defined({ id }),
       ...(command && { command: { command, title: 'Open', arguments: [node] } }),
       contextValue: menu,
-      // Expanded even without backups, because VS Code never expands a row that it has once shown collapsed.
-      collapsibleState: kind === 'backups' ? Expanded : children ? Collapsed : None,
+      collapsibleState: children ? (expanded ? Expanded : Collapsed) : None,
     });
   }
 
@@ -83,16 +82,17 @@ export class ClusterTree extends Observable<Node | undefined> {
       const problems = clusterProblemNodes(
         entry,
         this.policyStatus.of(entry),
-        this.hosted.of(entry).error,
+        listsBackups(entry, this.hosted.of(entry)),
       );
-      return [...problems, ...this.#contents(entry)];
+      return [...problems, ...this.#createHeadings(entry)];
     }
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }
 
-  getParent({ kind, entry }: Node): Node | undefined {
+  getParent(node: Node): Node | undefined {
+    const { kind, entry } = node;
     if (entry === undefined || kind === 'cluster') return undefined;
-    return this.#nodesOf(entry, kind === 'backup' ? 'backups' : undefined)[0];
+    return this.#parents.get(node) ?? this.#clusters.get(entry.key);
   }
 
   /** The row of a cluster, to be revealed. */
@@ -101,10 +101,19 @@ export class ClusterTree extends Observable<Node | undefined> {
     return this.#clusters.get(key);
   }
 
-  /** Returns the row of a backup to reveal, or undefined if it is on a page of older backups. */
+  /** Returns the row of a backup in the backup folder, to be revealed. */
   backupNode(entry: ClusterEntry, id: string): Node | undefined {
-    const backup = entry.backups.slice(0, PAGE_SIZE).find(({ ids }) => ids.includes(id));
-    return backup && { kind: 'backup', entry, backup };
+    const findBelow = (parent: Node): Node | undefined => {
+      for (const node of this.getChildren(parent)) {
+        this.#parents.set(node, parent);
+        if (node.kind === 'backup' && node.backup.ids.includes(id)) return node;
+        const found = node.kind === 'backupPage' && findBelow(node);
+        if (found) return found;
+      }
+      return undefined;
+    };
+    const [heading] = this.#headings.get(entry.key) ?? this.#createHeadings(entry);
+    return heading && findBelow(heading);
   }
 
   /** Stops loading the data below a collapsed row. */
@@ -129,61 +138,16 @@ export class ClusterTree extends Observable<Node | undefined> {
     return [...configProblemNodes(this.store), ...this.#clusters.values()];
   }
 
-  /** The backups get a heading only if there are other headings. */
-  #contents(entry: ClusterEntry): Node[] {
+  /** The backups, then the cluster's objects. */
+  #createHeadings(entry: ClusterEntry): SheetNode[] {
     const { contents, hosted } = entry.definition.capabilities;
-    const words = backupFolderLabels(entry.definition);
-    const backups = () => {
-      this.changes?.open(entry);
-      const nodes = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
-      return paginate(entry.key, nodes, words?.plural);
-    };
-    if (!contents && !hosted) return hasEmptyBackupFolder(entry) ? [emptyNode(entry)] : backups();
-    const headings = applicableEntries([
-      ...(contents?.groups ?? []).map((group) => groupNode(entry, group, this.contents)),
-      hosted && hostedGroupNode(entry, this.hosted),
-      words && backupFolderNode(entry, words.heading, backups),
-    ]);
+    // The objects of a platform that groups its backups are those groups, which the backups already show.
+    const groups = hosted?.group === undefined ? (contents?.groups ?? []) : [];
+    const headings = [
+      backupsNode(entry, this.hosted, () => this.changes?.open(entry)),
+      ...groups.map((group) => groupNode(entry, group, this.contents)),
+    ];
     this.#headings.set(entry.key, headings);
     return headings;
   }
-}
-
-function backupFolderNode(entry: ClusterEntry, title: string, backups: () => Node[]): SheetNode {
-  return {
-    kind: 'backups',
-    id: `backups:${entry.key}`,
-    entry,
-    menu: contextValue('backups', { restores: restoresFromBackupFolder(entry.definition) }),
-    sheet(now) {
-      const newest = entry.backups.find(({ undated }) => !undated);
-      const words = [backupCountText(entry), newest && `newest ${ageText(newest.created, now)}`];
-      return {
-        title,
-        icon: 'archive',
-        screenReaderTitle: `${title} of ${entry.config.name}`,
-        words,
-      };
-    },
-    children: () => (entry.backups.length > 0 ? backups() : [emptyNode(entry)]),
-  };
-}
-
-function hasEmptyBackupFolder(entry: ClusterEntry): boolean {
-  return entry.listed && entry.backups.length === 0 && !isBackupCountUnknown(entry);
-}
-
-/** The row in place of the backups. A click makes the first one. */
-function emptyNode(entry: ClusterEntry): SheetNode {
-  const row = noteNode(entry.key, 'empty', emptyText(entry));
-  if (!hasEmptyBackupFolder(entry) || !restoresFromBackupFolder(entry.definition)) return row;
-  const { command, hint, menu } = BACK_UP;
-  return { ...row, entry, command, menu, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
-}
-
-function emptyText(entry: ClusterEntry): string {
-  const { definition, listed, awaitsCopies } = entry;
-  if (!listed || awaitsCopies) return 'Loading…';
-  if (isBackupCountUnknown(entry)) return 'Not known whether there are backups';
-  return `No ${definition.capabilities.exports?.title.toLowerCase() ?? 'backup'} yet`;
 }

@@ -14,7 +14,7 @@ import { errorMessage } from '../ui/messages/errorMessage';
 import { messageFrom } from '../ui/messages/message';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { SheetNode } from './nodes';
-import { isFolderMissing } from './problemNodes';
+import { isFolderMissing } from './menus';
 
 const ENTER_SECRETS = 'Enter Secrets…';
 const OPEN_CONFIGURATION = 'Open Configuration';

@@ -1,46 +1,18 @@
-import { hostedPolicyBackup } from '../../core/policy/hostedPolicy';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ErrorInfo } from '../../core/errors';
-import type { HostedBackup, HostedPart, HostedRestore, HostedState } from '../../core/model';
-import { applicableEntries } from '../../core/sheet';
+import type { HostedBackup, HostedPart, HostedRestore } from '../../core/model';
+import { hostedPolicyBackup } from '../../core/policy/hostedPolicy';
 import { commands } from '../../ids';
-import { hostedRow, hostedPartRow } from '../../sheets/hosted';
+import { hostedPartRow, hostedRow } from '../../sheets/rows/hostedRow';
 import { ageText } from '../../text/figures';
 import { HostedRetentionCache } from '../pruning';
-import type { HostedListingState, HostedStore } from '../store/onDemandStore';
 import type { ClusterEntry } from '../store/clusterStore';
-import { contextValue, errorNode, noteNode, paginate } from './nodes';
+import type { HostedListingState } from '../store/onDemandStore';
+import { hostedMenu } from './menus';
 import type { SheetNode } from './nodes';
-
-type Listings = Pick<HostedStore, 'of' | 'open' | 'close'>;
+import { newestAndOlder, problemCounts } from './olderBackups';
 
 const decisions = new HostedRetentionCache();
-
-/** The heading of the backups on the platform. They are loaded while it is expanded. */
-export function hostedGroupNode(entry: ClusterEntry, listings: Listings): SheetNode {
-  const { title = '', covers, restore } = entry.definition.capabilities.hosted ?? {};
-  const id = `group:${entry.key}:hosted`;
-  return {
-    kind: 'hostedGroup',
-    id,
-    entry,
-    menu: contextValue('backups', { platform: true, restores: restore !== undefined }),
-    sheet: () => ({
-      title,
-      icon: 'server',
-      subtitle: covers,
-      screenReaderTitle: `Backups ${title.toLowerCase()} of ${entry.config.name}`,
-      screenReaderHint: covers,
-      words: listingSummary(listings.of(entry)),
-    }),
-    children() {
-      listings.open(entry, id);
-      const rows = listingNodes(entry, id, listings.of(entry));
-      return covers === undefined ? rows : [noteNode(id, 'info', covers), ...rows];
-    },
-    onCollapse: () => listings.close(entry, id),
-  };
-}
 
 /**
  * Whether the configuration or version simply has no such backups, which is not a failure. A refused login is a failure
@@ -51,56 +23,55 @@ export function isUnavailable({ category, code }: ErrorInfo): boolean {
   return category === 'usage' || (category === 'refused' && !isLogin);
 }
 
-function listingSummary({ backups, error }: HostedListingState) {
-  if (error && isUnavailable(error)) return ['not available'];
-  if (backups === undefined) return [];
-  const count = (state: HostedState, word: string) => {
-    const { length } = backups.filter((backup) => backup.state === state);
-    return length > 0 && `${length} ${word}`;
+/** Returns the rows of the backups on a platform: one for each group, the main one first, and those without a group. */
+export function hostedNodes(entry: ClusterEntry, parent: string, listing: HostedListingState) {
+  const { backups = [], groups = [], mainGroup } = listing;
+  const isGrouped = entry.definition.capabilities.hosted?.group !== undefined;
+  const names = new Set([...groups.map(({ id }) => id), ...backups.flatMap((b) => b.group ?? [])]);
+  const rank = (name: string) => (name === mainGroup?.id ? 0 : 1);
+  return {
+    groups: (isGrouped ? [...names] : [])
+      .sort((a, b) => rank(a) - rank(b) || a.localeCompare(b))
+      .map((name) => groupNode(entry, `${parent}:${name}`, name, listing)),
+    ungrouped: backups
+      .filter(({ group }) => !isGrouped || group === undefined)
+      .map((hosted) => backupNode(entry, hosted, listing)),
   };
-  const counts = [count('inProgress', 'in progress'), count('failed', 'failed')];
-  return [String(backups.length), ...counts, error && 'not up to date'];
 }
 
-function listingNodes(entry: ClusterEntry, id: string, listing: HostedListingState) {
-  const { backups = [], warnings = [], error } = listing;
-  if (error && isUnavailable(error))
-    return [noteNode(id, 'empty', `${error.message} ${error.next}`)];
-  if (!listing.backups && !error) return [noteNode(id, 'loading', 'Loading from the platform…')];
-  const { group: noun = '', restore } = entry.definition.capabilities.hosted ?? {};
-  const nodesOf = (some: HostedBackup[]) => some.map((one) => backupNode(entry, one, listing));
-  const heading = (title: string): SheetNode => {
-    const groupBackups = backups.filter(({ group }) => group === title);
-    const offered = groupBackups.filter((one) => one.restore === true).map(hostedPolicyBackup);
-    const newest = newestRestorable(offered, {}, new Date());
-    const made = newest?.undated ? 'of unknown age' : newest && ageText(newest.created);
-    const age = made ? `newest restorable ${made}` : 'none can be restored';
-    const words = applicableEntries([String(groupBackups.length), restore && age]);
-    const subtitle = `${noun}: ${words.join(', ')}`;
-    return {
-      kind: 'hostedHeading',
-      id: `${id}:${title}`,
-      entry,
-      sheet: () => ({
-        title,
-        subtitle,
-        icon: 'layers',
-        screenReaderTitle: `${noun} ${title}`,
-        words,
-      }),
-      children: () => paginate(`${id}:${title}`, nodesOf(groupBackups)),
-    };
+function groupNode(
+  entry: ClusterEntry,
+  id: string,
+  title: string,
+  listing: HostedListingState,
+): SheetNode {
+  const noun = entry.definition.capabilities.hosted?.group ?? '';
+  const backups = (listing.backups ?? []).filter(({ group }) => group === title);
+  const nodes = () => backups.map((hosted) => backupNode(entry, hosted, listing));
+  return {
+    kind: 'hostedHeading',
+    id,
+    entry,
+    expanded: title === listing.mainGroup?.id,
+    sheet: (now) => ({
+      title,
+      subtitle: listing.groups?.find((group) => group.id === title)?.description,
+      icon: 'layers',
+      screenReaderTitle: `${noun} ${title}`,
+      words:
+        backups.length === 0
+          ? ['no backup']
+          : [String(backups.length), ...problemCounts([], backups), newestText(backups, now)],
+    }),
+    children: backups.length > 0 && (() => newestAndOlder(id, nodes())),
   };
-  const names = noun ? [...new Set(backups.flatMap(({ group }) => group ?? []))] : [];
-  const rows = applicableEntries([
-    error && errorNode(entry, 'Could not be loaded', error, id),
-    ...warnings.map((text) => noteNode(id, 'warning', text)),
-    ...names.sort((a, b) => a.localeCompare(b)).map(heading),
-    ...paginate(id, nodesOf(backups.filter(({ group }) => !noun || group === undefined))),
-  ]);
-  // After an error or a warning, an empty list does not prove that there are no backups.
-  if (rows.length > 0) return rows;
-  return [noteNode(id, 'empty', 'No backups yet. Use Back Up Now… to make one')];
+}
+
+function newestText(backups: readonly HostedBackup[], now: Date): string {
+  const offered = backups.filter((one) => one.restore === true).map(hostedPolicyBackup);
+  const newest = newestRestorable(offered, {}, now);
+  if (newest === undefined) return 'none restorable';
+  return newest.undated ? 'age not known' : ageText(newest.created, now);
 }
 
 function backupNode(
@@ -108,7 +79,6 @@ function backupNode(
   hosted: HostedBackup,
   listing: HostedListingState,
 ): SheetNode {
-  const capabilities = entry.definition.capabilities.hosted;
   const id = `hosted:${entry.key}:${hosted.id}`;
   return {
     kind: 'hosted',
@@ -116,15 +86,7 @@ function backupNode(
     entry,
     hosted,
     command: commands.openBackup,
-    menu: contextValue('backup', {
-      platform: true,
-      [hosted.state]: true,
-      encrypted: hosted.encrypted,
-      fetch: capabilities?.download && hosted.fetch === true,
-      restorable: capabilities?.restore && hosted.restore === true,
-      rehearsable: capabilities?.rehearse && hosted.restore === true,
-      removable: capabilities?.remove && hosted.state !== 'deleting',
-    }),
+    menu: hostedMenu(entry, hosted),
     sheet: (now) =>
       hostedRow(
         { entry, hosted, decision: decisions.decisionFor(entry, listing, hosted.id, now) },

@@ -1,13 +1,11 @@
-import { takenAtOf } from '../../core/policy/policyBackup';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { ConfigProblem } from '../../core/config/parse';
-import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsItem, HostedBackup } from '../../core/model';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import type { RowSheet } from '../../sheets/row';
-import { dayText } from '../../text/localTime';
+import { withLocalTimes } from '../../text/localTime';
 import type { ClusterEntry } from '../store/clusterStore';
 
 /** A node of the Clusters tree. Commands get a node as their argument. */
@@ -22,6 +20,7 @@ export interface BackupNode {
   kind: 'backup';
   entry: ClusterEntry;
   backup: StoredBackup;
+  hosted?: undefined;
 }
 
 /** A part of a configuration file that can't be used. */
@@ -49,6 +48,8 @@ export interface SheetNode extends Partial<ProblemNode> {
   /** Runs on a click. */
   command?: CommandId;
   children?: false | (() => ClusterTreeNode[]);
+  /** The row is expanded when it is first shown. */
+  expanded?: boolean;
   onCollapse?: () => void;
 }
 
@@ -59,10 +60,11 @@ export function contextValue(kind: string, flags: Record<string, boolean | undef
 }
 
 /** A row of text. @param parent ID of the row above it */
-export function noteNode(parent: string, kind: NoteKind, title: string): SheetNode {
+export function noteNode(parent: string, kind: NoteKind, text: string): SheetNode {
+  const title = withLocalTimes(text);
   const tone = kind === 'warning' ? kind : 'info';
   const icon = kind === 'loading' ? 'loading~spin' : tone;
-  return { kind, id: `${kind}:${parent}:${title}`, sheet: () => ({ title, tone, icon }) };
+  return { kind, id: `${kind}:${parent}:${text}`, sheet: () => ({ title, tone, icon }) };
 }
 
 /** A failure. A click offers what to do about it. */
@@ -73,7 +75,7 @@ export function errorNode(
   parent = entry.key,
 ): SheetNode {
   const { message, next, code } = error;
-  const verdict = { tone: 'bad', title: message, next: `${next} [${code}]` } as const;
+  const verdict = { tone: 'bad', title: message, next } as const;
   return {
     kind: 'error',
     id: `error:${parent}:${code}:${message}`,
@@ -81,32 +83,6 @@ export function errorNode(
     error,
     command: commands.showState,
     menu: contextValue('error', { locked: code === 'config.secretMissing' }),
-    sheet: () => ({ title, verdict, words: [message], screenReaderHint: next }),
+    sheet: () => ({ title, verdict, words: [withLocalTimes(message)], screenReaderHint: next }),
   };
-}
-
-/** How many backups are shown at once. */
-export const PAGE_SIZE = 200;
-
-/** The newest backups, followed by one row for each page of older ones. */
-export function paginate(parent: string, nodes: (BackupNode | SheetNode)[], plural = 'Backups') {
-  const rows = nodes.slice(0, PAGE_SIZE);
-  for (let from = PAGE_SIZE; from < nodes.length; from += PAGE_SIZE) {
-    const page = nodes.slice(from, from + PAGE_SIZE);
-    const days = [page.at(-1), page[0]].flatMap((node) => {
-      const time =
-        node?.kind === 'backup' ? takenAtOf(node.backup.files[0].manifest) : node?.hosted?.created;
-      return time === undefined ? [] : dayText(time);
-    });
-    const title = `${plural} ${from + 1} to ${from + page.length}`;
-    const sheet = () => ({ title, words: [days.join(' – ')] });
-    rows.push({
-      ...defined({ entry: page[0]?.entry }),
-      kind: 'backupPage',
-      id: `page:${parent}:${from}`,
-      sheet,
-      children: () => page,
-    });
-  }
-  return rows;
 }

@@ -1,6 +1,4 @@
 import { basename } from 'node:path';
-import { isUnavailable } from './hostedNodes';
-import type { ErrorInfo } from '../../core/errors';
 import type { UnknownPart } from '../../core/backups/backupList';
 import { applicableEntries } from '../../core/sheet';
 import { commands } from '../../ids';
@@ -10,9 +8,10 @@ import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { backupFolderErrorLabel } from '../../sheets/backupFolder';
 import { capitalised } from '../../text/figures';
 import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
+import { editorAdvice } from '../ui/messages/errorMessage';
 import { errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
-import { REMEDIES } from './remedies';
+import { remedyFor } from './remedies';
 
 /** Returns the rows above all clusters: the mistakes in the configuration files. */
 export function configProblemNodes({
@@ -20,9 +19,13 @@ export function configProblemNodes({
   usesLastValid,
 }: Pick<ClusterStore, 'problems' | 'usesLastValid'>): SheetNode[] {
   const rows = problems.map((problem): SheetNode => {
-    const { message: title, file, line } = problem;
-    const subtitle = `${file}, line ${line}`;
-    const sheet = { title, tone: 'warning', subtitle, words: [`line ${line}`] } as const;
+    const { message, file, line } = problem;
+    const sheet = {
+      title: `Mistake in line ${line}`,
+      subtitle: file,
+      verdict: { tone: 'warning', title: message },
+      words: [message],
+    } as const;
     return { kind: 'problem', problem, command: commands.openConfig, sheet: () => sheet };
   });
   if (!usesLastValid) return rows;
@@ -32,36 +35,34 @@ export function configProblemNodes({
 /**
  * Returns the warnings and errors that are shown above a cluster's objects and backups.
  *
- * @param platformError why its backups on the platform can't be listed
+ * @param listsBackups if not, the list of backups offers to make the first
  */
 export function clusterProblemNodes(
   entry: ClusterEntry,
-  { lines }: ClusterState,
-  platformError?: ErrorInfo,
+  { lines, verdict }: ClusterState,
+  listsBackups: boolean,
 ): SheetNode[] {
   const { health } = entry;
   const warning = (text: string) => noteNode(entry.key, 'warning', text);
   const isIdle = lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING);
   const error = health.state === 'unreachable' ? health.error : undefined;
   return applicableEntries([
-    isIdle && { ...warning('Schedules off: click to run'), command: commands.startSchedules },
+    isIdle && idleSchedulesNode(entry),
     error && errorNode(entry, connectionErrorTitle(entry, error.code), error),
-    // An unreachable cluster has its own row.
-    !error &&
-      entry.dependsOnPlatform &&
-      platformError &&
-      !isUnavailable(platformError) &&
-      unknownPartNode(entry, { what: 'platform', where: entry.config.name, error: platformError }),
     ...entry.unknown.map((part) => unknownPartNode(entry, part)),
-    ...remedyNodes(entry, lines),
+    ...remedyNodes(
+      entry,
+      lines.filter(({ code }) => code !== 'noBackup' || listsBackups),
+      verdict,
+    ),
     ...clusterWarnings(entry).map(warning),
   ]);
 }
 
-export function isFolderMissing({ unknown }: ClusterEntry): boolean {
-  return unknown.some(
-    ({ what, error }) => what === 'backupFolder' && error.code === 'vault.notMounted',
-  );
+function idleSchedulesNode({ key }: ClusterEntry): SheetNode {
+  const row = noteNode(key, 'warning', 'Schedules off');
+  const sheet = (now: Date) => ({ ...row.sheet(now), words: ['click to run'] });
+  return { ...row, sheet, command: commands.startSchedules };
 }
 
 function unknownPartNode(entry: ClusterEntry, { what, where, error }: UnknownPart): SheetNode {
@@ -83,15 +84,19 @@ function connectionErrorTitle({ definition }: ClusterEntry, code: string): strin
 }
 
 /** Returns a row for each kind of problem that a command solves. */
-function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): SheetNode[] {
+function remedyNodes(
+  entry: ClusterEntry,
+  problems: readonly ClusterProblem[],
+  verdict: ClusterState['verdict'],
+): SheetNode[] {
   const rows = new Map<string, SheetNode>();
   for (const problem of problems) {
     const { code, label, severity, text, next, id } = problem;
-    const remedy = REMEDIES[code];
+    const remedy = remedyFor(code, verdict);
     if (remedy === undefined || rows.has(code) || !needsRow(entry, problem)) continue;
     const { command, hint, menu } = remedy;
     const backup = entry.backups.find((one) => one.id === id);
-    const verdict = { tone: severity, title: text, next };
+    const notice = { tone: severity, title: text, next: editorAdvice(next) };
     rows.set(code, {
       kind: 'warning',
       id: `remedy:${entry.key}:${code}`,
@@ -99,7 +104,7 @@ function remedyNodes(entry: ClusterEntry, problems: readonly ClusterProblem[]): 
       ...(backup && { backup }),
       command,
       menu,
-      sheet: () => ({ title: capitalised(label), verdict, words: [hint] }),
+      sheet: () => ({ title: capitalised(label), verdict: notice, words: [hint] }),
     });
   }
   return [...rows.values()];
@@ -110,7 +115,5 @@ function needsRow(entry: ClusterEntry, { code, isReason }: ClusterProblem): bool
   // Only the platform can finish its backup.
   if (code === 'unverified') return !entry.dependsOnPlatform;
   // The row of an older backup shows its own problem.
-  if (code === 'damaged' || code === 'missing') return isReason === true;
-  // An empty backup folder has its own row.
-  return code !== 'noBackup' || entry.backups.length > 0 || entry.dependsOnPlatform;
+  return (code !== 'damaged' && code !== 'missing') || isReason === true;
 }

@@ -1,3 +1,4 @@
+import type { Verdict } from '../../core/backups/verdict';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 
@@ -28,7 +29,7 @@ export const REMEDIES: Readonly<Record<string, Remedy>> = {
   damaged: BACK_UP,
   missing: ACKNOWLEDGE,
   unverified: VERIFY,
-  onlyCopy: BACK_UP,
+  onlyCopy: remedy(commands.refillFolder, 'Refill from Copies…', 'refill'),
   rehearsalFailed: BACK_UP,
   incomplete: BACK_UP,
   partial: BACK_UP,
@@ -44,3 +45,10 @@ export const REMEDIES: Readonly<Record<string, Remedy>> = {
   pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),
   noLeader: remedy(commands.recoverCluster, 'Recover…', 'recover'),
 };
+
+/** Returns the command that solves a problem, if one does. */
+export function remedyFor(code: string, verdict: Verdict | undefined): Remedy | undefined {
+  const { missing, copyOnly } = verdict?.backup ?? {};
+  // A refill downloads what is lost, but does not replace a damaged file.
+  return code === 'onlyCopy' && !missing && !copyOnly ? BACK_UP : REMEDIES[code];
+}

@@ -29,14 +29,15 @@ export function sheetTreeItem(
     screenReaderTitle === undefined
       ? [sheet.title, sheet.subtitle, verdict?.title]
       : [screenReaderTitle];
-  const label = [...new Set(applicableEntries([...name, ...facts, screenReaderHint]))].join(', ');
+  const spoken = sheet.spoken ?? [...name, ...facts, screenReaderHint];
+  const label = [...new Set(applicableEntries(spoken))].join(', ');
   item.accessibilityInformation = { label };
   const iconSource = (tone ?? icon) ? { tone: tone ?? 'info', icon } : verdict;
   if (iconSource !== undefined) item.iconPath = noticeIcon(iconSource);
   return Object.assign(item, overrides);
 }
 
-export function noticeIcon({
+function noticeIcon({
   tone,
   icon = TONE_ICONS[tone],
 }: Pick<Notice, 'tone' | 'icon'>): vscode.ThemeIcon {
@@ -44,7 +45,7 @@ export function noticeIcon({
   return new vscode.ThemeIcon(icon, color === undefined ? undefined : new vscode.ThemeColor(color));
 }
 
-export function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
+function sheetTooltip(sheet: Sheet): vscode.MarkdownString {
   const paragraph = (notice: Notice) =>
     markdown`${iconMarkdown(notice.icon ?? TONE_ICONS[notice.tone])} ${withLocalTimes(noticeText(notice))}`;
   const facts = factTexts(sheet.facts);

@@ -3,6 +3,12 @@ import type { Locator } from 'playwright-core';
 import { waitFor } from '../../programs/wait';
 import { Questions } from './questions';
 
+/** A part of a row's text, or of what a screen reader says about the row. */
+type RowText = string | RegExp | { spoken: string | RegExp };
+
+const rowName = (text: RowText) =>
+  String(typeof text === 'object' && 'spoken' in text ? text.spoken : text);
+
 /**
  * Drives the views of the side bar. The window is tall enough for all rows, because rows out of sight are not in the
  * DOM.
@@ -29,21 +35,58 @@ export class Views extends Questions {
     return this.page.locator(`[role="tree"][aria-label="${view}"] .monaco-list-row`);
   }
 
+  #matchingRows(view: string, text: RowText): Locator {
+    return typeof text === 'object' && 'spoken' in text
+      ? this.#rows(view).and(this.page.getByRole('treeitem', { name: text.spoken }))
+      : this.#rows(view).filter({ hasText: text });
+  }
+
+  /** Asserts that the first three words of every row are in sight in a side bar of the default width, 300 px. */
+  async assertFirstWordsVisible(view: string): Promise<void> {
+    await this.page.mouse.move(0, 0);
+    const box = await this.page.locator('.part.sidebar').boundingBox();
+    assert.ok(box && box.width <= 300, `The side bar is ${String(box?.width)} px wide.`);
+    const labels = this.#rows(view).locator('.monaco-icon-label-container');
+    const rows = await labels.evaluateAll((all) =>
+      all.map((label) => {
+        const ELLIPSIS_PX = 12;
+        const wordEnds: number[] = [];
+        const texts = document.createTreeWalker(label, NodeFilter.SHOW_TEXT);
+        for (let text = texts.nextNode(); text; text = texts.nextNode()) {
+          for (const word of (text.textContent ?? '').matchAll(/[^\s·]+/g)) {
+            const range = document.createRange();
+            range.setStart(text, word.index);
+            range.setEnd(text, word.index + word[0].length);
+            wordEnds.push(range.getBoundingClientRect().right);
+          }
+        }
+        const isShortened = label.scrollWidth > label.clientWidth;
+        const edge = label.getBoundingClientRect().right + (isShortened ? -ELLIPSIS_PX : 1);
+        return { text: label.textContent, isCut: wordEnds.slice(0, 3).some((end) => end > edge) };
+      }),
+    );
+    assert.ok(rows.length > 1, `${view} has no rows to measure.`);
+    assert.deepEqual(
+      rows.filter(({ isCut }) => isCut),
+      [],
+    );
+  }
+
   /** Waits for a row whose text contains `text` or matches it. */
-  async row(view: string, text: string | RegExp, timeoutMs?: number): Promise<Locator> {
+  async row(view: string, text: RowText, timeoutMs?: number): Promise<Locator> {
     // Where the mouse rests, a hover opens. It may cover this row, and stays until the mouse moves.
     await this.page.mouse.move(0, 0);
-    const row = this.#rows(view).filter({ hasText: text }).first();
+    const row = this.#matchingRows(view, text).first();
     await row.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs }).catch(async () => {
       const existingRows = await this.rows(view);
-      assert.fail(`No row ${String(text)} in ${view}; there are:\n${existingRows.join('\n')}`);
+      assert.fail(`No row ${rowName(text)} in ${view}; there are:\n${existingRows.join('\n')}`);
     });
     return row;
   }
 
   /** Whether a row is there now. */
-  async hasRow(view: string, text: string | RegExp): Promise<boolean> {
-    return (await this.#rows(view).filter({ hasText: text }).count()) > 0;
+  async hasRow(view: string, text: RowText): Promise<boolean> {
+    return (await this.#matchingRows(view, text).count()) > 0;
   }
 
   /** The texts of all rows, from top to bottom. */
@@ -55,7 +98,7 @@ export class Views extends Questions {
   }
 
   /** Expands a row and waits for its children. Until they arrive, a redraw collapses the row again. */
-  async expand(view: string, text: string | RegExp): Promise<void> {
+  async expand(view: string, text: RowText): Promise<void> {
     for (let attempt = 0; attempt < 10; attempt++) {
       const row = await this.row(view, text);
       const isOpen = (await row.getAttribute('aria-expanded')) === 'true';
@@ -64,14 +107,14 @@ export class Views extends Questions {
       // A row expanded during a redraw can stay empty, so collapse it and expand it in the next attempt.
       else if (attempt > 0) await row.locator('.monaco-tl-twistie').click();
       const isFilled = async () => (await this.#hasChild(view, text)) || undefined;
-      const filled = waitFor(String(text), isFilled, { timeoutMs: 3_000, everyMs: 50 });
+      const filled = waitFor(rowName(text), isFilled, { timeoutMs: 3_000, everyMs: 50 });
       if (await filled.catch(() => false)) return;
     }
-    throw new Error(`${String(text)} can't be opened in ${view}.`);
+    throw new Error(`${rowName(text)} can't be opened in ${view}.`);
   }
 
-  async #hasChild(view: string, text: string | RegExp): Promise<boolean> {
-    const row = this.#rows(view).filter({ hasText: text }).first();
+  async #hasChild(view: string, text: RowText): Promise<boolean> {
+    const row = this.#matchingRows(view, text).first();
     const [index, level] = await row.evaluate((one) => [
       Number(one.getAttribute('data-index')),
       Number(one.getAttribute('aria-level')),
@@ -87,12 +130,7 @@ export class Views extends Questions {
    * @param entry the title, or for an entry of a submenu both titles: `Manage > Pin Backup`
    * @param expected an element that appears when the command has run
    */
-  async contextMenu(
-    view: string,
-    text: string | RegExp,
-    entry: string,
-    expected: Locator,
-  ): Promise<void> {
+  async contextMenu(view: string, text: RowText, entry: string, expected: Locator): Promise<void> {
     await this.#retryUntilCalledWithRow(
       entry,
       () => this.#pickFromMenu(view, text, entry),
@@ -101,12 +139,7 @@ export class Views extends Questions {
   }
 
   /** Clicks a row's inline icon by its title. Retries like `contextMenu`. */
-  async inlineAction(
-    view: string,
-    text: string | RegExp,
-    title: string,
-    expected: Locator,
-  ): Promise<void> {
+  async inlineAction(view: string, text: RowText, title: string, expected: Locator): Promise<void> {
     const click = async (): Promise<void> => {
       const row = await this.row(view, text);
       await row.hover();
@@ -132,7 +165,7 @@ export class Views extends Questions {
     }
   }
 
-  async #pickFromMenu(view: string, text: string | RegExp, entry: string): Promise<void> {
+  async #pickFromMenu(view: string, text: RowText, entry: string): Promise<void> {
     const item = await this.#openMenu(view, text, entry);
     // The menu accepts clicks only shortly after it appears.
     for (let clicks = 0; clicks < 50; clicks++) {
@@ -146,7 +179,7 @@ export class Views extends Questions {
     throw new Error(`The menu does not take ${entry}.`);
   }
 
-  async #openMenu(view: string, text: string | RegExp, entry: string): Promise<Locator> {
+  async #openMenu(view: string, text: RowText, entry: string): Promise<Locator> {
     const [title = '', subtitle] = entry.split(' > ');
     const itemIn = (menu: string, hasText: string) =>
       this.page.locator(`${menu} .action-item`).filter({ hasText }).first();
@@ -154,7 +187,7 @@ export class Views extends Questions {
     const item = subtitle === undefined ? first : itemIn('.monaco-submenu', subtitle);
     const isOpen = () => item.waitFor({ timeout: 5_000 }).then(() => true as const);
     await waitFor(
-      `the menu of ${String(text)}`,
+      `the menu of ${rowName(text)}`,
       async () => {
         // A page that is still opening takes the focus, which closes the menu.
         await (await this.row(view, text)).click({ button: 'right' });
@@ -168,7 +201,7 @@ export class Views extends Questions {
   }
 
   /** The entries of a row's menu. */
-  async contextMenuEntries(view: string, text: string | RegExp): Promise<string[]> {
+  async contextMenuEntries(view: string, text: RowText): Promise<string[]> {
     await this.#openMenu(view, text, '');
     const texts = await this.page.locator('.monaco-menu [role="menuitem"]').allInnerTexts();
     await this.page.keyboard.press('Escape');

@@ -95,7 +95,7 @@ describe('The state of a cluster', () => {
       ],
     );
     assert.deepEqual(otherProblemLabels(state), ['backup overdue']);
-    assert.match(state.verdict?.reasons[0]?.text ?? '', /^Since 2026-05-0\d \d\d:/);
+    assert.match(state.verdict?.reasons[0]?.text ?? '', /^Since \d May (2026 )?\d\d:/);
   });
 
   it('warns about an unreachable cluster, and distinguishes a missing secret', () => {
@@ -122,7 +122,7 @@ describe('The state of a cluster', () => {
     assert.deepEqual(wordsOf(stateOf({ idle: {} })), ['warning: schedules off']);
     const since = stateOf({ policyStatus: { lines: [line('missed')] }, idle: { since: AT } });
     assert.deepEqual(wordsOf(since), ['bad: schedules off', 'bad: backup missed']);
-    assert.match(since.lines[0]?.text ?? '', /no backup since 2026-05-0/);
+    assert.match(since.lines[0]?.text ?? '', /no backup since \d May/);
   });
 
   it('lists the reasons of the verdict first, then the other problems, worst first', () => {

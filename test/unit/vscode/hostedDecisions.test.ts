@@ -7,7 +7,8 @@ import { planPrune } from '../../../src/core/operations/prune/prune';
 import { scheduledLabel } from '../../../src/core/policy/hostedPolicy';
 import { HostedRetentionCache } from '../../../src/vscode/pruning';
 import type { ClusterEntry } from '../../../src/vscode/store/clusterStore';
-import { hostedFacts } from '../../../src/sheets/hosted';
+import { factsWithValues } from '../../../src/core/sheet';
+import { hostedRow } from '../../../src/sheets/rows/hostedRow';
 import { coreContext } from '../core/mocks';
 import { rowFacts } from '../../../src/sheets/row';
 
@@ -88,28 +89,20 @@ describe('The retention decision for a backup on a platform', () => {
     const decisions = new HostedRetentionCache();
     const told = (of: HostedBackup) => {
       const decision = decisions.decisionFor(entry('dcos', policy), listed(...backups), of.id, NOW);
-      const facts = hostedFacts(of, { decision }, NOW);
-      const reason = facts.find(([name]) => name === 'Kept' || name === 'To be deleted');
-      return [rowFacts({ facts }, NOW).slice(0, 2), reason?.slice(0, 2)];
+      const row = hostedRow({ entry: entry('dcos', policy), hosted: of, decision }, NOW);
+      const reason = factsWithValues(row.facts).find(
+        ([name]) => name === 'Kept' || name === 'To be deleted',
+      );
+      return [rowFacts(row, NOW).includes('to be pruned'), reason?.slice(0, 2)];
     };
-    const age = '21 days ago';
-    assert.deepEqual(told(newest), [
-      ['ready', age],
-      ['Kept', 'newest of 22 November (1d, 1 of 2)'],
-    ]);
+    assert.deepEqual(told(newest), [false, ['Kept', 'newest of 22 November (1d, 1 of 2)']]);
     assert.deepEqual(told(second)[1], ['Kept', 'newest of 21 November (1d, 2 of 2)']);
-    assert.deepEqual(told(oldest), [
-      ['ready', 'will be deleted at the next prune'],
-      ['To be deleted', 'limit of 2 for 1d'],
-    ]);
+    assert.deepEqual(told(oldest), [true, ['To be deleted', 'limit of 2 for 1d']]);
     assert.deepEqual(told(failed), [
-      ['failed', 'will be deleted at the next prune'],
+      true,
       ['To be deleted', 'it failed, and a newer backup is ready'],
     ]);
-    assert.deepEqual(told(byHand), [
-      ['ready', age],
-      ['Kept', 'not made by a schedule of Cluster Backup'],
-    ]);
+    assert.deepEqual(told(byHand), [false, ['Kept', 'not made by a schedule of Cluster Backup']]);
   });
 
   it('is absent if the policy does not cover the backup, or the platform has its own', () => {

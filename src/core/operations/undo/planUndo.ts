@@ -1,3 +1,4 @@
+import { safetyBackupName } from '../../backups/safetyName';
 import { createHash } from 'node:crypto';
 import { counted } from '../../../text/figures';
 import { isCovered } from '../../contents/compare';
@@ -90,7 +91,7 @@ export async function planUndo(
       info(
         'core.undoDataBackup',
         'The data that is deleted with an object is backed up first',
-        `Undoing this undo does not bring that data back. Restore it from the safety backup "${DATA_BACKUP_LABEL}".`,
+        `Undoing this undo does not bring that data back. Restore it from "${safetyBackupName(DATA_BACKUP_LABEL)}".`,
       ),
     ...(safetyBackup ? await keyWarnings(deps) : []),
     noRoom,

@@ -4,7 +4,11 @@ import type { HostedBackup, HostedListing } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
 import { toHostedBackup, newestFirst, activityToHostedBackup } from './backupState';
 import type { UpsunConnections } from '../api/connections';
-import { defaultEnvironment, selectEnvironments } from '../environments/environments';
+import {
+  defaultEnvironment,
+  describeEnvironment,
+  selectEnvironments,
+} from '../environments/environments';
 import type { Environment, UpsunActivity, UpsunBackup } from '../api/apiSchemas';
 
 const RUNNING_STATES = ['pending', 'scheduled', 'in_progress'];
@@ -103,6 +107,12 @@ export async function listUpsunBackups(
   const failure = main && listing.failures.get(main.id);
   return {
     ...(main && { mainGroup: { id: main.id, ...(failure && { error: toErrorInfo(failure) }) } }),
+    groups: environments
+      .filter(({ id }) => backups.has(id))
+      .map((environment) => ({
+        id: environment.id,
+        description: describeEnvironment(environment),
+      })),
     backups: newestFirst([...inProgress, ...rows]),
     warnings: [...warnings, ...(Array.isArray(running) ? [] : [running])],
   };

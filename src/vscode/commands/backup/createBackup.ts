@@ -5,7 +5,7 @@ import { canChooseServer } from '../../../core/backupQuestions';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
 import { clusterNameProblem } from '../../../core/model';
 import type { ContentsItem } from '../../../core/model';
-import type { BackupModeInfo, SystemDefinition } from '../../../core/ports';
+import type { SystemDefinition } from '../../../core/ports';
 import { commands } from '../../../ids';
 import { systemById } from '../../../systems/registry';
 import { runCommand, showCommandError, withCurrentEntry } from '../runCommand';
@@ -21,13 +21,10 @@ import { runBackup } from './runBackup';
 import type { BackupRun } from './runBackup';
 
 /** *Back Up Now…* of a cluster. */
-export async function createBackup(
-  services: Services,
-  argument?: ClusterArgument & { kind?: string },
-): Promise<void> {
+export async function createBackup(services: Services, argument?: ClusterArgument): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to back up');
   if (entry === undefined) return;
-  const modes = entry.definition.capabilities.modes.filter(modeFilterFor(argument));
+  const { modes } = entry.definition.capabilities;
   await askAndRunBackup(services, { entry, subject: entry.config.name, modes });
 }
 
@@ -144,13 +141,6 @@ async function runBackupAndShowError(services: Services, run: BackupRun): Promis
     if (isCancellation(error)) throw error;
     void showCommandError(services, commands.createBackup, toErrorInfo(error));
   }
-}
-
-/** Limits the modes to those of the tree heading that the command was run on, if any. */
-function modeFilterFor(argument: { kind?: string } | undefined): (mode: BackupModeInfo) => boolean {
-  if (argument?.kind === 'hostedGroup') return ({ hosted }) => hosted === true;
-  if (argument?.kind === 'backups') return ({ hosted }) => hosted !== true;
-  return () => true;
 }
 
 /** A second cluster that covers what this cluster's backup leaves out, such as the swarm under UCP. */

@@ -6,6 +6,7 @@ import * as vscode from 'vscode';
 import type { Manifest } from '../../../../src/core/model';
 import { commands } from '../../../../src/ids';
 import type { Services } from '../../../../src/vscode/services';
+import { timeText } from '../../../../src/text/localTime';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { removeFolder } from '../../../programs/folders';
@@ -58,12 +59,11 @@ describe('The list of a cluster’s backups in the editor', () => {
   });
 
   it('rests the verdict on the newest complete backup, not on a later safety backup', async () => {
-    const { id } = await write(2, 'nightly');
+    await write(2, 'nightly');
     await writeManifest({ ...(await write(0, 'safety')), origin: { kind: 'safety' } });
     await configure(services, { clusters: { prod } });
     assert.match(String(clusterRow().description), /^Restorable · 2 hours · /);
-    assert.ok(clusterRow().accessibilityInformation?.label.includes(`${id}, made 2 hours ago`));
-    assert.match(rows(), /^safety.* \| just now.*\nnightly \| newest restorable · 2 hours ago/m);
+    assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| .*newest restorable$/m);
   });
 
   it('adds an older backup that exists only as a copy', async () => {
@@ -71,7 +71,7 @@ describe('The list of a cluster’s backups in the editor', () => {
     const { id } = await write(30, 'old', 'second');
     await configure(services, { copies: ['./second'], clusters: { prod } });
     await until('the copy', () => services.store.findBackup(id));
-    assert.match(rows(), /^new \| newest restorable.*\nold \| only a copy · /m);
+    assert.match(rows(), /^new \| .*newest restorable\nold \| .*only a copy/m);
   });
 
   it('shows the backup folder while a location does not respond, and lists it again on a retry', async () => {
@@ -128,6 +128,7 @@ describe('The list of a cluster’s backups in the editor', () => {
     await writeManifest({ ...(await write(0, 'dated')), origin, finished, snapshot });
     await writeManifest({ ...(await write(1, 'sealed')), origin, finished });
     await configure(services, { clusters: { prod } });
-    assert.match(rows(), /^own \| .*\ndated \| 9 hours ago.*\nsealed \| age not known/m);
+    assert.match(rows(), /^own \| .*\ndated \| .*\nsealed \| age not known/m);
+    assert.ok(rows().includes(`dated | ${timeText(snapshot.time)}`), rows());
   });
 });

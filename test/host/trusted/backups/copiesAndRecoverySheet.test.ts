@@ -134,7 +134,7 @@ describe('The backup commands in the editor', function () {
     await vscode.commands.executeCommand('workbench.action.closeAllEditors');
   });
 
-  it('show the newest rehearsal in the cluster row', () => {
+  it('show the newest rehearsal in the tooltip of the cluster', () => {
     const [entry] = services.store.entries;
     const backup = entry?.backups[0];
     assert.ok(entry && backup);
@@ -158,10 +158,10 @@ describe('The backup commands in the editor', function () {
       })
       .flat();
     assert.match(shown(entry), /Rehearsal.*none yet/);
-    assert.match(shown({ ...entry, backups }), /rehearsal succeeded, took 2 minutes/);
+    assert.match(shown({ ...entry, backups }), /Rehearsal \| succeeded .*, took 2 minutes/);
     const definition = { ...entry.definition };
     delete definition.loadRehearsal;
-    assert.match(shown({ ...entry, definition }), /t be rehearsed here/);
+    assert.doesNotMatch(shown({ ...entry, definition }), /Rehearsal/);
   });
 
   it('use a passphrase that opens no backup only after a confirmation', async () => {

@@ -43,13 +43,13 @@ describe('An incomplete backup in the editor', () => {
     const item = backupItem({ kind: 'backup', entry, backup }, new Date());
     // The word must come first, because a narrow side bar cuts off the rest.
     assert(typeof item.label === 'string');
-    assert.match(item.label, /^Incomplete: \d{4}-/);
+    assert.match(item.label, /^Incomplete: \d+ \w+ /);
     assert.doesNotMatch(String(item.description), /incomplete/);
     assert(item.iconPath instanceof vscode.ThemeIcon);
     assert.equal(item.iconPath.id, 'warning');
     assert(item.tooltip instanceof vscode.MarkdownString);
     assert.match(item.tooltip.value, /Incomplete.*volume\/node1\/data/);
-    assert.match(item.accessibilityInformation?.label ?? '', /^Backup [\d: -]+, incomplete, /);
+    assert.match(item.accessibilityInformation?.label ?? '', /^Incomplete: Backup \d+ \w+ /);
     const row = clusterItem(
       { kind: 'cluster', entry },
       new Date(),

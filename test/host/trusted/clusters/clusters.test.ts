@@ -3,14 +3,12 @@ import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import * as vscode from 'vscode';
-import { backupsOf } from '../../../../src/core/backups/backup';
 import { commands } from '../../../../src/ids';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { Manifest } from '../../../../src/core/model';
-import { backupRow } from '../../../../src/vscode/tree/backupItem';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   activatedServices,
@@ -21,7 +19,6 @@ import {
   workspaceFolder,
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
-import { PAGE_SIZE } from '../../../../src/vscode/tree/nodes';
 
 describe('Clusters in the editor', function () {
   this.timeout(180_000);
@@ -149,7 +146,8 @@ describe('Clusters in the editor', function () {
       clusters: { prod: entry({ address: 'unix:///nobody/consul.sock' }) },
     });
     await services.store.refreshHealth();
-    const [row, backup] = tree.getChildren(tree.getChildren()[0]);
+    const [row, heading] = tree.getChildren(tree.getChildren()[0]);
+    const [backup] = tree.getChildren(heading);
     assert.ok(row && backup);
     const ui = scriptedUi({ presses: ['Try Again'] });
     services.ui = ui;
@@ -233,6 +231,7 @@ describe('Clusters in the editor', function () {
       const findRow = () =>
         tree
           .getChildren(tree.getChildren().find((root) => labels([root])[0] === name))
+          .flatMap((row) => (row.kind === 'backups' ? tree.getChildren(row) : row))
           .find((row) => labels([row])[0]?.startsWith(label));
       await until(label, findRow);
       const row = findRow();
@@ -330,18 +329,6 @@ describe('Clusters in the editor', function () {
     }
   });
 
-  it('show the time of day in the name of a safety backup', async () => {
-    await configure(services, { clusters: { prod: entry() } });
-    const { label: _, ...made } = await backUp('any');
-    const manifest = { ...made, origin: { kind: 'safety' } } as Manifest;
-    const labelOf = (one: Manifest) =>
-      backupsOf([{ manifest: one, path: made.file, state: 'present' }])
-        .map((backup) => backupRow(backup, new Date()).label)
-        .join();
-    assert.match(labelOf(manifest), /^Before a restore, \d\d:\d\d:\d\d$/);
-    assert.match(labelOf({ ...manifest, label: 'before-undo' }), /^before-undo, \d/);
-  });
-
   it('get their health even if the configuration is reloaded during the request', async () => {
     await configure(services, {
       clusters: { gone: entry({ address: 'unix:///nobody/consul.sock' }) },
@@ -365,7 +352,7 @@ describe('Clusters in the editor', function () {
       roots.map((n) => n.kind),
       ['problem', 'cluster'],
     );
-    assert.match(labels(roots)[0] ?? '', /adress/);
+    assert.match(String(tree.getTreeItem(roots[0] ?? assert.fail()).description), /adress/);
   });
 
   it('show a warning when certificate verification is off', async () => {
@@ -547,15 +534,17 @@ describe('Clusters in the editor', function () {
     await services.store.refreshBackups();
     const [root] = tree.getChildren();
     assert.ok(root);
-    const children = tree.getChildren(root);
-    const backups = children.filter((n) => n.kind === 'backup');
-    const pages = children.filter((n) => n.kind === 'backupPage');
-    assert.equal(backups.length, PAGE_SIZE);
-    assert.deepEqual(labels(backups).slice(0, 3), ['template', 'many-449', 'many-448']);
-    assert.deepEqual(labels(pages), ['Backups 201 to 400', 'Backups 401 to 451']);
-    const last = pages.at(-1);
-    assert.ok(last);
-    assert.equal(labels(tree.getChildren(last)).at(-1), 'many-0');
+    const newest = tree.getChildren(tree.getChildren(root).find(({ kind }) => kind === 'backups'));
+    assert.deepEqual(labels(newest).slice(0, 3), ['template', 'many-449', 'many-448']);
+    assert.deepEqual(labels(newest).slice(10), ['Older']);
+    const older = tree.getChildren(newest.at(-1));
+    assert.equal(older.length, 202);
+    assert.equal(labels(tree.getChildren(older.at(-1))).at(-1), 'many-0');
+    // VS Code reveals a row through its parents.
+    const oldest = tree.backupNode(root.entry ?? assert.fail(), '01ARZ3NDEKTSV4RRFFQ69G0000');
+    const parents = [];
+    for (let node = oldest; node; node = tree.getParent(node)) parents.push(node.kind);
+    assert.deepEqual(parents, ['backup', 'backupPage', 'backupPage', 'backups', 'cluster']);
   });
 
   it('encrypt with a passphrase that is entered twice, and open the encrypted backups', async () => {

@@ -101,7 +101,7 @@ describe('A swarm in the editor', function () {
     const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'warning');
     assert.deepEqual(
       shown.map((node) => tree.getTreeItem(node).label),
-      ['Nodes', 'Stacks and Services', 'Volumes', 'Backups'],
+      ['Backups', 'Nodes', 'Stacks and Services', 'Volumes'],
     );
     assert.deepEqual(services.contents.of(entry()), {
       ...services.contents.of(entry()),

@@ -125,8 +125,8 @@ describe('A UCP or MKE cluster in the editor', function () {
   const group = (): ClusterTreeNode => {
     const [cluster] = tree.getChildren().filter(({ kind }) => kind === 'cluster');
     assert.ok(cluster);
-    const node = tree.getChildren(cluster).find(({ kind }) => kind === 'hostedGroup');
-    assert.ok(node, 'no group for what lies on the managers');
+    const node = tree.getChildren(cluster).find(({ kind }) => kind === 'backups');
+    assert.ok(node, 'no heading for the backups');
     return node;
   };
   const ran = (method: string) =>
@@ -139,7 +139,7 @@ describe('A UCP or MKE cluster in the editor', function () {
   describe('with backups on the managers', () => {
     it('loads them when the group is expanded, and shows their state as text', async () => {
       const node = group();
-      assert.equal(tree.getTreeItem(node).label, 'On the Managers');
+      assert.equal(tree.getTreeItem(node).label, 'Backups');
       assert.deepEqual(ran('listHosted'), [], 'nobody opened it');
       const [loading] = tree.getChildren(node);
       assert.ok(loading?.kind === 'loading');
@@ -147,19 +147,18 @@ describe('A UCP or MKE cluster in the editor', function () {
       const items = tree.getChildren(node).map((child) => tree.getTreeItem(child));
       assert.deepEqual(
         items.map(({ label }) => label),
-        ['nightly.tar', 'broken.tar'],
+        ['nightly.tar', 'Failed: broken.tar'],
       );
       const [good, bad] = items;
-      assert.match(String(good?.description), /^ready · .* · manager1:\/var\/backups$/);
-      assert.equal(good?.contextValue, 'backup+fetch+platform+ready');
-      assert.match(String(bad?.description), /^failed/);
-      assert.equal(bad?.contextValue, 'backup+failed+platform');
+      assert.match(String(good?.description), /^\d+ \w+ .* · on the managers$/);
+      assert.equal(good?.contextValue, 'backup+fetch+platform');
+      assert.equal(bad?.contextValue, 'backup+platform');
       assert.match((bad.tooltip as vscode.MarkdownString).value, /no space left on device/);
-      assert.match(bad.accessibilityInformation?.label ?? '', /^Backup broken\.tar, failed/);
+      assert.match(bad.accessibilityInformation?.label ?? '', /^Failed: Backup broken\.tar/);
       assert.match(String(tree.getTreeItem(node).description), /^2 · 1 failed$/);
     });
 
-    it('shows an error row if listing fails, and a note if no address is configured', async () => {
+    it('shows an error row if listing fails, and a note in the tooltip if no address is configured', async () => {
       fakes.listHosted = () => Promise.reject(coreErrors.unexpected({ message: 'It broke.' }));
       const node = group();
       tree.getChildren(node);
@@ -171,9 +170,7 @@ describe('A UCP or MKE cluster in the editor', function () {
       fakes.listHosted = () => Promise.reject(coreErrors.unsupported({ message: 'No address.' }));
       await vscode.commands.executeCommand(commands.refreshClusters, { entry: entry() });
       await until('the words', () => tree.getChildren(node)[0]?.kind === 'empty');
-      const [note] = tree.getChildren(node);
-      assert.ok(note?.kind === 'empty');
-      assert.match(note.sheet(new Date()).title, /^No address\./);
+      assert.match((tree.getTreeItem(node).tooltip as vscode.MarkdownString).value, /No address/);
     });
 
     it('downloads a backup to the backup folder, and refuses a failed one with the reason', async () => {

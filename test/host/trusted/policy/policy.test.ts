@@ -139,7 +139,7 @@ describe('A policy in the editor', () => {
       await lay({ hours: 1 });
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
       const item = () => tree.getTreeItem(row(old.id));
-      assert.match(String(item().description), /will be deleted at the next prune/);
+      assert.match(String(item().description), /to be pruned/);
       assert.match(item().contextValue ?? '', /\+unpinned/);
 
       let ui = scriptedUi({});
@@ -231,16 +231,15 @@ describe('A policy in the editor', () => {
       };
       await configure(services, { clusters: { prod: cluster(policy) } });
       const item = tree.getTreeItem(row(made.id));
-      assert.match(String(item.description), /verification overdue.*schedule 1h/);
+      assert.match(item.label as string, /^Verification overdue: /);
       assert.match(tooltip(item), /Made by \| schedule 1h/);
       assert.match(tooltip(item), /Kept \| /);
-      assert.match(item.contextValue ?? '', /\+overdue/);
       const head = tree.getTreeItem({ kind: 'cluster', entry: entry() });
       assert.match(
         String(head.description),
         /^At risk · backup overdue · .*schedules off · verification overdue/,
       );
-      assert.match(tooltip(head), /Policy \| every hour, the newest 3[^]*Next backup/);
+      assert.match(tooltip(head), /Next backup \| /);
       assert.match(head.contextValue ?? '', /\+prunes/);
     });
   });

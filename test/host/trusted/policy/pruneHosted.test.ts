@@ -90,7 +90,7 @@ describe('Prune… for backups on a platform', function () {
     assert.match(context(), /\+prunes/);
     const group = tree
       .getChildren({ kind: 'cluster', entry: entry() })
-      .find(({ kind }) => kind === 'hostedGroup');
+      .find(({ kind }) => kind === 'backups');
     assert.ok(group);
     const rows = () =>
       tree
@@ -124,7 +124,7 @@ describe('Prune… for backups on a platform', function () {
     const group = () => {
       const found = tree
         .getChildren({ kind: 'cluster', entry: entry() })
-        .find(({ kind }) => kind === 'hostedGroup');
+        .find(({ kind }) => kind === 'backups');
       assert.ok(found);
       return found;
     };
@@ -140,7 +140,7 @@ describe('Prune… for backups on a platform', function () {
         shown: (tooltip as vscode.MarkdownString).value,
       };
     };
-    const goes = /will be deleted at the next prune/;
+    const goes = /to be pruned/;
     await configure(services, { clusters: { prod: master() } });
     await until('the row of the oldest', () => row(auto(2)) !== undefined);
     const oldest = row(auto(2));
@@ -152,7 +152,7 @@ describe('Prune… for backups on a platform', function () {
       ['by-hand', /Kept \| not made by a schedule/],
     ] as const) {
       const { row: text = '', spoken = '', shown = '' } = row(name) ?? {};
-      assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at/, name);
+      assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at/, name);
       assert.match(shown, why);
     }
     // With the platform unreachable, the last listing may be outdated.
@@ -165,7 +165,7 @@ describe('Prune… for backups on a platform', function () {
     await until('that nobody answers', isTold);
     assert.ok(row(auto(2)));
     const { row: text = '', spoken = '', shown = '' } = row(auto(2)) ?? {};
-    assert.doesNotMatch(text + spoken + shown, /will be deleted|Deleted at|Kept/);
+    assert.doesNotMatch(text + spoken + shown, /to be pruned|Deleted at|Kept/);
     // A policy for the backup folder does not apply to backups on the platform.
     dcos = await startDcosMock();
     process.env[PASSWORD] = dcos.admin.password;

@@ -101,12 +101,12 @@ describe('Retention: the decision', () => {
     assert.deepEqual(rows({ manualCount: 2 }, given).slice(4), [
       '+ 2026-11-19T10:00:00Z [manual] made by hand (2 of 2)',
       '+ 2026-11-19T11:00:00Z [manual] made by hand, of a part (2 of 2)',
-      '+ 2026-11-19T12:00:00Z [manual] made before a restore (2 of 2)',
-      '+ 2026-11-19T13:00:00Z [manual] made before a restore, of a part (2 of 2)',
+      '+ 2026-11-19T12:00:00Z [manual] made as a safety backup (2 of 2)',
+      '+ 2026-11-19T13:00:00Z [manual] made as a safety backup, of a part (2 of 2)',
       '- 2026-11-18T10:00:00Z [] limit of 2 for backups made by hand: 2 newer',
       '- 2026-11-18T11:00:00Z [] limit of 2 for backups made by hand, of a part: 2 newer',
-      '- 2026-11-18T12:00:00Z [] limit of 2 for backups made before a restore: 2 newer',
-      '- 2026-11-18T13:00:00Z [] limit of 2 for backups made before a restore, of a part: 2 newer',
+      '- 2026-11-18T12:00:00Z [] limit of 2 for backups made as a safety backup: 2 newer',
+      '- 2026-11-18T13:00:00Z [] limit of 2 for backups made as a safety backup, of a part: 2 newer',
     ]);
   });
 

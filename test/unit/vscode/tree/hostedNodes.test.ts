@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict';
 import type { ErrorInfo } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model';
-import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
 import type { HostedListingState } from '../../../../src/vscode/store/onDemandStore';
-import { hostedGroupNode } from '../../../../src/vscode/tree/hostedNodes';
-import { hostedFacts, hostedStateDisplay } from '../../../../src/sheets/hosted';
+import { backupsNode } from '../../../../src/vscode/tree/backupsNode';
+import { hostedStateDisplay } from '../../../../src/sheets/hosted';
+import { hostedRow } from '../../../../src/sheets/rows/hostedRow';
+import { timeText } from '../../../../src/text/localTime';
+import { sampleBackup, sampleEntry } from '../../../support/editor/entries';
 import type { SheetNode } from '../../../../src/vscode/tree/nodes';
 import { rowFacts } from '../../../../src/sheets/row';
 
@@ -22,20 +24,21 @@ const ready: HostedBackup = {
   facts: [],
 };
 const failed: HostedBackup = { ...ready, id: '8', state: 'failed', stateText: 'FAILED' };
-const entry = {
-  key: 'prod',
-  config: { name: 'prod' },
-  definition: { capabilities: {} },
-} as ClusterEntry;
+const entry = sampleEntry('dcos');
 const error: ErrorInfo = { code: 'ucp.api', category: 'failed', message: 'No.', next: 'Wait.' };
-const group = (hosted: HostedListingState) =>
-  hostedGroupNode(entry, { of: () => hosted, open: () => undefined, close: () => undefined });
-const children = (hosted: HostedListingState) => (group(hosted).children as () => SheetNode[])();
-const shown = (hosted: HostedListingState) =>
-  children(hosted).map((node) => node.hosted?.id ?? node.kind);
+const group = (hosted: HostedListingState, of = entry) =>
+  backupsNode(of, { of: () => hosted, open: () => undefined, close: () => undefined });
+const children = (hosted: HostedListingState, of = entry) =>
+  (group(hosted, of).children as () => SheetNode[])();
+const shown = (hosted: HostedListingState, of = entry) =>
+  children(hosted, of).map((node) => node.hosted?.id ?? node.kind);
 const groupWords = (hosted: HostedListingState) => rowFacts(group(hosted).sheet(now), now);
-const backupWords = (backup: HostedBackup) =>
-  rowFacts({ facts: hostedFacts(backup, {}, now) }, now);
+const textsOf = ({ sheet }: SheetNode) => [sheet(now).title, ...rowFacts(sheet(now), now)];
+const rowText = (hosted: HostedBackup, of = entry) => {
+  const row = hostedRow({ entry: of, hosted }, now);
+  return [row.title, ...rowFacts(row, now)].join(' | ');
+};
+const time = timeText('2026-05-03T10:00:00Z');
 
 describe('Backups on a platform', () => {
   it('are shown as loading, as a list, or as empty', () => {
@@ -56,11 +59,12 @@ describe('Backups on a platform', () => {
   it('are shown as not available, not as an error, if the API is not configured or too old', () => {
     const usage: ErrorInfo = { ...error, category: 'usage', code: 'ucp.apiConnection' };
     const tooOld: ErrorInfo = { ...error, category: 'refused', code: 'ucp.apiTooOld' };
+    const withFolder = sampleEntry('ucp', {}, [sampleBackup()]);
     for (const why of [usage, tooOld]) {
       const [note] = children({ asking: false, error: why });
       assert.ok(note?.kind === 'empty', why.code);
       assert.equal(note.sheet(now).title, 'No. Wait.');
-      assert.deepEqual(groupWords({ asking: false, error: why }), ['not available']);
+      assert.deepEqual(shown({ asking: false, error: why }, withFolder), ['backup']);
     }
   });
 
@@ -74,7 +78,7 @@ describe('Backups on a platform', () => {
     ]) {
       const refused: ErrorInfo = { ...error, category: 'refused', code };
       assert.deepEqual(shown({ asking: false, error: refused }), ['error'], code);
-      assert.deepEqual(groupWords({ asking: false, error: refused }), [], code);
+      assert.deepEqual(groupWords({ asking: false, error: refused }), ['unknown'], code);
     }
   });
 
@@ -82,46 +86,63 @@ describe('Backups on a platform', () => {
     const running: HostedBackup = { ...ready, state: 'inProgress' };
     assert.deepEqual(groupWords({ asking: false, backups: [running, failed, ready] }), [
       '3',
-      '1 in progress',
       '1 failed',
+      '1 in progress',
     ]);
     assert.deepEqual(groupWords({ asking: true }), []);
   });
 
-  it('show their state and location as text', () => {
-    assert.deepEqual(backupWords(ready), [
-      'ready',
-      '2 hours ago',
-      'encrypted',
-      'manager1:/var/backups',
-    ]);
-    assert.equal(backupWords(failed)[0], 'failed');
-    assert.equal(backupWords({ ...ready, state: 'inProgress' })[0], 'in progress');
-    const { finished: _, ...open } = ready;
-    assert.deepEqual(backupWords(open).slice(0, 2), ['ready', 'not finished']);
-    assert.deepEqual(backupWords({ ...open, state: 'inProgress' })[1], '2 hours ago');
+  it('are in one list with those in the backup folder, newest first', () => {
+    const stored = ['11', '09'].map((hour) =>
+      sampleBackup({ created: `2026-05-03T${hour}:00:00Z` }),
+    );
+    const listing = { asking: false, backups: [ready] };
+    assert.deepEqual(shown(listing, sampleEntry('ucp', {}, stored)), ['backup', '7', 'backup']);
   });
 
-  it('show their origin, mode and expiry, and whether they are restorable', () => {
-    const kept: HostedBackup = {
-      id: 'a',
-      name: 'a',
-      state: 'ready',
-      stateText: 'CREATED',
-      facts: [],
-      automated: true,
-      mode: 'live',
-      restore: true,
-    };
-    const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
-    assert.deepEqual(backupWords({ ...kept, expires: expires(5) }), [
-      'ready',
-      'automated',
-      'live',
-      'expires in 5 hours',
+  it('show the newest ten, and count the failed ones among the older', () => {
+    const rows = children({
+      asking: false,
+      backups: [...Array<HostedBackup>(11).fill(ready), failed],
+    });
+    assert.deepEqual(rows.slice(10).map(textsOf), [['Older', '2', '1 failed']]);
+  });
+
+  it('are grouped with the main group first, and name a group that has no backup', () => {
+    const groups = ['a', 'main'].map((id) => ({ id, description: '' }));
+    const backups = [{ ...ready, group: 'main', restore: true as const }];
+    const listing = { asking: false, backups, groups, mainGroup: { id: 'main' } };
+    assert.deepEqual(children(listing, sampleEntry('upsun')).map(textsOf), [
+      ['main', '1', '2 hours ago'],
+      ['a', 'no backup'],
     ]);
-    assert.equal(backupWords({ ...kept, expires: expires(-1) }).at(-1), 'expired');
-    assert.equal(backupWords({ ...kept, restore: 'It says so.' })[0], 'not restorable');
+  });
+
+  it('start with their problem, and say where they are if the backup folder has backups too', () => {
+    assert.equal(rowText(ready), `nightly.tar | ${time}`);
+    assert.equal(rowText(ready, sampleEntry('ucp')), `nightly.tar | ${time} | on the managers`);
+    assert.equal(rowText(failed), `Failed: nightly.tar | ${time}`);
+    assert.match(rowText({ ...ready, state: 'inProgress' }), /^In progress: /);
+    assert.match(rowText({ ...ready, restore: 'It says so.' }), /^Not restorable: /);
+    const { finished: _, ...open } = ready;
+    assert.match(rowText(open), /not finished$/);
+  });
+
+  it('show their time or label instead of a generated name', () => {
+    const names = ['cb-20260503T100000Z', 'prod-20260503T100000Z.tar', 'auto-1d-260503100000'];
+    for (const name of names) assert.equal(rowText({ ...ready, name }), time);
+    assert.equal(
+      rowText({ ...ready, name: 'prod-20260503T100000Z-friday.tar' }),
+      `friday | ${time}`,
+    );
+    assert.equal(rowText({ ...ready, name: 'before-restore' }), `Safety backup | ${time}`);
+  });
+
+  it('show their origin and expiry', () => {
+    const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
+    const kept = { ...ready, automated: true, expires: expires(5) };
+    assert.equal(rowText(kept, sampleEntry('upsun')), `${time} | automated | expires in 5 hours`);
+    assert.match(rowText({ ...kept, expires: expires(-1) }), /expired$/);
   });
 
   it('show the platform’s own word for an unknown state', () => {

@@ -1,0 +1,110 @@
+import type { StoredBackup } from '../../core/backups/backup';
+import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
+import { isVerified } from '../../core/retention/guards';
+import { applicableEntries, factsWithValues } from '../../core/sheet';
+import type { Fact } from '../../core/sheet';
+import { timeText } from '../../text/localTime';
+import { backupSheet, changeSigns, changesText } from '../backup';
+import type { BackupContext } from '../backup';
+import { rowFacts, rowTitle } from '../row';
+import type { RowSheet } from '../row';
+
+/** Marks the backup that a cluster's verdict rests on. */
+export const NEWEST_RESTORABLE = 'newest restorable';
+
+/** The facts that are alike for most backups. A quick pick has room for them, a row of the tree has not. */
+const ROUTINE_FACTS = new Set(['Made by', 'Created', 'Size', 'Mode', 'Encryption']);
+
+/** A tooltip has these facts, and those that a row can show. */
+const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal', 'Copy']);
+
+/** Returns the texts that the tree and quick picks share. */
+export function backupRow(backup: StoredBackup, now: Date, context: BackupContext = {}) {
+  const [file] = backup.files;
+  const sheet = backupSheet(file, { ...context, time: (time) => timeText(time, now) });
+  const { title, verdict } = sheet;
+  const isFaulty = verdict.tone === 'bad' || verdict.tone === 'warning';
+  const problem = isFaulty
+    ? verdict.title
+    : context.policy?.checkOverdue === true && 'Verification overdue';
+  const time = timeText(backup.created, now);
+  const isSafety = file.manifest.origin.kind === 'safety';
+  const exported = context.system?.capabilities.exports?.title;
+  const name = isSafety ? SAFETY_BACKUP : applicableEntries([exported, title]).join(' ');
+  const words = applicableEntries([
+    isSafety && safetyOccasion(file.manifest.label),
+    backup.copyOnly && 'only a copy',
+    isFaulty && !isVerified(backup) && !!backup.intactCopy && !backup.copyOnly && 'intact copy',
+    backup.singleObjects && !isSafety && 'single objects',
+  ]);
+  return {
+    sheet,
+    problem,
+    label: rowTitle(problem, name),
+    words,
+    facts: rowFacts({ ...sheet, words }, now),
+    time: title === time || backup.undated ? undefined : time,
+  };
+}
+
+/** Builds a backup's row of the tree: its problem, its label or time, what changed, and what is special about it. */
+export function backupTreeRow(
+  backup: StoredBackup,
+  now: Date,
+  { isNewestRestorable, ...context }: BackupContext & { isNewestRestorable?: boolean | undefined },
+): RowSheet {
+  const { changes, system } = context;
+  const { sheet, problem, label, words, time } = backupRow(backup, now, context);
+  const facts = factsWithValues(sheet.facts);
+  const special = facts.filter(([name]) => !ROUTINE_FACTS.has(name));
+  const signs = changes && changeSigns(changes);
+  const shown = rowFacts(
+    {
+      words: [
+        // Safety backups share their name, so only the time tells them apart.
+        ...(backup.safety ? [time, signs] : [signs, time]),
+        backup.undated && 'age not known',
+        ...words,
+        ...rowFacts({ facts: special }, now),
+        isNewestRestorable && NEWEST_RESTORABLE,
+      ],
+    },
+    now,
+  );
+  const noun = system?.capabilities.exports?.title ?? 'Backup';
+  const isEncrypted = backup.files[0].manifest.encryption.kind !== 'none';
+  return {
+    title: label,
+    words: shown,
+    spoken: [
+      backup.safety ? label : rowTitle(problem, `${noun} ${sheet.title}`),
+      ...shown.map((word) => (changes && word === signs ? changesText(changes) : word)),
+      isEncrypted ? 'encrypted' : 'not encrypted',
+      sheet.verdict.title === 'Verified' && 'verified',
+    ],
+    ...backupIcon(backup, sheet.verdict, { problem, isEncrypted, isNewestRestorable }),
+    verdict: sheet.verdict,
+    facts: facts.flatMap(tooltipFact),
+  };
+}
+
+function tooltipFact([name, value, { row, detail, as }]: ReturnType<
+  typeof factsWithValues
+>[number]): Fact[] {
+  if (name === 'Encryption') return [[name, value]];
+  if (!row && !TOOLTIP_FACTS.has(name)) return [];
+  return [[name, value, { detail, ...(as && { as }) }]];
+}
+
+function backupIcon(
+  { copyOnly, pinned }: StoredBackup,
+  { tone, icon }: Required<Pick<RowSheet, 'tone' | 'icon'>>,
+  is: { problem: string | false; isEncrypted: boolean; isNewestRestorable: boolean | undefined },
+): Pick<RowSheet, 'tone' | 'icon'> {
+  if (tone === 'bad' || tone === 'warning') return { tone, icon };
+  if (is.problem) return { tone: 'warning', icon: 'history' };
+  if (copyOnly) return { tone, icon: 'cloud' };
+  if (pinned) return { tone, icon: 'pinned' };
+  if (is.isEncrypted && tone === 'good') return { tone, icon: 'lock' };
+  return { tone, icon: is.isNewestRestorable ? 'pass-filled' : icon };
+}

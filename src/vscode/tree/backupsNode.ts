@@ -1,0 +1,109 @@
+import { applicableEntries } from '../../core/sheet';
+import { isBackupCountUnknown, restoresFromBackupFolder } from '../../sheets/backupFolder';
+import { counted } from '../../text/figures';
+import type { ClusterEntry } from '../store/clusterStore';
+import type { HostedListingState, HostedStore } from '../store/onDemandStore';
+import { hostedNodes, isUnavailable } from './hostedNodes';
+import { backupsMenu } from './menus';
+import { errorNode, noteNode } from './nodes';
+import type { BackupNode, ClusterTreeNode, SheetNode } from './nodes';
+import { newestAndOlder, problemCounts } from './olderBackups';
+import { BACK_UP } from './remedies';
+
+type Listings = Pick<HostedStore, 'of' | 'open' | 'close'>;
+
+/**
+ * The heading of all backups of a cluster, wherever they are stored. A platform is listed while it is expanded.
+ *
+ * @param onShow called whenever the backups are shown
+ */
+export function backupsNode(
+  entry: ClusterEntry,
+  listings: Listings,
+  onShow?: () => void,
+): SheetNode {
+  const id = `backups:${entry.key}`;
+  const { hosted } = entry.definition.capabilities;
+  return {
+    kind: 'backups',
+    id,
+    entry,
+    menu: backupsMenu(entry),
+    // Also without backups, because VS Code never expands a row that it has once shown collapsed.
+    expanded: true,
+    sheet() {
+      const listing = listings.of(entry);
+      const { error } = listing;
+      return {
+        title: 'Backups',
+        icon: 'archive',
+        screenReaderTitle: `Backups of ${entry.config.name}`,
+        screenReaderHint: hosted?.covers,
+        words: countWords(entry, listing),
+        notices: [
+          hosted?.covers !== undefined && { tone: 'info', title: hosted.covers },
+          error && isUnavailable(error) && { tone: 'info', title: error.message, next: error.next },
+        ],
+      };
+    },
+    children() {
+      onShow?.();
+      if (hosted) listings.open(entry, id);
+      return backupRows(entry, id, listings.of(entry));
+    },
+    onCollapse: () => listings.close(entry, id),
+  };
+}
+
+/** Whether the heading has any backup, or any group of backups, below it. */
+export function listsBackups(
+  entry: ClusterEntry,
+  { backups = [], groups = [] }: HostedListingState,
+): boolean {
+  return entry.backups.length + backups.length + groups.length > 0;
+}
+
+function countWords(entry: ClusterEntry, { backups, error }: HostedListingState) {
+  const { exports } = entry.definition.capabilities;
+  const inFolder = entry.backups.length;
+  const count = (backups?.length ?? 0) + (exports ? 0 : inFolder);
+  const hasFailed = error !== undefined && !isUnavailable(error);
+  const isUnknown = isBackupCountUnknown(entry) || (hasFailed && backups === undefined);
+  return [
+    count > 0 ? String(count) : isUnknown && 'unknown',
+    ...problemCounts(entry.backups, backups ?? []),
+    hasFailed && count > 0 && (backups ? 'not up to date' : 'not all'),
+    exports && inFolder > 0 && counted(inFolder, exports.title.toLowerCase()),
+  ];
+}
+
+function backupRows(entry: ClusterEntry, id: string, listing: HostedListingState) {
+  const { warnings = [], error } = listing;
+  const { definition } = entry;
+  const stored = entry.backups.map((backup): BackupNode => ({ kind: 'backup', entry, backup }));
+  const { groups, ungrouped } = hostedNodes(entry, id, listing);
+  const isLoading = definition.capabilities.hosted !== undefined && !listing.backups && !error;
+  const rows = applicableEntries<ClusterTreeNode>([
+    error && !isUnavailable(error) && errorNode(entry, 'Platform not reachable', error, id),
+    // If the backup folder has the backups, few users set up the platform's, and the tooltip is enough.
+    error &&
+      isUnavailable(error) &&
+      !restoresFromBackupFolder(definition) &&
+      noteNode(id, 'empty', `${error.message} ${error.next}`),
+    ...warnings.map((text) => noteNode(id, 'warning', text)),
+    ...groups,
+    ...newestAndOlder(id, [...stored, ...ungrouped]),
+    isLoading && noteNode(id, 'loading', 'Loading…'),
+  ]);
+  // After an error or a warning, an empty list does not prove that there are no backups.
+  return rows.length > 0 ? rows : [emptyNode(entry, id)];
+}
+
+/** The row in place of the backups. A click makes the first one. */
+function emptyNode(entry: ClusterEntry, parent: string): SheetNode {
+  if (!entry.listed || entry.awaitsCopies) return noteNode(parent, 'loading', 'Loading…');
+  if (isBackupCountUnknown(entry)) return noteNode(parent, 'empty', 'Backups not known');
+  const row = noteNode(parent, 'empty', 'No backup yet');
+  const { command, hint, menu } = BACK_UP;
+  return { ...row, entry, command, menu, sheet: (now) => ({ ...row.sheet(now), words: [hint] }) };
+}

@@ -1,0 +1,90 @@
+import type { StoredBackup } from '../../core/backups/backup';
+import type { HostedBackup } from '../../core/model';
+import { restoresFromBackupFolder } from '../../sheets/backupFolder';
+import { healthText } from '../../sheets/cluster';
+import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
+import type { ClusterState } from '../../sheets/clusterState';
+import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
+import { prunesOnPlatform } from '../pruning';
+import type { ClusterEntry } from '../store/clusterStore';
+import { contextValue } from './nodes';
+
+/* What applies to a row, as the context value that the `when` clauses in package.json match. */
+
+export function clusterMenu(entry: ClusterEntry, { lines }: Pick<ClusterState, 'lines'>): string {
+  const { config, backups } = entry;
+  const has = (...codes: string[]) => lines.some(({ code }) => codes.includes(code));
+  const health = healthText(entry);
+  const isLost = isFolderMissing(entry) || has('vanished', 'missing', 'onlyCopy');
+  return contextValue('cluster', {
+    locked: health === 'needs a secret',
+    secrets: health !== 'needs a secret' && refersToSecret(config),
+    passphrase: config.encryption !== 'none' && 'passphrase' in config.encryption,
+    backupFolder: CAN.backupFolder(entry),
+    leaderless: health === 'no leader' && CAN.recover(entry),
+    recoverable: health !== 'no leader' && CAN.recover(entry),
+    unscheduled: has(SCHEDULES_NOT_RUNNING),
+    vanished: has('vanished', 'missing'),
+    refillable: isLost && CAN.copies(entry),
+    retention: CAN.retention(entry),
+    prunes: CAN.prune(entry) && (backups.length > 0 || prunesOnPlatform(entry)),
+    copies: CAN.copies(entry) && backups.length > 0,
+    notifies: (config.policy?.notices ?? []).length > 0,
+    restores: canRestore(entry),
+    inside: CAN.inside(entry),
+  });
+}
+
+export function backupsMenu(entry: ClusterEntry): string {
+  return contextValue('backups', { restores: canRestore(entry) });
+}
+
+export function backupMenu({ definition }: ClusterEntry, backup: StoredBackup): string {
+  const isInFolder = backup.copyOnly === undefined;
+  const present = isInFolder && backup.files[0].state === 'present';
+  const isUsable = hasFile(backup) && (backup.check !== 'damaged' || !!backup.intactCopy);
+  const restores = restoresFromBackupFolder(definition);
+  return contextValue('backup', {
+    present,
+    stored: hasFile(backup),
+    removable: isInFolder,
+    inside: isUsable && definition.capabilities.inside !== undefined,
+    restorable: isUsable && restores,
+    rehearsable: isUsable && definition.loadRehearsal !== undefined,
+    pinned: isInFolder && restores && backup.pinned,
+    unpinned: present && restores && !backup.pinned,
+  });
+}
+
+export function hostedMenu({ definition }: ClusterEntry, hosted: HostedBackup): string {
+  const { download, restore, rehearse, remove } = definition.capabilities.hosted ?? {};
+  return contextValue('backup', {
+    platform: true,
+    fetch: download && hosted.fetch === true,
+    restorable: restore && hosted.restore === true,
+    rehearsable: rehearse && hosted.restore === true,
+    removable: remove && hosted.state !== 'deleting',
+  });
+}
+
+/** Whether any file of a backup exists. A copy that the manifest records counts, because its location may be slow. */
+export function hasFile({ files, copies }: StoredBackup): boolean {
+  return copies !== undefined || files.some(({ state }) => state === 'present');
+}
+
+export function isFolderMissing({ unknown }: ClusterEntry): boolean {
+  return unknown.some(
+    ({ what, error }) => what === 'backupFolder' && error.code === 'vault.notMounted',
+  );
+}
+
+function canRestore({ definition, backups }: ClusterEntry): boolean {
+  if (definition.capabilities.hosted?.restore !== undefined) return true;
+  return restoresFromBackupFolder(definition) && backups.length > 0;
+}
+
+/** Whether a configuration names a stored secret anywhere. `secretNeeds` would load the schemas at activation. */
+function refersToSecret(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return false;
+  return 'secret' in value || Object.values(value).some(refersToSecret);
+}

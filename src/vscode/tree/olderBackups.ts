@@ -1,0 +1,79 @@
+import type { StoredBackup } from '../../core/backups/backup';
+import type { HostedBackup } from '../../core/model';
+import { applicableEntries } from '../../core/sheet';
+import { defined } from '../../core/util/defined';
+import { dayText } from '../../text/localTime';
+import type { BackupNode, SheetNode } from './nodes';
+
+type Row = BackupNode | SheetNode;
+
+/** How many backups are shown at first, so that the rows below them stay in sight. */
+const NEWEST_COUNT = 10;
+/** How many older backups are shown at once. */
+const PAGE_SIZE = 200;
+
+/** Returns the newest backups, followed by one row that contains the older ones. */
+export function newestAndOlder(parent: string, backups: readonly Row[]): Row[] {
+  // A backup that is being made may have no time yet.
+  const sortKey = (row: Row) => timeOf(row) ?? (row.hosted?.state === 'inProgress' ? Infinity : 0);
+  const isMixed = new Set(backups.map(({ kind }) => kind)).size > 1;
+  const all = isMixed ? [...backups].sort((a, b) => sortKey(b) - sortKey(a)) : backups;
+  const older = all.slice(NEWEST_COUNT);
+  if (older.length === 0) return [...all];
+  const row = pageNode(`older:${parent}`, 'Older', older, () => paginate(parent, older));
+  return [...all.slice(0, NEWEST_COUNT), row];
+}
+
+/** `1 damaged`, `2 failed`: what a collapsed row must not hide. */
+export function problemCounts(
+  stored: readonly StoredBackup[],
+  hosted: readonly HostedBackup[],
+): string[] {
+  const counts = {
+    damaged: stored.filter(({ check }) => check === 'damaged'),
+    missing: stored.filter(({ missing, copyOnly }) => missing && !copyOnly),
+    failed: hosted.filter(({ state }) => state === 'failed'),
+    'in progress': hosted.filter(({ state }) => state === 'inProgress'),
+  };
+  return Object.entries(counts).flatMap(([word, { length }]) =>
+    length > 0 ? `${length} ${word}` : [],
+  );
+}
+
+function paginate(parent: string, older: readonly Row[]): Row[] {
+  const rows = older.slice(0, PAGE_SIZE);
+  for (let from = PAGE_SIZE; from < older.length; from += PAGE_SIZE) {
+    const page = older.slice(from, from + PAGE_SIZE);
+    const days = applicableEntries([page.at(-1), page[0]].map((row) => row && timeOf(row)));
+    const title = [...new Set(days.map((time) => dayText(time)))].join(' – ') || 'Older';
+    rows.push(pageNode(`page:${parent}:${from}`, title, page, () => page));
+  }
+  return rows;
+}
+
+function pageNode(id: string, title: string, rows: readonly Row[], children: () => Row[]) {
+  const words = () => [
+    String(rows.length),
+    ...problemCounts(
+      rows.flatMap(({ backup }) => backup ?? []),
+      rows.flatMap(({ hosted }) => hosted ?? []),
+    ),
+  ];
+  return {
+    ...defined({ entry: rows[0]?.entry }),
+    kind: 'backupPage',
+    id,
+    sheet: () => ({
+      title,
+      icon: 'history',
+      screenReaderTitle: `${title} backups`,
+      words: words(),
+    }),
+    children,
+  } satisfies SheetNode;
+}
+
+function timeOf({ backup, hosted }: Row): number | undefined {
+  if (backup) return backup.undated ? undefined : backup.created;
+  return hosted?.created === undefined ? undefined : Date.parse(hosted.created);
+}

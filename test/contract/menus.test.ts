@@ -1,0 +1,164 @@
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { ClusterEntry } from '../../src/app/clusterEntry';
+import type { HostedBackup } from '../../src/core/model';
+import { views } from '../../src/ids';
+import type { ClusterProblem } from '../../src/sheets/clusterState';
+import { systems } from '../../src/systems/registry';
+import { backupMenu, backupsMenu, clusterMenu, hostedMenu } from '../../src/vscode/tree/menus';
+import { remedyFor } from '../../src/vscode/tree/remedies';
+import { sampleBackup, sampleEntry } from '../support/editor/entries';
+import { sampleVerdict } from '../support/editor/verdicts';
+
+interface MenuEntry {
+  command?: string;
+  submenu?: string;
+  when?: string;
+  group: string;
+}
+
+const { menus } = (
+  JSON.parse(readFileSync(join(__dirname, '../../../package.json'), 'utf8')) as {
+    contributes: { menus: Record<string, MenuEntry[]> };
+  }
+).contributes;
+
+/** Evaluates a `when` clause for one selected row of the Clusters view. */
+function applies({ when }: MenuEntry, row: string): boolean {
+  return (when?.split(' && ') ?? []).every((term) => {
+    if (term.startsWith('view == ')) return term === `view == ${views.clusters}`;
+    if (term.includes('!listMultiSelection')) return true;
+    const [, pattern] = /^viewItem =~ \/(.*)\/$/.exec(term) ?? [];
+    return new RegExp(pattern ?? assert.fail(`Unknown condition: ${term}`)).test(row);
+  });
+}
+
+const isInline = ({ group }: MenuEntry) => group.startsWith('inline');
+const lastPart = (id = '') => id.slice(id.lastIndexOf('.') + 1);
+const entriesOf = (row: string, menu = 'view/item/context') =>
+  (menus[menu] ?? [])
+    .filter((entry) => applies(entry, row))
+    .sort((a, b) => a.group.localeCompare(b.group));
+
+/** `create restore manage(pin export)`. */
+function menuOf(row: string, menu?: string): string {
+  return entriesOf(row, menu)
+    .filter((entry) => !isInline(entry))
+    .map(({ command, submenu }) =>
+      submenu ? `${lastPart(submenu)}(${menuOf(row, submenu)})` : lastPart(command),
+    )
+    .join(' ');
+}
+
+const withBackup = (system: string, config: Partial<ClusterEntry['config']> = {}) =>
+  sampleEntry(system, config, system === 'upsun' ? [] : [sampleBackup()]);
+const clusterRow = (entry: ClusterEntry, ...codes: string[]) =>
+  clusterMenu(entry, { lines: codes.map((code) => ({ code }) as ClusterProblem) });
+const withoutHistory = (menu: string) => menu.replace(/history\(.*?\)/, 'history');
+const ready: HostedBackup = { id: '1', name: '1', state: 'ready', stateText: '', facts: [] };
+const damaged = sampleBackup({
+  verification: { at: '2026-05-03T11:00:00Z', by: '', result: 'damaged' },
+});
+
+describe('The menus of the Clusters view', () => {
+  it('offer for a cluster what its type can do', () => {
+    const inFolder = 'addLocation encryptBackups refresh openConfig';
+    assert.deepEqual(
+      systems.map(({ id }) => `${id}: ${withoutHistory(menuOf(clusterRow(withBackup(id))))}`),
+      [
+        `consul: create restore show history edit manage(${inFolder} recover remove)`,
+        `swarm: create restore show history edit manage(${inFolder} recover remove)`,
+        `ucp: create restore show history edit manage(${inFolder} recover remove)`,
+        `dcos: create restore show history edit manage(${inFolder} remove)`,
+        'upsun: create restore show edit edit manage(refresh openConfig remove)',
+      ],
+    );
+  });
+
+  it('offer nothing that needs a backup before there is one', () => {
+    const entry = sampleEntry('consul', {
+      policy: { manualCount: 1, copies: [{ to: '/b' }] } as never,
+    });
+    assert.doesNotMatch(menuOf(clusterRow(entry)), /restore|history|prune|copyBackups/);
+    assert.equal(menuOf(backupsMenu(entry)), 'create refresh');
+    assert.match(
+      menuOf(clusterRow({ ...entry, backups: [sampleBackup()] })),
+      /restore .*history.*prune copyBackups/,
+    );
+  });
+
+  it('offer to change a passphrase or enter a secret only if there is one', () => {
+    const entry = withBackup('consul', { encryption: { passphrase: { secret: 'one' } } });
+    assert.match(menuOf(clusterRow(entry)), /changePassphrase enterSecrets/);
+  });
+
+  it('offer a fix only while its problem exists', () => {
+    const entry = withBackup('consul', { policy: { copies: [{ to: '/b' }] } as never });
+    assert.doesNotMatch(menuOf(clusterRow(entry)), /refill|acknowledge/);
+    assert.match(menuOf(clusterRow(entry, 'notRunning', 'vanished')), / start refill acknowledge /);
+  });
+
+  it('offer a refill for a backup that is only a copy, unless its file is only damaged', () => {
+    const verdict = sampleVerdict('atRisk', 0);
+    const backup = verdict.backup ?? assert.fail();
+    const buttons = [{ ...backup, missing: true }, backup].map((one) => {
+      const row = remedyFor('onlyCopy', { ...verdict, backup: one })?.menu ?? '';
+      return entriesOf(row).map(({ command }) => lastPart(command));
+    });
+    assert.deepEqual(buttons, [['refill'], ['create']]);
+  });
+
+  it('offer for a backup in the backup folder what its type and state allow', () => {
+    const of = (system: string, backup = sampleBackup()) =>
+      menuOf(backupMenu(sampleEntry(system), backup));
+    const manage = 'manage(label pin export reveal copyPath) delete';
+    for (const system of ['consul', 'swarm'])
+      assert.equal(of(system), `restore planRestore rehearse lookInside compare verify ${manage}`);
+    assert.equal(of('ucp'), `restore planRestore lookInside compare verify ${manage}`);
+    assert.equal(
+      of('dcos'),
+      'lookInside compare verify manage(label export reveal copyPath) delete',
+    );
+    assert.equal(of('consul', damaged), `verify ${manage}`);
+    assert.equal(of('consul', sampleBackup({}, 'missing')), 'delete');
+  });
+
+  it('offer for a backup on a platform what the platform allows', () => {
+    const of = (system: string, fields: Partial<HostedBackup>) =>
+      menuOf(hostedMenu(sampleEntry(system), { ...ready, ...fields }));
+    assert.equal(of('ucp', { fetch: true }), 'fetch open copyId');
+    assert.equal(of('dcos', { restore: true }), 'restore planRestore open copyId delete');
+    assert.equal(of('upsun', { restore: true }), 'restore planRestore rehearse open copyId delete');
+    assert.equal(of('upsun', { state: 'deleting' }), 'open copyId');
+  });
+
+  it('have at most eight entries and one button, and no empty submenu', () => {
+    for (const { id } of systems) {
+      const entry = withBackup(id);
+      const stored = [sampleBackup(), damaged, sampleBackup({ pin: true }, 'missing')];
+      const rows = [
+        clusterRow(entry),
+        backupsMenu(entry),
+        hostedMenu(entry, { ...ready, restore: true, fetch: true }),
+        ...stored.map((one) => backupMenu(entry, one)),
+      ];
+      for (const row of rows) {
+        const entries = entriesOf(row);
+        const buttons = entries.filter(isInline).length;
+        assert.ok(buttons <= 1 && entries.length - buttons <= 8, `${id}: ${row}`);
+        assert.doesNotMatch(menuOf(row), /\(\)/, `${id}: ${row}`);
+      }
+    }
+  });
+});
+
+describe('The icon of a cluster type', () => {
+  it('is a codicon that no other type has', () => {
+    const css = readFileSync(require.resolve('@vscode/codicons/dist/codicon.css'), 'utf8');
+    const icons = systems
+      .map(({ icon }) => icon)
+      .filter((icon) => css.includes(`.codicon-${icon}:`));
+    assert.equal(new Set(icons).size, systems.length);
+  });
+});

@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import type { Manifest } from '../../../../src/core/model';
+import { factsWithValues } from '../../../../src/core/sheet';
+import { backupDisplayName } from '../../../../src/sheets/backup';
+import { backupTreeRow } from '../../../../src/sheets/rows/backupRow';
+import { rowFacts } from '../../../../src/sheets/row';
+import { timeText } from '../../../../src/text/localTime';
+import { sampleBackup } from '../../../support/editor/entries';
+
+const NOW = new Date('2026-05-03T12:00:00Z');
+const time = timeText('2026-05-03T10:00:00Z', NOW);
+const changes = { added: 1, removed: 1, changed: 2 };
+
+function rowText(fields: Partial<Manifest>, context: Parameters<typeof backupTreeRow>[2] = {}) {
+  const row = backupTreeRow(sampleBackup(fields), NOW, context);
+  return [row.title, ...rowFacts(row, NOW)].join(' | ');
+}
+
+describe('The row of a backup', () => {
+  it('has its time or label, then what changed', () => {
+    assert.equal(rowText({}, { changes }), `${time} | +1 −1 ~2`);
+    assert.equal(
+      rowText({ label: 'friday', pin: true }, { changes, isNewestRestorable: true }),
+      `friday | +1 −1 ~2 | ${time} | pinned | newest restorable`,
+    );
+  });
+
+  it('starts with its problem', () => {
+    const verification = { at: NOW.toISOString(), by: 'test', result: 'damaged' } as const;
+    assert.equal(rowText({ verification }), `Damaged: ${time}`);
+    assert.equal(rowText({}, { policy: { checkOverdue: true } }), `Verification overdue: ${time}`);
+  });
+
+  it('has a short tooltip', () => {
+    const { facts } = backupTreeRow(sampleBackup(), NOW, { changes });
+    assert.deepEqual(
+      factsWithValues(facts).map(([name]) => name),
+      ['Created', 'Since previous backup', 'Size', 'Encryption'],
+    );
+  });
+});
+
+describe('A safety backup', () => {
+  it('has one name, whichever label it was stored with', () => {
+    const origin = { kind: 'safety' } as const;
+    const stored = [{}, { label: 'before-undo' }, { label: 'before-undo-data' }, { label: 'mine' }];
+    assert.deepEqual(
+      stored.map((one) => backupDisplayName(sampleBackup({ origin, ...one }).files[0].manifest)),
+      ['', ' (before undo)', ' (deleted data)', ' (mine)'].map((end) => `Safety backup${end}`),
+    );
+    assert.equal(rowText({ origin, label: 'after-undo' }), `Safety backup | ${time} | after undo`);
+    assert.equal(rowText({ label: 'before-undo' }), `before-undo | ${time}`);
+  });
+});
