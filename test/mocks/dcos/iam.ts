@@ -1,5 +1,5 @@
 import { generateKeyPair, randomUUID } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import type { KeyObject, KeyPairKeyObjectResult } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { promisify } from 'node:util';
 import * as z from 'zod';
@@ -21,6 +21,11 @@ const loginSchema = z.union([
   z.strictObject({ uid: z.string(), token: z.string() }),
 ]);
 
+const makeKey = () => promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
+
+/** RSA keys are slow to make, so all mocks of a process share them. A mock still accepts only its own tokens. */
+let sharedKeys: Promise<[KeyPairKeyObjectResult, KeyPairKeyObjectResult]> | undefined;
+
 /** Accounts, permissions and tokens. Tokens are JWTs signed with RS256. */
 export class Iam {
   /** The IDs of the issued tokens. */
@@ -34,8 +39,7 @@ export class Iam {
   ) {}
 
   static async make(service: string, people: readonly Account[]): Promise<Iam> {
-    const make = () => promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
-    const [own, account] = await Promise.all([make(), make()]);
+    const [own, account] = await (sharedKeys ??= Promise.all([makeKey(), makeKey()]));
     const pem = account.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
     const accounts = [
       ...people,

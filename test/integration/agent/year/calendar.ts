@@ -69,7 +69,9 @@ export class Calendar {
     const wanted = hours * 60 + minutes;
     const noon = Date.parse(`${date}T12:00:00Z`);
     let before: { time: number; minutes: number } | undefined;
-    for (let time = noon - 30 * HOUR; time < noon + 30 * HOUR; time += MINUTE) {
+    let dayBefore = noon - 30 * HOUR;
+    while (this.wall(dayBefore + HOUR).date < date) dayBefore += HOUR;
+    for (let time = dayBefore; time < noon + 30 * HOUR; time += MINUTE) {
       const wall = this.wall(time);
       if (wall.date !== date || wall.minutes < wanted) {
         before = { time, minutes: wall.date === date ? wall.minutes : -1 };
