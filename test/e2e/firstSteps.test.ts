@@ -43,7 +43,7 @@ describe('A new user with a Consul cluster', function () {
     await workbench.welcome().getByText('No cluster is configured yet').waitFor();
     const text = await workbench.welcome().innerText();
     assert.match(text, /Add Cluster…/);
-    assert.match(text, /Open Configuration/);
+    assert.match(text, /open the configuration/);
   });
 
   it('adds the cluster step by step, and is told what was found', async () => {
