@@ -11,6 +11,8 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { chooseBackup, chooseItem } from './choose';
 import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
 import type { ClusterArgument } from './choose';
+import { notify } from '../ui/messages/notify';
+import { commands } from '../../ids';
 
 /** *Compare with Live*: compares an object in a selected backup with its current state on the cluster. */
 export async function compareDefinition(
@@ -118,7 +120,10 @@ async function pickCluster(
   entries: readonly ClusterEntry[],
 ): Promise<ClusterEntry | undefined> {
   if (entries.length === 0) {
-    void ui.warn('No configured cluster supports this comparison. Add a cluster first.');
+    notify(ui.warn, 'No configured cluster supports this comparison.', [
+      'Add Cluster…',
+      commands.addCluster,
+    ]);
     return undefined;
   }
   const items = entries.map((entry) => ({

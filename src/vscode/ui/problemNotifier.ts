@@ -112,7 +112,7 @@ export class ProblemNotifier extends Observable {
         ];
         return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
       }
-      const show: Action = ['Show Cluster', commands.showState, { entry }];
+      const show: Action = ['Show Overview', commands.showOverview, { entry }];
       const remedy = REMEDIES[code];
       if (!line.isReason || verdict === undefined || remedy === undefined) {
         return { key, severity, message, actions: [show] };
@@ -150,7 +150,7 @@ function combineNotifications(
         code,
       })),
     },
-    actions: [['Show Clusters', commands.showState]],
+    actions: [['Show Overview', commands.showOverview]],
   };
 }
 

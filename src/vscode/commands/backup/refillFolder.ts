@@ -28,7 +28,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
   const title = `Refill the backup folder of ${name}`;
   const plan = await runOperation(services, title, 'planRefill', { cluster });
   const { wanted, damaged, unknown, notMounted } = plan;
-  const show = ['Show Cluster', commands.showState, { entry }] as const;
+  const show = ['Show Overview', commands.showOverview, { entry }] as const;
   const gaps = [
     ...unknown.map(({ where }) => `${locationText(where)} can't be read.`),
     ...(damaged.length > 0

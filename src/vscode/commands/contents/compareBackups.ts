@@ -81,11 +81,12 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
   const { differences, next } = compared;
   const leftOut = notComparedTexts(compared).join(' ');
   if (differences.length === 0) {
-    const result = leftOut === '' ? 'are identical.' : `have no differences. ${leftOut}`;
-    void ui.info(`${before.name} and ${after.name} ${result}`);
+    const result =
+      leftOut === '' ? 'are identical.' : 'have no differences in what could be compared.';
+    void ui.info({ text: `${before.name} and ${after.name} ${result}`, more: leftOut });
     return;
   }
-  if (leftOut !== '') void ui.info(leftOut);
+  if (leftOut !== '') void ui.info({ text: 'Some objects were not compared.', more: leftOut });
   const texts = new Map<string, string>();
   const documents: ComparedDocument[] = [];
   const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
@@ -107,8 +108,9 @@ async function showDifferences(services: Services, [before, after]: [OpenContent
     changes,
   );
   if (next !== undefined) {
-    void ui.info(
-      `The first ${MAX_DIFFERENCES} differences are shown. "cluster-backup diff" lists all of them.`,
-    );
+    void ui.info({
+      text: `The first ${MAX_DIFFERENCES} differences are shown.`,
+      next: 'To list all of them, run "cluster-backup diff".',
+    });
   }
 }

@@ -140,7 +140,7 @@ async function showResult(
   }
   const done = `${verb}ed ${replacementsText(result)} of ${name}.`;
   if (result.left.length === 0) {
-    notify(ui.info, done, ['Show Cluster', commands.showState, { entry }]);
+    notify(ui.info, done, ['Show Overview', commands.showOverview, { entry }]);
     return;
   }
   const texts = leftTexts(

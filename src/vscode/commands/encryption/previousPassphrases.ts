@@ -64,5 +64,5 @@ export async function askPreviousPassphrases(
     locked = stillLocked;
   }
   const text = `The stored passphrases now open all backups of ${name} that have a passphrase.`;
-  notify(ui.info, text, ['Show Cluster', commands.showState, { entry }]);
+  notify(ui.info, text, ['Show Overview', commands.showOverview, { entry }]);
 }

@@ -175,7 +175,7 @@ describe('Notifications in a window', () => {
     notices.check();
     assert.match(
       ui.told.join(),
-      /: Not restorable · backup damaged\. \[Back Up Now…\] \[Show Cluster\]$/,
+      /: Not restorable · backup damaged\. \[Back Up Now…\] \[Show Overview\]$/,
     );
     assert.deepEqual(memory.get('notices.told'), [`damaged:${damaged.id}`]);
   });
@@ -208,7 +208,7 @@ describe('Notifications in a window', () => {
     notices.check();
     await until('the loss is accepted', () => !codes().includes('vanished'));
     assert.deepEqual(ui.told, [
-      `${name}: At risk · 1 backup vanished. [Acknowledge…] [Show Cluster]`,
+      `${name}: At risk · 1 backup vanished. [Acknowledge…] [Show Overview]`,
     ]);
     assert.match(dialogs.asked.join(), /Accept the loss of 1 backup/);
     assert.match((await readdir(ids)).join(), /^\.\w{26}\.acknowledged$/);
