@@ -19,9 +19,16 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     const prod = { system: 'consul', address: 'unix:///nobody/consul.sock' };
     const config = JSON.stringify({ backupFolder: 'vault', clusters: { prod } }, null, 2);
     workbench = await openWorkbench({ files: { 'cluster-backup.jsonc': config } });
-    for (const hours of [1, 2]) {
+    for (const [hours, label] of [
+      [1, 'newer'],
+      [2, 'older'],
+    ] as const) {
       const created = new Date(Date.now() - hours * 3_600_000);
-      await writeSampleBackup(join(workbench.workspace, 'vault'), 'prod', { created, check: 'ok' });
+      await writeSampleBackup(join(workbench.workspace, 'vault'), 'prod', {
+        created,
+        check: 'ok',
+        label,
+      });
     }
     await workbench.openView('Cluster Backup');
   });
@@ -35,6 +42,23 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await workbench.answer(passphrase, { expect });
     await workbench.answer(passphrase, { expect: 'Enter the new passphrase again' });
   };
+
+  it('looks at one backup after the other in a preview tab, and keeps the focus in the tree', async () => {
+    const { page } = workbench;
+    for (const name of ['newer', 'older']) {
+      await (await workbench.row(VIEW, name)).click();
+      await workbench.customEditorFrame().getByRole('heading', { level: 1, name }).waitFor();
+      await workbench.customEditorFrame().getByText('Not encrypted').waitFor();
+    }
+    const tabs = page.locator('.tabs-container .tab');
+    assert.equal(await tabs.count(), 1);
+    assert.match(
+      await tabs.locator('.italic .label-name').innerText(),
+      /^prod · \d+ \w{3} [\d :]+$/,
+    );
+    await page.locator('.part.sidebar:focus-within').waitFor();
+    await workbench.screenshotsInThemes('backup-preview');
+  });
 
   it('chooses a passphrase, and is asked about the existing backups', async () => {
     const choice = workbench.quickPickItem('OpenPGP public keys');
@@ -56,6 +80,19 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     assert.equal(files.filter((name) => name.endsWith('.snap')).length, 0);
     const config = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(config, /"secret": "prod\.passphrase"/);
+  });
+
+  it('sees the encrypted file on the open page, and the history of a key with one click', async () => {
+    const frame = workbench.customEditorFrame();
+    await frame.getByText('With a passphrase (OpenPGP)').waitFor();
+    await frame.getByRole('row', { name: /^kv\// }).click();
+    await frame.getByRole('row', { name: /^made/ }).hover();
+    await workbench.screenshotsInThemes('backup-encrypted');
+    await frame.getByRole('button', { name: 'Show History of made' }).click();
+    const tabs = workbench.page.locator('.tabs-container .tab');
+    await tabs.filter({ hasText: /History/ }).waitFor();
+    await tabs.filter({ hasText: 'prod · ' }).waitFor();
+    await workbench.runCommand('View: Close All Editors');
   });
 
   it('changes the passphrase, and keeps the backups as they are', async () => {

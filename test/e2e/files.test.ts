@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative } from 'node:path';
 import { ensureGpg } from '../programs/tools/gpg';
 import { run } from '../programs/processes';
 import { waitFor } from '../programs/wait';
@@ -11,9 +11,8 @@ import { KEY, certificate, ucpArchive, ucpMembers } from '../support/snapshots/u
 import { type Theme, type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const EXPLORER = 'Files Explorer';
-const UCP_EDITOR = 'UCP or MKE Backup';
-const CONSUL_EDITOR = 'Consul Snapshot';
-const OWN_NAME = 'prod-20260301T021000Z-7k3q9z.snap';
+const INSPECTOR = 'Backup Inspector';
+const JEST_FILE = 'button.test.js.snap';
 const PASSPHRASE = 'secret12chars';
 const MANY = 3_000;
 
@@ -31,6 +30,33 @@ async function encryptedByGpg(plain: Buffer): Promise<Buffer> {
   } finally {
     await run('gpgconf', ['--kill', 'all'], { env }).catch(() => undefined);
     await rm(home, { recursive: true, force: true });
+  }
+}
+
+const jestSnapshot = (text: string) =>
+  `// Jest Snapshot v1\n\nexports[\`button 1\`] = \`${text}\`;\n`;
+
+/** Returns the files of a repository in which a Jest snapshot has a staged and an unstaged change. */
+async function changedRepository(): Promise<Record<string, Buffer>> {
+  const cwd = await mkdtemp(join(tmpdir(), 'git-'));
+  const author = ['-c', 'user.name=Test', '-c', 'user.email=test@example.invalid'];
+  const git = (...words: string[]) => run('git', ['-C', cwd, ...author, ...words]);
+  try {
+    await git('init', '--template=');
+    await writeFile(join(cwd, JEST_FILE), jestSnapshot('committed'));
+    await git('add', '.');
+    await git('commit', '--no-gpg-sign', '-m', 'Add a button');
+    await writeFile(join(cwd, JEST_FILE), jestSnapshot('staged'));
+    await git('add', '.');
+    await writeFile(join(cwd, JEST_FILE), jestSnapshot('edited'));
+    const files: Record<string, Buffer> = {};
+    for (const entry of await readdir(cwd, { recursive: true, withFileTypes: true })) {
+      const path = join(entry.parentPath, entry.name);
+      if (entry.isFile()) files[relative(cwd, path)] = await readFile(path);
+    }
+    return files;
+  } finally {
+    await rm(cwd, { recursive: true, force: true });
   }
 }
 
@@ -60,9 +86,16 @@ describe('A person with backup files and no cluster', function () {
     const snapshot = fixture('consul-1.10-mixed.snap');
     const plain = await ucpArchive();
     workbench = await openWorkbench({
+      open: 'backup.snap',
+      builtIn: ['git', 'git-base'],
+      settings: { 'git.enabled': true, 'git.untrackedChanges': 'hidden' },
       files: {
-        [OWN_NAME]: snapshot,
-        'button.test.js.snap': '// Jest Snapshot v1',
+        ...(await changedRepository()),
+        'backup.snap': snapshot,
+        'MONDAY.SNAP': snapshot,
+        'snapshot.tgz': snapshot,
+        tuesday: snapshot,
+        'package.snap': Buffer.concat([Buffer.from('hsqs'), Buffer.alloc(4092)]),
         'damaged.snap': snapshot.subarray(0, 4000),
         'other.tar': snapshot,
         'backup.tar': await encryptedByGpg(await manyFiles()),
@@ -79,28 +112,46 @@ describe('A person with backup files and no cluster', function () {
 
   const page = () => workbench.customEditorFrame();
 
-  const openWith = async (name: string, editor: string): Promise<void> => {
+  const tabs = () => workbench.page.locator('.tabs-container .tab');
+  const inspected = (name: string) => page().getByRole('heading', { level: 1, name }).waitFor();
+  const binaryNote = () => workbench.page.getByText('either binary or uses an unsupported');
+  const closeAll = async () => {
+    await workbench.runCommand('View: Close All Editors');
+    await tabs().first().waitFor({ state: 'detached' });
+  };
+
+  /** Waits for exactly these tabs. A preview tab is in brackets. */
+  async function expectTabs(...expected: string[]): Promise<void> {
+    const titles = () =>
+      tabs().evaluateAll((all) =>
+        all.map((tab) => {
+          const title = tab.querySelector('.label-name')?.textContent ?? '';
+          return tab.querySelector('.italic') ? `(${title})` : title;
+        }),
+      );
+    const areShown = async () => {
+      assert.deepEqual(await titles(), expected);
+      return true;
+    };
+    await waitFor('the tabs', areShown, { timeoutMs: 30_000 });
+  }
+
+  const openWith = async (name: string): Promise<void> => {
     await workbench.openView('Explorer');
-    // The window registers an extension's editors some time after it opens.
     const question = workbench.page.getByPlaceholder(`Select editor for '${name}'`);
-    await waitFor(
-      `the editor to be offered for ${name}`,
-      async () => {
-        await workbench.contextMenu(EXPLORER, name, 'Open With...', question);
-        const editors = await workbench.quickPickItems();
-        if (editors.some((label) => label.includes(editor))) return true;
-        await workbench.page.keyboard.press('Escape');
-        return undefined;
-      },
-      { timeoutMs: 60_000 },
+    await workbench.contextMenu(EXPLORER, name, 'Open With...', question);
+    const editors = await workbench.quickPickItems();
+    assert.deepEqual(
+      editors.filter((label) => /Backup|Snapshot/.test(label)),
+      [INSPECTOR],
     );
-    await workbench.pick(editor);
+    await workbench.pick(INSPECTOR);
   };
 
   describe('with a Consul snapshot', () => {
-    before(async () => {
-      await workbench.openBackupFile(OWN_NAME);
+    it('sees backup.snap in the inspector, although it was opened before the extension', async () => {
       await page().getByText('ACLToken').first().waitFor();
+      await expectTabs('backup.snap');
     });
 
     for (const theme of ['light', 'high-contrast', 'high-contrast-light', 'dark'] as Theme[]) {
@@ -139,21 +190,96 @@ describe('A person with backup files and no cluster', function () {
       await sorted.filter({ hasText: 'Count' }).waitFor();
     });
 
-    it('sees the snapshot of a test runner as text', async () => {
-      await workbench.openFile('button.test.js.snap');
-      await workbench.page.locator('.view-lines').getByText('Jest Snapshot v1').waitFor();
+    it('reopens it in the text editor, and stays there', async () => {
+      await workbench.runCommand('View: Reopen Editor With...');
+      await workbench.pick('Text Editor');
+      await binaryNote().waitFor();
+      // Files are examined in order, so the first tab would have been replaced before this one.
+      await workbench.openFile('MONDAY.SNAP');
+      await inspected('MONDAY.SNAP');
+      await expectTabs('backup.snap', 'MONDAY.SNAP');
+      await tabs().first().click();
+      await binaryNote().waitFor();
+      await closeAll();
+    });
+
+    it('previews it with a click in the Explorer, and keeps it with a double click', async () => {
+      await workbench.openView('Explorer');
+      const row = await workbench.row(EXPLORER, 'backup.snap');
+      await row.click();
+      await inspected('backup.snap');
+      await expectTabs('(backup.snap)');
+      await workbench.page.locator('.explorer-folders-view:focus-within').waitFor();
+      await row.dblclick();
+      await expectTabs('backup.snap');
+      await inspected('backup.snap');
+      await closeAll();
     });
 
     it('sees what is wrong with a damaged snapshot, and what can still be read', async () => {
-      await openWith('damaged.snap', CONSUL_EDITOR);
-      await page().getByText('snapshot.truncated').first().waitFor();
+      await workbench.openFile('damaged.snap');
+      const verdict = page().getByRole('region', { name: /Damaged|Incomplete/ });
+      await verdict.getByText('Details').click();
+      await verdict.getByText('snapshot.truncated').waitFor();
       await page().getByText('Register').first().waitFor();
+    });
+
+    it('opens files with other names through Open With… and the Explorer’s menu', async () => {
+      await openWith('snapshot.tgz');
+      await inspected('snapshot.tgz');
+      await workbench.contextMenu(
+        EXPLORER,
+        'tuesday',
+        'Inspect Backup File…',
+        tabs().filter({ hasText: 'tuesday' }),
+      );
+      await inspected('tuesday');
+      await page().getByRole('heading', { name: 'Verified' }).waitFor();
+      await closeAll();
+    });
+  });
+
+  describe('with .snap files of other tools', () => {
+    it('sees a Jest snapshot as text, at the line of a search result', async () => {
+      await workbench.openView('Search');
+      await workbench.page.locator('.search-view textarea').first().fill('`edited`');
+      await workbench.page.locator('.search-view .findInFileMatch').click();
+      await workbench.page
+        .locator('.statusbar')
+        .getByText(/^Ln 3, /)
+        .waitFor();
+      await expectTabs(`(${JEST_FILE})`);
+    });
+
+    it('sees git’s diffs of a Jest snapshot', async () => {
+      await workbench.openView('Source Control');
+      const changes = workbench.page.locator('.scm-view .monaco-list-row', { hasText: JEST_FILE });
+      const diff = workbench.page.locator('.monaco-diff-editor');
+      for (const [at, kind, text] of [
+        [0, 'Index', 'committed'],
+        [1, 'Working Tree', 'edited'],
+      ] as const) {
+        await changes.nth(at).click();
+        await diff.getByText(text).first().waitFor();
+        await expectTabs(`(${JEST_FILE} (${kind}))`);
+      }
+    });
+
+    it('sees what VS Code shows for a package of Ubuntu', async () => {
+      await closeAll();
+      await workbench.openFile('package.snap');
+      await binaryNote().waitFor();
+      await workbench.openFile('backup.snap');
+      await inspected('backup.snap');
+      await tabs().first().click();
+      await binaryNote().waitFor();
+      await closeAll();
     });
   });
 
   describe('with a UCP or MKE backup', () => {
     it('opens an encrypted backup with a generic file name, and enters its passphrase', async () => {
-      await openWith('backup.tar', UCP_EDITOR);
+      await openWith('backup.tar');
       await page().getByRole('heading', { name: 'This backup is encrypted' }).waitFor();
       await page().getByRole('button', { name: 'Enter Passphrase…' }).click();
       await workbench.answer('not the one at all', { expect: 'Enter the passphrase' });
@@ -221,7 +347,6 @@ describe('A person with backup files and no cluster', function () {
     it('sees what is wrong with an incomplete or unusable backup', async () => {
       await workbench.openFile('cut.ucp.tar');
       await page().getByRole('heading', { name: 'Incomplete' }).waitFor();
-      await page().getByText('snapshot.truncated').waitFor();
       await page().getByText('Incomplete: the archive ends').waitFor();
       await page().getByRole('cell', { name: 'not in the readable part' }).waitFor();
       assert.ok(await page().getByRole('button', { name: 'Restore…' }).isDisabled());
@@ -231,8 +356,8 @@ describe('A person with backup files and no cluster', function () {
       await page().getByRole('cell', { name: 'missing or empty' }).waitFor();
     });
 
-    it('sees a Consul snapshot correctly when it is opened in the UCP editor', async () => {
-      await openWith('other.tar', UCP_EDITOR);
+    it('sees a Consul snapshot correctly when its name ends with .tar', async () => {
+      await openWith('other.tar');
       await page().getByText('Consul snapshot').first().waitFor();
       await page().getByText('ACLToken').first().waitFor();
     });
