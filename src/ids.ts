@@ -107,6 +107,8 @@ export const contextKeys = {
   canRestoreThis: 'clusterBackup:canRestoreThis',
   /** The active tab compares two backups, and their differences can be undone. */
   canUndo: 'clusterBackup:canUndo',
+  /** The active tab shows an object of a configured cluster. */
+  hasHistory: 'clusterBackup:hasHistory',
   /** There are search results to show. */
   hasSearch: 'clusterBackup:hasSearch',
   /** The step of the walkthrough that was just finished. */

@@ -21,6 +21,7 @@ import { openBackupFolder } from '../backupFolder/backupFolder';
 import { openFolderOrCopies } from './openFolderOrCopies';
 import { createClusterOperations } from './operations/clusterOperations';
 import { createContentsOperations } from './operations/contentsOperations';
+import { createHistoryOperations } from './operations/historyOperations';
 import { createIndexOperations } from './operations/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
 import { readSource } from './reading/readSource';
@@ -92,6 +93,7 @@ export function createOperations(options: OperationsOptions) {
     ...inspectOperations,
     ...createContentsOperations(runtime),
     ...createIndexOperations(runtime),
+    ...createHistoryOperations(runtime),
     ...createSearchOperations(runtime),
     ...createCopyOperations(runtime),
     ...createRefillOperations(runtime),

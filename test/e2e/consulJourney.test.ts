@@ -84,8 +84,7 @@ describe('A person with a Consul cluster', function () {
     await grid.getByRole('row', { name: /^kv\/app\/feature\/item-38/ }).hover();
     await grid.getByRole('button', { name: 'More for kv/app/feature/item-38' }).click();
     await workbench.pick('Show History across Backups');
-    await workbench.pick('oldest backup');
-    await workbench.page.locator('.monaco-diff-editor').waitFor();
+    await frame.getByRole('listitem', { name: /^Oldest version/ }).waitFor();
   });
 
   it('compares the backup with the cluster, and restores one key from the differences', async () => {

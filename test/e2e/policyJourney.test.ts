@@ -208,13 +208,13 @@ describe('A person with a policy', function () {
 
   it("searches the paths of one cluster's backups from its menu", async () => {
     await workbench.hideNotifications();
-    const scope = workbench.quickPickItem('Paths only');
+    const scope = workbench.quickPickItem('Paths Only');
     await workbench.contextMenu(VIEW, /^prod/, 'History > Search All Backups…', scope);
-    await workbench.pick('Paths only');
+    await workbench.pick('Paths Only');
     await workbench.answer('LIMITS', { expect: 'Enter the text to find' });
-    await workbench.row(RESULTS, /^kv\/limits/);
+    await workbench.row(RESULTS, /^limits/);
     await workbench.screenshotsInThemes('search-paths');
-    await (await workbench.row(RESULTS, /^kv\/limits/)).hover();
+    await (await workbench.row(RESULTS, /^limits/)).hover();
     await workbench.page.getByRole('button', { name: 'Close Search Results' }).click();
     await workbench.page.getByRole('tree', { name: RESULTS }).waitFor({ state: 'hidden' });
   });

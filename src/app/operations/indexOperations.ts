@@ -1,10 +1,4 @@
-import { shownVersionOf } from '../../core/contents/changeTexts';
-import { isCovered } from '../../core/contents/compare';
-import { contentsErrors } from '../../core/contents/errors';
-import { ObjectHistory } from '../../core/contents/history';
-import type { ObjectVersion } from '../../core/contents/history';
 import { readLiveListing } from '../../core/contents/liveContents';
-import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Differences } from '../../core/model';
 import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
@@ -13,9 +7,8 @@ import type { ResolvedCluster } from '../config/resolvedCluster';
 import { withClusterDependencies } from '../createClusterDependencies';
 import type { SourceRef } from '../createClusterDependencies';
 import { findBackupFiles } from '../reading/backupFiles';
-import { backupRefIn, openClusterIndex, readListing } from '../index/clusterIndex';
-import type { ClusterIndex, IndexLocation, UnreadBackup } from '../index/clusterIndex';
-import { openBackupContents } from './openContents';
+import { openClusterIndex, readListing } from '../index/clusterIndex';
+import type { ClusterIndex, IndexLocation } from '../index/clusterIndex';
 import type { Runtime } from './runtime';
 
 interface StoredSide {
@@ -78,34 +71,6 @@ export function createIndexOperations({ options }: Runtime) {
     return { table, ids };
   }
 
-  /** Adds the content of each version. A backup that can't be read now is added to `unread`. */
-  async function readContents(
-    { decryption, path, ...location }: IndexLocation & { path: string },
-    versions: readonly ObjectVersion[],
-    unread: UnreadBackup[],
-    context: RunContext,
-  ): Promise<void> {
-    const shown = versions.filter(({ size }) => size !== undefined);
-    const quiet = { ...context, progress: () => undefined };
-    for (const [done, version] of shown.entries()) {
-      const { id } = version;
-      context.progress({ phase: 'Reading the versions', done, total: shown.length });
-      try {
-        const source = backupRefIn(location, id);
-        const { contents, close } = await openBackupContents(source, decryption, options, quiet);
-        try {
-          const object = contents.find(path);
-          if (object !== undefined) version.shown = await shownVersionOf(object);
-        } finally {
-          close();
-        }
-      } catch (error) {
-        throwIfCancelled(context.signal);
-        unread.push({ id, error: toErrorInfo(error) });
-      }
-    }
-  }
-
   return {
     /** Lists a folder like `contentsList`, without facts. */
     async contentsFolder({ path, ...side }: StoredSide & { path: string }, context: RunContext) {
@@ -118,37 +83,6 @@ export function createIndexOperations({ options }: Runtime) {
       const { table, ids } = await tableOf([p.before, p.after], context);
       const [before = '', after = ''] = ids;
       return table.compare(before, after, context.signal);
-    },
-
-    /**
-     * Returns the versions of one object across all backups of a cluster in a backup folder, oldest first.
-     *
-     * @param p.texts includes the content of each version, for which one backup each is read
-     * @returns `unread`: the IDs of backups that could not be read, with their errors
-     */
-    async contentsHistory(
-      p: IndexLocation & { path: string; texts: boolean },
-      context: RunContext,
-    ) {
-      const { cluster, path } = p;
-      const index = await openClusterIndex(p, context);
-      const { unread } = await index.complete();
-      const spans = index.table.spans(path);
-      const history = new ObjectHistory();
-      for (const [position, backup] of index.table.backups.entries()) {
-        const object = spans.find(({ first, last }) => first <= position && position <= last);
-        history.add({ ...backup, isCovered: isCovered(backup.coverage, path), object });
-      }
-      const { versions } = history;
-      if (p.texts) await readContents(p, versions, unread, context);
-      if (versions.length > 0) return { versions, unread };
-      // The cause may be that no backup could be read, for example with a wrong passphrase.
-      const [first] = unread;
-      if (first !== undefined) throw fromErrorInfo(first.error);
-      throw contentsErrors.notThere({
-        message: `No backup of "${cluster}" contains ${JSON.stringify(path)}.`,
-        next: 'To find the path, run "cluster-backup find --all TEXT".',
-      });
     },
 
     /**

@@ -1,6 +1,8 @@
+import type { IndexedBackup, Span } from '../index/table';
 import type { ContentsObject } from '../ports';
-import type { DatedBackup } from '../search/searchResults';
+import type { DatedBackup, ObjectChange } from '../search/searchResults';
 import type { ShownVersion } from './changeTexts';
+import { isCovered } from './compare';
 import { isSameVersion, lacksValue } from './fingerprint';
 import type { Fingerprints } from './fingerprint';
 
@@ -12,10 +14,7 @@ export interface ObjectInBackup extends DatedBackup {
 }
 
 /** A version of an object, with the first backup that contains it. */
-export interface ObjectVersion extends DatedBackup {
-  change: 'added' | 'changed' | 'removed';
-  /** The last backup before the change. Absent for the version in the oldest backup, and in an undated one. */
-  after?: { id: string; created: string };
+export interface ObjectVersion extends ObjectChange {
   /** Absent if the object was removed. */
   kind?: string;
   size?: number;
@@ -63,6 +62,37 @@ export class ObjectHistory {
 function isSame(before: ObjectInBackup | undefined, { object }: ObjectInBackup): boolean {
   const earlier = before?.object;
   return earlier && object ? isSameVersion(earlier, object) : earlier === object;
+}
+
+/**
+ * Returns the versions of an object in the index, oldest first. A search asks this for every match, so the backups
+ * inside a span or a gap are skipped: only the first and the last can be next to a change.
+ */
+export function versionsOf(
+  backups: readonly IndexedBackup[],
+  path: string,
+  spans: readonly Span[],
+): ObjectVersion[] {
+  const history = new ObjectHistory();
+  const addEnds = (first: number, last: number, object?: Span) => {
+    const add = (at: number) => {
+      const backup = backups[at];
+      if (backup === undefined || !(object ?? isCovered(backup.coverage, path))) return false;
+      history.add({ ...backup, isCovered: true, object });
+      return !backup.undated;
+    };
+    let [start, end] = [first, last];
+    while (start <= end && !add(start)) start++;
+    while (end > start && !add(end)) end--;
+  };
+  let next = 0;
+  for (const span of spans) {
+    addEnds(next, span.first - 1);
+    addEnds(span.first, span.last, span);
+    next = span.last + 1;
+  }
+  addEnds(next, backups.length - 1);
+  return history.versions;
 }
 
 /** Returns the version that the one at this position has replaced. */

@@ -63,6 +63,11 @@ export interface Capabilities {
    */
   inside?: {
     live?: string;
+    /**
+     * The smallest part of the cluster that contains an object; by default, all of it. Undefined if the object exists
+     * only in backups. A slow part is read only on request.
+     */
+    liveScope?(path: string): { scope: BackupScope; isSlow: boolean } | undefined;
     restores?: boolean;
     /** Answers `covers` for a backup that lacks something. Without it, such a backup covers no path. */
     covers?(backup: PartialBackup, path: string): boolean;

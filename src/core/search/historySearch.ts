@@ -1,3 +1,4 @@
+import { versionsOf } from '../contents/history';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { IndexedBackup, Span } from '../index/table';
@@ -30,6 +31,8 @@ export interface SearchableBackups {
 
 export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {
   text: string;
+  /** Adds `changes` to the matches in paths. */
+  changes?: boolean;
 }
 
 /** Limits the size of a message to another process. */
@@ -216,7 +219,14 @@ export class HistorySearch {
       by,
       periods: timeline.periods(versions),
       inNewest: timeline.inNewest(versions),
+      ...(by === 'path' && this.query.changes === true && this.changesOf({ path, spans })),
     };
+  }
+
+  private changesOf({ path, spans }: IndexedObject): Pick<HistoryMatch, 'changes'> {
+    const versions = versionsOf(this.source.indexed(), path, spans);
+    const last = versions.at(-1);
+    return last ? { changes: { count: versions.filter(({ after }) => after).length, last } } : {};
   }
 }
 

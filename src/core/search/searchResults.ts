@@ -20,12 +20,21 @@ export interface Period {
   last: DatedBackup;
 }
 
+/** A change of an object, with the first backup that shows it. */
+export interface ObjectChange extends DatedBackup {
+  change: 'added' | 'changed' | 'removed';
+  /** The last backup before the change. Absent for the version in the oldest backup, and in an undated one. */
+  after?: { id: string; created: string };
+}
+
 /** A path that matches in some backups of a cluster. */
 export interface HistoryMatch extends SearchMatch {
   /** Oldest first. */
   periods: Period[];
   /** In the newest backup that covers the path. Null if the object was not searched in that backup. */
   inNewest: boolean | null;
+  /** If the query asks for them: how often the object was added, changed or deleted, and the last time. */
+  changes?: { count: number; last: ObjectChange };
 }
 
 /** Matches that were just found. Each replaces an earlier match of its path. */

@@ -1,7 +1,7 @@
 import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 import { DEFINITION_KINDS } from './archive/layout';
-import { coversPath } from './coversPath';
+import { coversPath, liveScopeOf } from './coversPath';
 
 export const swarmCapabilities: Capabilities = {
   answers: {
@@ -11,7 +11,7 @@ export const swarmCapabilities: Capabilities = {
     initSwarm: 'Address of the new swarm',
     pinPorts: 'The same ports are published',
   },
-  inside: { live: 'live', restores: true, covers: coversPath },
+  inside: { live: 'live', liveScope: liveScopeOf, restores: true, covers: coversPath },
   undo: {
     kinds: ['service', 'config'],
     scope: { parts: ['definitions'] },

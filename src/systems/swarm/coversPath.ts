@@ -1,5 +1,5 @@
 import { pathBytes } from '../../core/contents/pathName';
-import type { ItemSelector } from '../../core/model';
+import type { BackupScope, ItemSelector } from '../../core/model';
 import type { PartialBackup } from '../../core/ports';
 import { PER_NODE_KINDS } from './archive/layout';
 
@@ -13,6 +13,16 @@ export function coversPath({ parts, only, incomplete }: PartialBackup, path: str
     (only.length === 0 || only.some((selector) => isChosen(id, selector))) &&
     !incomplete.some(isLost)
   );
+}
+
+/** A file takes reading its whole volume. A dump exists only in backups. */
+export function liveScopeOf(path: string): { scope: BackupScope; isSlow: boolean } | undefined {
+  const id = pathBytes(path).toString();
+  if (hasPartsFor(['definitions'], id)) return { scope: { parts: ['definitions'] }, isSlow: false };
+  const [kind, ...names] = id.split('/');
+  if (kind !== 'volume') return undefined;
+  const only = [{ kind, name: names.slice(0, 2).join('/') }];
+  return { scope: { parts: ['volumes'], only }, isSlow: true };
 }
 
 function hasPartsFor(parts: readonly string[], id: string): boolean {

@@ -36,6 +36,9 @@ interface ChosenSource {
   configured: DecryptionSecrets;
 }
 
+/** `decryption`: secrets that the user has already entered. */
+type RestoreArgument = BackupArgument & { decryption?: DecryptionSecrets };
+
 interface RestoreOptions {
   /** Returns as soon as the plan is shown. */
   dryRun: boolean;
@@ -49,7 +52,7 @@ interface RestoreOptions {
 /** *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. */
 export async function restoreBackup(
   services: Services,
-  argument: BackupArgument | undefined,
+  argument: RestoreArgument | undefined,
   options: RestoreOptions,
 ): Promise<void> {
   const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
@@ -287,9 +290,9 @@ async function chooseHostedSource(
 async function chooseSource(
   services: Services,
   entry: ClusterEntry,
-  argument: BackupArgument | undefined,
+  argument: RestoreArgument | undefined,
 ): Promise<ChosenSource | undefined> {
-  const configured = await configuredDecryption(services, entry);
+  const configured = argument?.decryption ?? (await configuredDecryption(services, entry));
   const ref = (id: string) => backupSourceOf(entry, id);
   if (argument?.backup !== undefined) {
     const { backup } = services.store.entryOfBackup(argument.backup.id);

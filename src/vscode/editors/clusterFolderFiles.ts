@@ -3,6 +3,7 @@ import { backupSourceOf } from '../../app/clusterEntry';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import { SPECIAL_KINDS, fileNamesOf } from '../../core/history/fileNames';
 import type { ContentsEntry, DecryptionSecrets } from '../../core/ports';
+import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { editorText } from '../../text/escape';
 import { showCommandError } from '../commands/runCommand';
@@ -43,6 +44,10 @@ export class ClusterFolderFiles {
       if (entry.kind === 'folder') throw vscode.FileSystemError.FileIsADirectory(uri);
       return folder.read(entry);
     });
+  }
+
+  objectOf(uri: vscode.Uri) {
+    return this.#withEntry(uri, async (folder, { path }) => ({ ...(await folder.origin()), path }));
   }
 
   forget({ authority }: vscode.Uri): void {
@@ -139,6 +144,12 @@ class BackupFolder {
     throw vscode.FileSystemError.NoPermissions(
       editorText(`${path} contains secrets. Try again, and select Allow Secrets.`),
     );
+  }
+
+  /** Returns the backup's cluster, and the secrets that have opened the backup. */
+  async origin() {
+    const { entry } = await this.#findBackup();
+    return { entry, ...defined({ decryption: this.#decryption }) };
   }
 
   close(): void {

@@ -34,12 +34,20 @@ export async function resetClusterFolder(uri: vscode.Uri): Promise<void> {
   changed.fire([{ type: vscode.FileChangeType.Created, uri: child }]);
 }
 
+function filesOf(services: Services): Promise<ClusterFolderFiles> {
+  return (loaded ??= import('./clusterFolderFiles').then(
+    ({ ClusterFolderFiles }) => new ClusterFolderFiles(services, resetClusterFolder),
+  ));
+}
+
+/** Returns the object that a file of a cluster folder shows. The file may have another name. */
+export async function objectOfClusterFile(services: Services, uri: vscode.Uri) {
+  return (await filesOf(services)).objectOf(uri);
+}
+
 /** Serves the cluster folders. The code that reads them is loaded on first use. */
 export function registerClusterFolders(services: Services): vscode.Disposable {
-  const files = () =>
-    (loaded ??= import('./clusterFolderFiles').then(
-      ({ ClusterFolderFiles }) => new ClusterFolderFiles(services, resetClusterFolder),
-    ));
+  const files = () => filesOf(services);
   const refuse = (uri: vscode.Uri): never => {
     throw vscode.FileSystemError.NoPermissions(uri);
   };

@@ -101,6 +101,23 @@ export function restorableObjects({ store }: Services): RestorableObject[] {
   });
 }
 
+/** Returns the objects of configured clusters that the active tab shows, each once. */
+export function objectsWithHistory({ store }: Services): { entry: ClusterEntry; path: string }[] {
+  const tab = vscode.window.tabGroups.activeTabGroup.activeTab;
+  const owners = new Map<string, ClusterEntry | undefined>();
+  const objects = new Map<string, { entry: ClusterEntry; path: string }>();
+  for (const { uri } of tab ? documentsOf(tab) : []) {
+    const { file, cluster, path } = locationOf(uri);
+    if (file !== undefined && !owners.has(file))
+      owners.set(file, findBackupByPath(store, file)?.entry);
+    const entry =
+      file === undefined ? store.entries.find(({ key }) => key === cluster) : owners.get(file);
+    if (path !== undefined && entry?.definition.capabilities.inside !== undefined)
+      objects.set(`${entry.key} ${path}`, { entry, path });
+  }
+  return [...objects.values()];
+}
+
 function documentsOf(tab: vscode.Tab): readonly ComparedDocument[] {
   const { input } = tab;
   if (input instanceof vscode.TabInputText) return [{ uri: input.uri }];
@@ -109,8 +126,12 @@ function documentsOf(tab: vscode.Tab): readonly ComparedDocument[] {
   return comparisonOf(tab)?.documents ?? [];
 }
 
-/** Returns the object that a document shows, and the file of its backup unless it comes from a live cluster. */
-export function locationOf(uri: vscode.Uri): { file?: string | undefined; path?: string } {
+/** Returns the object that a document shows, and the file of its backup or the key of its live cluster. */
+export function locationOf(uri: vscode.Uri): {
+  file?: string | undefined;
+  cluster?: string | undefined;
+  path?: string;
+} {
   const query = uri.scheme === DEFINITION_SCHEME ? parseDefinitionUri(uri) : undefined;
   if (query?.of === 'object') return query;
   return query?.of === 'backup' ? { file: query.path, path: query.id } : {};
@@ -118,7 +139,7 @@ export function locationOf(uri: vscode.Uri): { file?: string | undefined; path?:
 
 let isWatching = false;
 
-/** From now on, shows *Restore This…* and *Undo Changes…* in the title bar of the tabs that they apply to. */
+/** From now on, shows *Show History*, *Restore This…* and *Undo Changes…* in the title bar of the tabs that they apply to. */
 export function watchTabs(services: Services): void {
   if (isWatching) return;
   isWatching = true;
@@ -133,6 +154,7 @@ export function watchTabs(services: Services): void {
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     if (input instanceof vscode.TabInputWebview || input instanceof vscode.TabInputCustom) return;
     offer(contextKeys.canRestoreThis, restorableObjects(services).length > 0);
+    offer(contextKeys.hasHistory, objectsWithHistory(services).length > 0);
     offer(contextKeys.canUndo, undoableChanges(services) !== undefined);
   };
   const { tabGroups } = vscode.window;

@@ -16,6 +16,8 @@ const querySchema = z.discriminatedUnion('of', [
     of: z.literal('object'),
     /** The backup's file. Missing for an object of a live cluster. */
     file: z.string().optional(),
+    /** The key of the live cluster. */
+    cluster: z.string().optional(),
     path: z.string(),
     form: z.enum(['json', 'text', 'binary']),
     /** Shows secrets unmasked. */

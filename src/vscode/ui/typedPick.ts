@@ -2,12 +2,15 @@ import * as vscode from 'vscode';
 import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
 
+/** An item without a value only explains, and can't be picked. */
+type ItemsFor<T> = (text: string) => readonly (PickItem & { value?: T })[];
+
 /** A quick pick whose items follow from what the user has typed. */
 export interface TypedPick<T> {
   title: string;
   placeHolder: string;
-  /** An item without a value only explains, and can't be picked. */
-  itemsFor: (text: string) => readonly (PickItem & { value?: T })[];
+  /** The list is busy until a promise resolves. */
+  itemsFor: ItemsFor<T> | Promise<ItemsFor<T>>;
 }
 
 export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefined> {
@@ -16,16 +19,19 @@ export async function pickOrType<T>(options: TypedPick<T>): Promise<T | undefine
     title: options.title,
     placeholder: options.placeHolder,
     ignoreFocusOut: true,
+    busy: true,
   });
-  const update = (text: string) => {
-    pick.items = toQuickPickRows(
-      options.itemsFor(text).map((one) => ({ ...one, alwaysShow: true })),
-    );
+  const start = (itemsFor: ItemsFor<T>) => {
+    const update = (text: string) => {
+      pick.items = toQuickPickRows(itemsFor(text).map((one) => ({ ...one, alwaysShow: true })));
+    };
+    pick.busy = false;
+    update(pick.value);
+    pick.onDidChangeValue(update);
   };
-  update('');
-  pick.onDidChangeValue(update);
   try {
-    return await new Promise((resolve) => {
+    return await new Promise((resolve, reject) => {
+      Promise.resolve(options.itemsFor).then(start).catch(reject);
       pick.onDidAccept(() => {
         // After fast typing, the selection is still an item for an earlier text.
         const row = pick.items.find((one) => pick.selectedItems.includes(one)) ?? pick.items[0];

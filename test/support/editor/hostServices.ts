@@ -136,9 +136,9 @@ export function scriptedUi(answers: Answers): Ui & Seen {
       asked.push(options.placeHolder ?? '');
       return choose([...(await items), ...((await later) ?? [])]);
     },
-    pickOrType: ({ title, itemsFor }) => {
+    pickOrType: async ({ title, itemsFor }) => {
       asked.push(title);
-      return Promise.resolve(choose(itemsFor(typed.shift() ?? ''))?.value);
+      return choose((await itemsFor)(typed.shift() ?? ''))?.value;
     },
     pickMany: (items, options) => {
       asked.push(options.placeHolder ?? '');

@@ -82,12 +82,15 @@ export async function reloadObjectText(
 }
 
 export function objectDocument(
-  { file, name }: Pick<BrowsableContents, 'file' | 'name'>,
+  { file, cluster, name }: Pick<BrowsableContents, 'file' | 'cluster' | 'name'>,
   path: string,
   form: FormattedValue['form'],
   secrets?: true,
 ) {
-  const query = { ...({ of: 'object', path, form } as const), ...defined({ file, secrets }) };
+  const query = {
+    ...({ of: 'object', path, form } as const),
+    ...defined({ file, cluster, secrets }),
+  };
   const title = `${path} (${name}${secrets === true ? ', with secrets' : ''})`;
   // The URI has the same name on both sides, or the diff would show a renamed file.
   return { title, query, uri: definitionUri(path, query) };

@@ -14,6 +14,8 @@ import { backupName } from '../../tree/backupItem';
 export interface BrowsableContents {
   /** The backup's file. Undefined for a live cluster. */
   readonly file?: string;
+  /** The key of a live cluster. */
+  readonly cluster?: string;
   readonly name: string;
   /** The secrets that decrypted the backup. */
   readonly decryption: DecryptionSecrets;
@@ -75,7 +77,12 @@ export async function openLiveContents(
   const session = await withReadProgress(name, (options) =>
     services.client.call('contentsOpenLive', { cluster }, options),
   );
-  return toOpenContents(services, { session, name: `${name} now`, decryption: {} });
+  return toOpenContents(services, {
+    session,
+    cluster: entry.key,
+    name: `${name} now`,
+    decryption: {},
+  });
 }
 
 function toOpenContents(

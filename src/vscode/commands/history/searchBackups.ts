@@ -1,11 +1,8 @@
 import type { HistoryQuery } from '../../../core/search/historySearch';
 import { unreadPart } from '../../../core/search/searchResults';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
-import type { BackupFile } from '../../../core/model';
-import type { DecryptionSecrets } from '../../../core/ports';
-import { shortTimeText } from '../../../text/localTime';
 import { editorErrors } from '../../editorErrors';
-import { askDecryption, configuredDecryption, withEarlierSecrets } from '../../secrets/decryption';
+import { configuredDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { withProgress } from '../../ui/progress';
 import { progressText } from '../../ui/progressText';
@@ -14,26 +11,21 @@ import type { ClusterArgument } from '../choose';
 import { SearchResults } from './searchRows';
 import type { SearchedEntry, SearchRow } from './searchRows';
 import { SearchView } from './searchView';
+import { unlockBackup } from './unlockBackup';
 
 const SCOPES = [
-  {
-    icon: 'search',
-    label: 'Paths and values',
-    detail: 'Reads each backup at most once.',
-    by: undefined,
-    secrets: false,
-  },
+  { icon: 'search', label: 'Search Paths and Values', by: undefined, secrets: false },
   {
     icon: 'list-tree',
-    label: 'Paths only',
-    detail: 'The fastest search.',
+    label: 'Search Paths Only',
+    description: 'fastest',
     by: 'path',
     secrets: false,
   },
   {
     icon: 'key',
-    label: 'Paths, values and secrets',
-    detail: 'Finds where a password occurs. The text is hidden, and is not stored.',
+    label: 'Search Secrets Too',
+    description: 'select this first to type a password hidden',
     by: undefined,
     secrets: true,
   },
@@ -52,15 +44,22 @@ export async function searchBackups(
   if (entries.length === 0)
     throw editorErrors.noItems({ message: 'No cluster is configured yet.' });
   const title = `Search All Backups of ${entries.length === 1 ? entries[0]?.config.name : 'All Clusters'}`;
-  const scope = await ui.pick(SCOPES, { title, placeHolder: 'Select what to search' });
-  if (scope === undefined) return undefined;
-  const { by, secrets } = scope;
-  const text = await ui.input({
+  const scope = await ui.pickOrType({
     title,
-    prompt: `Enter the text to find. Case is ignored${by === 'path' ? '' : ' in paths, but not in values'}.`,
-    password: secrets,
-    validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
+    placeHolder: 'Enter the text to find',
+    itemsFor: (typed) => SCOPES.map((one) => ({ ...one, value: { ...one, typed } })),
   });
+  if (scope === undefined) return undefined;
+  const { by, secrets, typed } = scope;
+  const text =
+    typed !== ''
+      ? typed
+      : await ui.input({
+          title,
+          prompt: `Enter the text to find. Case is ignored${by === 'path' ? '' : ' in paths, but not in values'}.`,
+          password: secrets,
+          validateInput: (value) => (value === '' ? 'Enter at least one character.' : undefined),
+        });
   if (text === undefined) return undefined;
   const clusters = [];
   for (const entry of entries) {
@@ -97,6 +96,7 @@ async function runSearch(
       'searchAllBackups',
       {
         ...query,
+        changes: true,
         clusters: clusters.map(({ entry: { config, definition }, decryption }) => ({
           backupFolder: config.backupFolder,
           cluster: config.name,
@@ -139,27 +139,10 @@ export async function openSearchResult(
     await openObjectOfBackup(services, found, action.path, cluster.decryption);
     return undefined;
   }
-  const entered = await askUntilOpened(services, cluster, found.backup.files[0]);
-  if (entered === undefined) return undefined;
-  const decryption = withEarlierSecrets(entered, cluster.decryption);
+  const decryption = await unlockBackup(services, found, cluster.decryption);
+  if (decryption === undefined) return undefined;
   const clusters = results.clusters.map((one) => (one === cluster ? { ...one, decryption } : one));
   return runSearch(services, clusters, results.query, results.isEverything);
-}
-
-/** Returns undefined if the user cancels. */
-async function askUntilOpened(
-  services: Services,
-  { entry: { config } }: SearchedEntry,
-  { manifest: { id, created, encryption } }: BackupFile,
-): Promise<DecryptionSecrets | undefined> {
-  const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
-  const name = `the backup from ${shortTimeText(created, new Date())}`;
-  const backup = { backupFolder: config.backupFolder, cluster: config.name, id };
-  for (let isRetry = false; ; isRetry = true) {
-    const decryption = await askDecryption(services, name, kind, isRetry);
-    if (decryption === undefined) return undefined;
-    if (await services.client.call('canDecrypt', { ...backup, decryption })) return decryption;
-  }
 }
 
 /** Stops the search, and forgets its text and results. */

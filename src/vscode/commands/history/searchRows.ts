@@ -7,6 +7,7 @@ import type {
 } from '../../../core/search/searchResults';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
+import { CHANGE_ICONS, splitPath, versionTexts } from '../../../sheets/history';
 import type { RowSheet } from '../../../sheets/row';
 import {
   newestText,
@@ -15,7 +16,7 @@ import {
   notSearchedText,
 } from '../../../sheets/search';
 import { capitalised, counted, countText } from '../../../text/figures';
-import { shortTimeText } from '../../../text/localTime';
+import { clockText, dayText, timeText } from '../../../text/localTime';
 import type { ClusterEntry } from '../../../app/clusterEntry';
 
 /** More rows below one row would make the view slow. */
@@ -33,6 +34,8 @@ export interface SearchRow {
   isExpanded?: boolean;
   /** What a click opens. Without a path, the backup is locked, and its secret is asked for. */
   action?: { cluster: SearchedEntry; backupId: string; path?: string };
+  /** The object whose history the row offers. Without an action, a click shows it. */
+  history?: SearchedEntry & { path: string };
 }
 
 interface ShownMatch extends HistoryMatch {
@@ -113,7 +116,7 @@ export class SearchResults {
   }
 
   #matchRow(cluster: SearchedEntry, match: ShownMatch): SearchRow {
-    const { path, by, periods, isFinal } = match;
+    const { path, by, periods, changes, isFinal } = match;
     // The quotes keep the ID apart from those of the rows below another path.
     const id = `${cluster.entry.key} ${JSON.stringify(path)}`;
     const pending = this.state === 'running' ? 'Still searching' : 'Not fully searched';
@@ -123,7 +126,7 @@ export class SearchResults {
     const periodRow = (period: Period): SearchRow => ({
       id: `${id} ${period.first.id}`,
       sheet: {
-        icon: 'history',
+        icon: 'calendar',
         title: periodText(period, isFinal),
         facts: [
           ['First backup', period.first.created, { as: 'time' }],
@@ -133,23 +136,53 @@ export class SearchResults {
       },
       action: { cluster, path, backupId: period.last.id },
     });
-    const children = periods.map(periodRow).reverse();
-    const action = children[0]?.action;
+    const periodRows = periods.map(periodRow).reverse();
+    const action = periodRows[0]?.action;
+    const history = { ...cluster, path };
+    const stateRow = { id: `${id} state`, sheet: { icon: stateIcon(match), title: state } };
+    // Every version matches by its path, so the periods would hide the changes.
+    const changesRow = changes &&
+      isFinal && { id: `${id} changes`, sheet: changesSheet(changes), history };
+    const isNewestUnknown = match.inNewest === null;
+    const { name, folder } = splitPath(path);
     return {
       id,
       sheet: {
         icon: 'file',
-        title: path,
-        facts: [['Found in', `its ${by}`]],
+        // The side bar cuts off the end of a row, so the name comes before its folder.
+        title: name,
+        words: [folder],
+        screenReaderTitle: path,
+        facts: [
+          ['Path', path, { as: 'code' }],
+          ['Found in', `its ${by}`],
+        ],
       },
-      children: () => [
-        ...children,
-        { id: `${id} state`, sheet: { icon: stateIcon(match), title: state } },
-      ],
+      children: () =>
+        changesRow
+          ? applicableEntries([changesRow, isNewestUnknown && stateRow])
+          : [...periodRows, stateRow],
       isExpanded: true,
+      history,
       ...(action !== undefined && { action }),
     };
   }
+}
+
+/** `Changed before 3 May 10:00`, or `Unchanged since 1 May 10:00`. */
+function changesSheet({ count, last }: NonNullable<HistoryMatch['changes']>): RowSheet {
+  const screenReaderHint = 'shows the history';
+  if (last.undated) return { icon: 'question', title: 'At an unknown time', screenReaderHint };
+  const time = timeText(last.created);
+  if (count === 0) return { icon: 'dash', title: `Unchanged since ${time}`, screenReaderHint };
+  const { title, when } = versionTexts(last);
+  return {
+    icon: CHANGE_ICONS[last.change],
+    title: `${title} before ${time}`,
+    words: [count > 1 && counted(count, 'change')],
+    facts: [[title, when]],
+    screenReaderHint,
+  };
 }
 
 function stateIcon({ isFinal, inNewest }: ShownMatch): string {
@@ -157,11 +190,14 @@ function stateIcon({ isFinal, inNewest }: ShownMatch): string {
   return inNewest ? 'circle-filled' : 'circle-outline';
 }
 
-/** `3 May 10:00 to 9 May 10:00`. */
+/** `3 May to 9 May`, or `3 May 10:00 to 14:00`. The tooltip has the whole times. */
 function periodText({ first, last }: Period, isFinal: boolean): string {
   if (first.undated) return 'At an unknown time';
-  const [from, to] = [first, last].map(({ created }) => shortTimeText(created, new Date()));
-  return first.id === last.id ? `${isFinal ? 'Only ' : ''}${from}` : `${from} to ${to}`;
+  if (first.id === last.id) return `${isFinal ? 'Only ' : ''}${timeText(first.created)}`;
+  const [from, to] = [dayText(first.created), dayText(last.created)];
+  return from === to
+    ? `${timeText(first.created)} to ${clockText(last.created)}`
+    : `${from} to ${to}`;
 }
 
 function notSearchedRow(
@@ -187,7 +223,7 @@ function notSearchedRow(
   }
   const next =
     part.reason === 'masked'
-      ? 'To search them, search again and select "Paths, values and secrets".'
+      ? 'To search them, search again and select "Search Secrets Too".'
       : notSearchedHint(part);
   const sheet: RowSheet = {
     icon: 'circle-slash',

@@ -42,12 +42,17 @@ export class SearchView extends Observable<undefined> {
 
   getTreeItem(row: SearchRow): vscode.TreeItem {
     const { None, Collapsed, Expanded } = vscode.TreeItemCollapsibleState;
-    const { id, sheet, children, isExpanded, action } = row;
+    const { id, sheet, children, isExpanded, action, history } = row;
     const command = { command: commands.openSearchResult, title: 'Open', arguments: [row] };
+    const showHistory = { ...command, command: commands.showHistory };
     return sheetTreeItem(sheet, new Date(), {
       id,
       collapsibleState: children === undefined ? None : isExpanded === true ? Expanded : Collapsed,
-      ...(action !== undefined && { command, contextValue: contextValue('result', {}) }),
+      ...(history !== undefined && { command: showHistory }),
+      ...(action !== undefined && {
+        command,
+        contextValue: contextValue('result', { history: history !== undefined }),
+      }),
     });
   }
 

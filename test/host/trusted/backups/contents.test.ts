@@ -5,6 +5,7 @@ import type { RunningConsul } from '../../../programs/consul/server';
 import { showObjectActions } from '../../../../src/vscode/commands/contents/browseContents';
 import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
 import { openObject } from '../../../../src/vscode/commands/contents/objectDocuments';
+import { showHistory } from '../../../../src/vscode/commands/history/showHistory';
 import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
 import { restoreFile } from '../../../../src/vscode/commands/restoreBackup';
 import { freePort } from '../../../programs/ports';
@@ -83,6 +84,12 @@ describe('Browsing a backup', function () {
       const thing = { path, isFolder: path.endsWith('/') };
       return showObjectActions(services, document, thing);
     });
+  /** Opens the diff of a change from the history of an object. */
+  const openChange = async (path: string, change: string) => {
+    const panel = await showHistory(services, { entry: entry(), path });
+    const version = panel?.shown.versions?.find((one) => one.change === change);
+    await panel?.receive({ type: 'openDiff', on: version?.id });
+  };
 
   it('opens the backup page', async () => {
     await vscode.commands.executeCommand(commands.lookInside, argument());
@@ -134,7 +141,7 @@ describe('Browsing a backup', function () {
   it('shows the history of an object, and compares a version with the previous one', async () => {
     services.ui = scriptedUi({ picks: ['Label', 'Back Up Now'], inputs: ['after'] });
     await vscode.commands.executeCommand(commands.createBackup, { entry: entry() });
-    await choose('kv/app/config', 'Show History across Backups', 'changed');
+    await openChange('kv/app/config', 'changed');
     const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
     assert.ok(input instanceof vscode.TabInputTextDiff);
     const texts = await Promise.all(
@@ -221,7 +228,7 @@ describe('Browsing a backup', function () {
   });
 
   it('plans the undo of one change from the history of an object', async () => {
-    await choose('kv/app/old', 'Show History across Backups', 'deleted');
+    await openChange('kv/app/old', 'removed');
     await until('the comparison', () => undoableChanges(services) !== undefined);
     // A button in the title bar passes a URI.
     const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
@@ -270,9 +277,7 @@ describe('Browsing a backup', function () {
   });
 
   it('plans the undo of a key that is named like a folder without the keys below it', async () => {
-    services.ui = scriptedUi({ picks: ['Show History across Backups', 'added'] });
-    const key = { path: 'kv/many/', isFolder: false };
-    await withDocument((document) => showObjectActions(services, document, key));
+    await openChange('kv/many/', 'added');
     await until('the comparison', () => undoableChanges(services) !== undefined);
     const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
     const chosen = panel?.page.shown.plan.changes.filter((change) => change.chosen);

@@ -26,7 +26,7 @@ describe('A search in all backups', function () {
   let services: Services;
   let backupFolder: string;
   const search = (cluster: string) => {
-    services.ui = scriptedUi({ picks: ['Paths and values'], inputs: ['db.internal'] });
+    services.ui = scriptedUi({ picks: ['Paths and Values'], typed: ['db.internal'] });
     const entry = services.store.entries.find(({ config }) => config.name === cluster);
     return searchBackups(services, { entry: entry ?? assert.fail() });
   };
@@ -82,6 +82,6 @@ describe('A search in all backups', function () {
       Object.defineProperty(prototype, 'addMatches', original.addMatches);
     }
     assert.match(cancelled[0]?.summary() ?? '', /was cancelled/);
-    assert.equal(cancelled[0]?.rows()[0]?.children?.()[0]?.sheet.title, 'kv/url');
+    assert.equal(cancelled[0]?.rows()[0]?.children?.()[0]?.sheet.title, 'url');
   });
 });

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import { ObjectHistory } from '../../../../src/core/contents/history';
+import { ObjectHistory, versionsOf } from '../../../../src/core/contents/history';
+import type { Span } from '../../../../src/core/index/table';
 
 describe('The history of an object', () => {
   it('lists each change once, with the backups between which it happened', () => {
@@ -23,6 +24,30 @@ describe('The history of an object', () => {
         ['removed', 'day 8', 'day 7'],
       ],
     );
+  });
+
+  it('is the same from the spans of the index as from every backup', () => {
+    const uncovered = [{ prefix: '', depth: 0, isCovered: false }];
+    for (const states of ['??aaab--?-?bb?b-', '---a???', 'aaa?--?a', '?-?-?'])
+      for (const undatedCount of [0, 2, 4]) {
+        const history = new ObjectHistory();
+        const spans: Span[] = [];
+        const backups = states.split('').map((state, at) => {
+          const backup = {
+            id: `${at}`,
+            created: `day ${at}`,
+            ...(at < undatedCount && { undated: true as const }),
+          };
+          const object = /[-?]/.test(state)
+            ? undefined
+            : { kind: 'key', size: 1, fingerprint: state };
+          history.add({ ...backup, isCovered: state !== '?', object });
+          const continued = object && state === states[at - 1] ? spans.pop() : undefined;
+          if (object) spans.push({ ...object, first: continued?.first ?? at, last: at });
+          return { ...backup, sha256: '', coverage: state === '?' ? uncovered : undefined };
+        });
+        assert.deepEqual(versionsOf(backups, 'kv/a', spans), history.versions, states);
+      }
   });
 
   /** `a1`: the definition `a` with the value 1. `a`: without its value. `*`: an unknown time. */

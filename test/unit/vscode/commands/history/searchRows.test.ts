@@ -38,8 +38,20 @@ describe('the rows of a search in all backups', () => {
   it('say "only" about a backup only if all others were searched', () => {
     assert.match(titlesOf(resultsOf('done', {})).join(), /Only \d Mar.*,Newest backup: unknown$/);
     const cancelled = resultsOf('cancelled', {});
-    assert.match(titlesOf(cancelled).join(), /kv\/a,\d Mar.*,Not fully searched$/);
+    assert.match(titlesOf(cancelled).join(), /,a,\d Mar.*,Not fully searched$/);
     assert.match(cancelled.summary(), /was cancelled\. The results are incomplete/);
+  });
+
+  it('say whether and when an object that matches by its path changed', () => {
+    const titleOf = (count: number, change: 'added' | 'changed' | 'removed') => {
+      const last = { ...backup, change, ...(count > 0 && { after: backup }) };
+      return titlesOf(resultsOf('done', { by: 'path', inNewest: true, changes: { count, last } }))
+        .slice(2)
+        .join();
+    };
+    assert.match(titleOf(0, 'added'), /^Unchanged since \d Mar[^,]*$/);
+    assert.match(titleOf(2, 'changed'), /^Changed before \d Mar[^,]*$/);
+    assert.match(titleOf(1, 'removed'), /^Deleted before \d Mar[^,]*$/);
   });
 
   it('say in the summary that backups were left out', () => {
