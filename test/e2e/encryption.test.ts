@@ -195,10 +195,17 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     await workbench.runCommand('Cluster Backup: Open Cluster at a Time…');
     await workbench.pick('prod');
     const reloaded = page.waitForEvent('load');
-    await workbench.answer('2026-03-03', { expect: 'The oldest backup is from 2026-03-02' });
+    await workbench.quickPickItem('2 Mar').waitFor();
+    await workbench.typeIntoPick('2026-03-03');
+    await workbench.pick(/3 Mar 2026 23:59:59 UTC.*Uses the backup of 2 Mar/);
+    await workbench.answerDialog('Reload This Window');
     await reloaded;
-    await workbench.row('Files Explorer', /^prod at 2026-03-02 12:00:00/);
+    await workbench.row('Files Explorer', /^prod at 2 Mar 2026 12:00:00 UTC/);
     await workbench.row('Files Explorer', /^kv/);
+    const question = workbench.dialog();
+    await workbench.contextMenu('Files Explorer', /^prod at /, 'Close Cluster Folder', question);
+    assert.match(await workbench.dialogText(), /reloads the extensions/);
+    await workbench.answerDialog('Cancel');
   });
 });
 

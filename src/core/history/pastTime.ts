@@ -51,7 +51,7 @@ export function parsePastTime(
     return {
       problem: {
         message: `"${text}" is not a valid time.`,
-        next: `Write it like "yesterday 14:00", "2 hours ago" or 2026-12-15T14:00 (${used}).`,
+        next: `Write it like "yesterday 14:00", "2 hours ago" or 2026-12-15T14:00 (${zone}).`,
       },
     };
   }

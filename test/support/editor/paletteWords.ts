@@ -28,6 +28,7 @@ export const PALETTE_WORDS = {
   undo: commands.undoChanges,
   diff: commands.compareBackup,
   compare: commands.compareBackup,
+  history: commands.showHistory,
   search: commands.searchBackups,
   browse: commands.lookInside,
   time: commands.openAtTime,

@@ -5,13 +5,13 @@ import { addCopyLocation } from '../../../core/config/edit';
 import { resolveConfigPath } from '../../../core/config/parse';
 import { isRemote, locationText, locationsOf } from '../../../core/copies/copyAddress';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
-import { applicableEntries } from '../../../core/sheet';
 import { isInside, samePath } from '../../../core/util/paths';
 import { commands } from '../../../ids';
 import { changeConfigText } from '../../configText';
 import { editorErrors } from '../../editorErrors';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
+import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../../ui/messages/dialog';
 import { errorMessage } from '../../ui/messages/errorMessage';
 import { notify } from '../../ui/messages/notify';
 import { withProgress } from '../../ui/progress';
@@ -103,11 +103,15 @@ async function askUntilItWorks(
       if (isCancellation(error)) throw error;
       const info = toErrorInfo(error);
       log.warn(`Add location ${location}: ${info.code}: ${info.message}`);
+      const title = 'The test of the location failed.';
       const { text, more, next } = errorMessage(info);
+      const fits = dialogLines(title, text) <= MAX_DIALOG_LINES;
       const answer = await ui.decide({
-        message: 'The test of the location failed.',
-        detail: text,
-        more: applicableEntries([more, next, `Error code: ${info.code}`]).join('\n'),
+        ...fitDialog(
+          title,
+          [fits && text],
+          [!fits && text, more, next, `Error code: ${info.code}`],
+        ),
         buttons: [CHANGE, TRY_AGAIN],
       });
       if (answer === undefined) return undefined;

@@ -18,7 +18,7 @@ import { readChange } from './objectDocuments';
 const MAX_DIFFERENCES = 200;
 
 /**
- * *Compare Backups…*: shows the differences between two backups, or between a backup and the live cluster, in VS Code's
+ * *Compare Backups (Diff)…*: shows the differences between two backups, or between a backup and the live cluster, in VS Code's
  * diff editor.
  *
  * @param second the other backup, of any cluster; the user picks one if it is omitted

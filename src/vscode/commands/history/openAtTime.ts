@@ -92,7 +92,7 @@ async function openInNewWindow({ context }: Services, added: Folder): Promise<vo
     uri.scheme === 'file' ? { path: uri.fsPath, name } : { uri: uri.toString(), name },
   );
   const storage = (context.storageUri ?? context.globalStorageUri).fsPath;
-  const file = join(storage, `${added.uri.path}.code-workspace`);
+  const file = join(storage, `${added.name.replaceAll(':', '.')}.code-workspace`);
   await mkdir(storage, { recursive: true });
   await writeFile(file, JSON.stringify({ folders }));
   await vscode.commands.executeCommand('vscode.openFolder', vscode.Uri.file(file), {
