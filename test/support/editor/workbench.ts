@@ -193,24 +193,6 @@ export class Workbench extends Views {
     await found.click();
   }
 
-  /** Opens a file in the extension's editor. Retries, because a new window may not have registered that editor yet. */
-  async openBackupFile(name: string): Promise<void> {
-    const shown = this.page.locator('iframe.webview.ready:visible').first();
-    await waitFor(
-      `${name} in its own editor`,
-      async () => {
-        await this.openFile(name);
-        const isShown = await shown.waitFor({ timeout: 15_000 }).then(
-          () => true,
-          () => undefined,
-        );
-        if (!isShown) await this.runCommand('View: Close All Editors');
-        return isShown;
-      },
-      { timeoutMs: TIMEOUT_MS },
-    );
-  }
-
   async #openPalette(key: string, text: string): Promise<void> {
     const input = this.quickInput()
       .locator('.quick-input-filter input, .quick-input-filter textarea')
