@@ -143,9 +143,7 @@ export function backupsOnDateTable(
   };
   const rows = all.slice(0, maxRows).map((backup) => {
     const { id, made, existing, automated, until, why } = backup;
-    const rules = keepReasonsAt(backup, at).map(
-      (rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule),
-    );
+    const rules = keepingRules(backup, at);
     const cells = applicableEntries<Cell>([
       { text: made.toISOString(), as: 'time', lines: end && [ageAt(made, at)] },
       { text: existing ? id : 'future', lines: end && [automated ? 'automatic' : 'by hand'] },
@@ -162,4 +160,9 @@ export function backupsOnDateTable(
   const about = all.length > maxRows ? `The newest ${maxRows} of ${all.length}.` : undefined;
   const columns = textColumns('Made', 'ID', 'Kept by', end && 'Deleted', after && 'The change');
   return { id: 'on-date', title, about, noun: ['backup', 'backups'], columns, rows };
+}
+
+/** Names the rules that keep a backup at a time: "every day", "pin". */
+export function keepingRules(backup: ForecastBackup, at: Date): string[] {
+  return keepReasonsAt(backup, at).map((rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule));
 }

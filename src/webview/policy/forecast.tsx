@@ -11,13 +11,15 @@ import {
   forecastDatesTable,
   forecastSummaryText,
 } from '../../sheets/retention';
-import { bytesText } from '../../text/figures';
+import { bytesText, counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { Expander, Region, Select } from '../components/controls';
 import { TableView } from '../components/table';
+import { Legend, Timeline } from '../timeline/timeline';
 import type { PolicySubject } from './draft';
-import { chartText, lanesOf, timeRangeOf, tickText, ticksOf } from './timeline';
-import type { Lane, Span, TimeRange } from './timeline';
+import { forecastMarks, forecastRange, ruleCountsText } from './forecastMarks';
+import { timeRangeOf } from './spans';
+import type { Span } from './spans';
 
 interface Props {
   shown: ShownPolicy;
@@ -57,7 +59,7 @@ export function Forecast(props: Props) {
           <Select<string> label="Backups of" value={group} options={groups} onChange={setGroup} />
         )}
       </div>
-      <Timeline key={span.id} {...props} span={span} group={group} />
+      <BackupsOnDate key={span.id} {...props} span={span} group={group} />
     </Region>
   );
 }
@@ -67,7 +69,7 @@ function noteText({ shown, subject, policies, isStale }: Props): string {
   const local = new Intl.DateTimeFormat().resolvedOptions().timeZone;
   return applicableEntries([
     (subject.existing ?? shown.backups)
-      ? 'Existing backups, and those that the schedules will make. Future backups made by hand are not included.'
+      ? 'Future backups made by hand are not included.'
       : 'Existing backups could not be read, so only future backups are shown.',
     shown.platform?.settings && 'The platform’s own retention is not included.',
     isStale && 'Some fields are not valid: the last valid values are shown.',
@@ -77,11 +79,10 @@ function noteText({ shown, subject, policies, isStale }: Props): string {
   ]).join(' ');
 }
 
-/** A chart for each policy, a date that can be moved, and the backups on that date. */
-function Timeline(props: Props & { span: Span; group: string }) {
+/** A date that can be moved, and for each policy the backups that exist on that date. */
+function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const { shown, subject, from, policies, span, group } = props;
-  const range = timeRangeOf(from, span);
-  const { until } = range;
+  const { until } = timeRangeOf(from, span);
   const versionOf = ([title, policy]: [string, EditedPolicy]) => {
     const { backups: inBackupFolder = [], key = '' } = shown;
     const backupFolder = shown.settings
@@ -91,15 +92,14 @@ function Timeline(props: Props & { span: Span; group: string }) {
     const backups =
       backupFolder?.backups ?? forecastBackups(retentionPolicyOf(policy), onPlatform, from, until);
     const sizeText = (at: Date) =>
-      backupFolder?.size.count
-        ? `Total size: ${bytesText(storageAt(backupFolder.backups, at))}.`
-        : '';
-    return { title, backups, sizeText, lanes: lanesOf(backups, retentionPolicyOf(policy), range) };
+      backupFolder?.size.count ? `, ${bytesText(storageAt(backupFolder.backups, at))}` : '';
+    return { title, backups, sizeText };
   };
   const versions = useMemo(() => [...policies].map(versionOf), [policies, group]);
-  const [position, setPosition] = useState(0);
   const [showsMonths, setShowsMonths] = useState(false);
   const max = Math.floor((until.getTime() - from.getTime()) / span.step);
+  // The end shows best how the backups thin out with age.
+  const [position, setPosition] = useState(max);
   const moveTo = (to: number) => setPosition(Math.min(max, Math.max(0, Math.round(to))));
   const onKeyDown = (event: KeyboardEvent) => {
     const steps = { PageUp: span.page, PageDown: -span.page }[event.key];
@@ -112,6 +112,21 @@ function Timeline(props: Props & { span: Span; group: string }) {
   const summaries = applicableEntries([now, after]).map((backups) =>
     forecastSummaryText(backups, at),
   );
+  const lanes = versions.map(({ title, sizeText }, index) => {
+    const backups = [now, after][index] ?? [];
+    return {
+      id: title,
+      label: `${title}: backups on ${timeText(at)}`,
+      marks: forecastMarks(backups, at),
+      header: (
+        <>
+          <strong>{title}</strong>
+          <span class="second">{counted(backups.length, 'backup') + sizeText(at)}</span>
+        </>
+      ),
+      footer: <p class="second rules">{ruleCountsText(backups, at)}</p>,
+    };
+  });
   const table = backupsOnDateTable('Backups on this date', now, at, {
     after,
     end: until,
@@ -123,15 +138,7 @@ function Timeline(props: Props & { span: Span; group: string }) {
   const dates = months.filter((date) => date <= until);
   return (
     <>
-      {versions.map(({ title, lanes }) => (
-        <figure>
-          <figcaption>{title}</figcaption>
-          <Chart
-            {...{ title, lanes, stretch: range, span, at }}
-            onMove={(share) => moveTo(share * max)}
-          />
-        </figure>
-      ))}
+      <h3 id="at">Backups on {timeText(at)}</h3>
       <input
         type="range"
         class="slider"
@@ -143,23 +150,12 @@ function Timeline(props: Props & { span: Span; group: string }) {
         onInput={(event) => moveTo(event.currentTarget.valueAsNumber)}
         onKeyDown={onKeyDown}
       />
-      <p class="legend muted">
-        <span class="existing">existing</span> <span class="future">future</span> To change the
-        date, use the slider, its arrow and page keys, or the chart.
-      </p>
-      <div id="at">
-        <h3>{timeText(at)}</h3>
-        {versions.map(({ title, sizeText }, index) => (
-          <p>
-            <strong>{title}:</strong> {summaries[index]}. {sizeText(at)}
-          </p>
-        ))}
-      </div>
+      <Timeline lanes={lanes} range={forecastRange([...now, ...(after ?? [])], at)} />
+      <Legend names={{ info: 'Exists today', good: 'Future' }} />
       {table.rows.length > 0 && (
         <Expander
           id="on-date"
           title="Show the backups on this date"
-          startsOpen={subject.storage === 'platform'}
         >
           <TableView table={table} />
         </Expander>
@@ -172,90 +168,5 @@ function Timeline(props: Props & { span: Span; group: string }) {
           ))}
       </details>
     </>
-  );
-}
-
-/** Heights in pixels. */
-const [TITLE_PX, MAX_LANE_PX, MAX_LINE_PX, GAP_PX, AXIS_PX] = [18, 84, 9, 8, 20];
-/** Percent of the width, so that a short-lived backup is still visible. */
-const MIN_BAR_PERCENT = 0.3;
-
-/** Backups as bars over time. Horizontal positions are percentages, so it fits any width. */
-function Chart(props: {
-  title: string;
-  lanes: Lane[];
-  stretch: TimeRange;
-  span: Span;
-  at: Date;
-  onMove: (share: number) => void;
-}) {
-  const { title, lanes, stretch: range, span, at, onMove } = props;
-  const start = range.from.getTime();
-  const x = (time: number | Date) =>
-    (100 * (Number(time) - start)) / (range.until.getTime() - start);
-  const heightOf = ({ lines }: Lane) => Math.min(MAX_LANE_PX, MAX_LINE_PX * lines);
-  const topOf = (index: number) =>
-    lanes.slice(0, index).reduce((y, lane) => y + TITLE_PX + heightOf(lane) + GAP_PX, 0);
-  const drawLane = (lane: Lane, index: number) => {
-    const [y, height] = [topOf(index), heightOf(lane)];
-    const path = (existing: boolean) =>
-      lane.bars
-        .filter((bar) => bar.existing === existing)
-        .map(({ from, to, line }) => {
-          const left = Math.min(x(from), 100 - MIN_BAR_PERCENT);
-          return `M${left} ${line + 0.5}H${Math.max(x(to) - 0.05, left + MIN_BAR_PERCENT)}`;
-        });
-    return (
-      <g data-lane={lane.id}>
-        <text x={4} y={y + 12}>
-          {lane.title}
-        </text>
-        <svg
-          y={y + TITLE_PX}
-          height={height}
-          viewBox={`0 0 100 ${lane.lines}`}
-          preserveAspectRatio="none"
-        >
-          <path class="existing" d={path(true).join('')} />
-          <path class="future" d={path(false).join('')} />
-        </svg>
-      </g>
-    );
-  };
-  const bars = useMemo(() => lanes.map(drawLane), [lanes]);
-  if (lanes.length === 0) return <p class="muted">There are no backups, and none will be made.</p>;
-  const bottom = topOf(lanes.length);
-  const lineAt = (time: Date) => ({ x1: `${x(time)}%`, x2: `${x(time)}%`, y2: bottom });
-  // A narrow page has room for every second month or day, and for no label at its right edge.
-  const isMinor = (tick: Date, index: number) =>
-    x(tick) > 84 ||
-    (span.id === 'year' && tick.getMonth() % 2 === 1) ||
-    (span.id === 'week' && index % 2 === 1);
-  const drag = (event: PointerEvent & { currentTarget: SVGSVGElement }) => {
-    const { currentTarget: chart, pointerId } = event;
-    if (event.type === 'pointerdown') chart.setPointerCapture(pointerId);
-    const { left, width } = chart.getBoundingClientRect();
-    if (chart.hasPointerCapture(pointerId)) onMove((event.clientX - left) / width);
-  };
-  return (
-    <svg
-      class="chart"
-      role="img"
-      aria-label={chartText(title, lanes, range)}
-      height={bottom + AXIS_PX}
-      onPointerDown={drag}
-      onPointerMove={drag}
-    >
-      {ticksOf(range, span.id).map((tick, index) => (
-        <g class={isMinor(tick, index) ? 'tick minor' : 'tick'}>
-          <line {...lineAt(tick)} />
-          <text x={`${x(tick)}%`} y={bottom + 14}>
-            {x(tick) < 93 && tickText(tick, span.id)}
-          </text>
-        </g>
-      ))}
-      {bars}
-      <line class="date" {...lineAt(at)} />
-    </svg>
   );
 }

@@ -27,7 +27,7 @@ import { validateDraft, toDraft, isUnchanged, parseDraft, subjectsOf } from './d
 import type { PolicyDraft, PolicySubject } from './draft';
 import { PolicyFields } from './fields';
 import { Forecast } from './forecast';
-import { spansFor, timeRangeOf } from './timeline';
+import { spansFor, timeRangeOf } from './spans';
 
 /** The forecast waits for a pause in typing. */
 const DEBOUNCE_MS = 150;

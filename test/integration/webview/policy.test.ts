@@ -23,7 +23,7 @@ describe('The page of a cluster’s policy in a browser', function () {
   const kept = (row: number) =>
     screen.page.getByRole('group', { name: `Schedule ${row}` }).getByLabel('keep the newest');
   const slider = () => screen.page.getByRole('slider', { name: 'Date' });
-  const drawing = () => screen.page.getByRole('img', { name: /which backups there are/ });
+  const drawing = () => screen.page.locator('.lane');
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
@@ -60,37 +60,6 @@ describe('The page of a cluster’s policy in a browser', function () {
     }
     const { width } = await screen.measureLayout();
     assert.ok(width <= 300, `${width}`);
-  });
-
-  it('keeps the labels of the axis apart and inside the chart, at any width', async () => {
-    const labels = screen.page.locator('.tick text:visible');
-    // The date decides where January is, and how close the last label is to the edge.
-    for (const at of [
-      '2026-11-20T10:00:00.000Z',
-      '2026-12-25T10:00:00.000Z',
-      '2026-02-10T10:00:00.000Z',
-    ]) {
-      await show(shownPolicy({ cluster: at, at }));
-      for (const span of ['year', 'quarter', 'month', 'week']) {
-        await screen.page.getByLabel('Show').selectOption(span);
-        for (const width of [300, 640]) {
-          await screen.page.setViewportSize({ width, height: 700 });
-          const edges = await labels.evaluateAll((all) =>
-            all
-              .map((one) => one.getBoundingClientRect())
-              .flatMap(({ left, right }) => [left, right + 2]),
-          );
-          const chart = await drawing().boundingBox();
-          assert.ok(chart && edges.length >= 4, `${at}, ${span}, ${width}: too few labels`);
-          edges.push(chart.x + chart.width + 2);
-          assert.deepEqual(
-            edges,
-            edges.toSorted((a, b) => a - b),
-            `${at}, ${span}, ${width}`,
-          );
-        }
-      }
-    }
   });
 
   it('saves a draft of the edits, and shows it again when it is reopened', async () => {
@@ -142,43 +111,13 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.match(await screen.page.getByRole('status').innerText(), /undone/);
   });
 
-  it('moves the date with keys and the pointer, and shows the total size at that date', async () => {
+  it('shows the backups and their total size on the chosen date', async () => {
     await show();
-    await slider().focus();
-    await screen.page.keyboard.press('PageDown');
-    await screen.page.keyboard.press('End');
-    assert.equal(await slider().inputValue(), '365');
     assert.match((await slider().getAttribute('aria-valuetext')) ?? '', /2027.*: \d+ backups/);
-    assert.match(await screen.page.locator('#at').innerText(), /Total size: [\d.]+ MB/);
-    const box = await drawing().first().boundingBox();
-    assert.ok(box);
-    await drawing().first().scrollIntoViewIfNeeded();
-    const seen = await drawing().first().boundingBox();
-    assert.ok(seen);
-    await screen.page.mouse.move(seen.x + seen.width / 2, seen.y + 20);
-    await screen.page.mouse.down();
-    await screen.page.mouse.move(seen.x + seen.width / 4, seen.y + 20);
-    await screen.page.mouse.up();
-    assert.ok(Math.abs(Number(await slider().inputValue()) - 91) <= 1);
-    assert.match((await drawing().first().getAttribute('aria-label')) ?? '', /Pinned/);
-  });
-
-  it('keeps dragging the date while the page is redrawn', async () => {
-    await show();
-    await drawing().first().scrollIntoViewIfNeeded();
-    const seen = await drawing().first().boundingBox();
-    assert.ok(seen);
-    const { mouse } = screen.page;
-    await mouse.move(seen.x + seen.width / 4, seen.y + 20);
-    await mouse.down();
-    const before = await drawing().first().innerHTML();
-    await show(shownPolicy({ backups: backupsEvery(1, 30) }));
-    assert.notEqual(await drawing().first().innerHTML(), before);
-    await mouse.move(seen.x + seen.width / 2, seen.y + 20);
-    assert.ok(Math.abs(Number(await slider().inputValue()) - 182) <= 1);
-    await mouse.up();
-    await mouse.move(seen.x + seen.width / 4, seen.y + 20);
-    assert.ok(Math.abs(Number(await slider().inputValue()) - 182) <= 1);
+    const inAYear = await drawing().innerText();
+    assert.match(inAYear, /\d+ backups, [\d.]+ MB.*pin/s);
+    await slider().press('Home');
+    await drawing().getByText(/^26 backups, /).waitFor();
   });
 
   it('begins with one question, and fills in the schedules from the answer', async () => {

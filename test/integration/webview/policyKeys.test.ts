@@ -102,6 +102,7 @@ describe('The page of a cluster’s policy with the keyboard alone', function ()
   it('moves the date on the time line day by day, by longer steps, and to both ends', async () => {
     const slider = screen.page.getByRole('slider', { name: 'Date' });
     await tabTo(slider);
+    await press('Home');
     const value = async () => Number(await slider.inputValue());
     const spoken = () => slider.getAttribute('aria-valuetext');
     const first = await spoken();

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Locator } from 'playwright-core';
 import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
 import {
   retentionPlan,
@@ -24,20 +23,14 @@ describe('The page of a platform’s retention in a browser', function () {
     await screen.reply({ type: 'policy', shown: shownRetention(changes) });
     await drawing().first().waitFor();
   };
-  const drawing = () => screen.page.getByRole('img', { name: /which backups there are/ });
+  const drawing = () => screen.page.locator('.lane');
   const slider = () => screen.page.getByRole('slider', { name: 'Date' });
   const button = (name: string) => screen.page.getByRole('button', { name, exact: true });
   const kept = (row: number) =>
     screen.page.getByRole('group', { name: `Schedule ${row}` }).getByLabel('keep the newest');
   const every = (row: number) =>
     screen.page.getByRole('group', { name: `Schedule ${row}` }).getByLabel('One every');
-  /** How many bars a lane has. */
-  const bars = (figure: Locator, lane: string) =>
-    figure
-      .locator(`[data-lane="${lane}"] path`)
-      .evaluateAll((paths) =>
-        paths.reduce((sum, path) => sum + (path.getAttribute('d')?.split('M').length ?? 1) - 1, 0),
-      );
+  const markCount = async () => Number(await drawing().getByRole('option').getAttribute('aria-setsize'));
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
@@ -45,39 +38,29 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.deepEqual(await screen.sent(), [{ type: 'ready' }]);
   });
 
-  it('draws a year of existing and future backups, by the rule that keeps them', async () => {
+  it('draws the backups that will exist in a year, and counts them by rule', async () => {
     await show();
-    const figure = drawing();
-    assert.equal(await figure.count(), 1);
-    // Two of the three existing automated backups expire within days. The third is kept for the first week.
-    assert.equal(await bars(figure, 'manual'), 2);
-    const counts = await Promise.all(['1d', '1w', '1M'].map((lane) => bars(figure, lane)));
-    assert.equal(
-      counts.reduce((sum, count) => sum + count, 0),
-      3 + 365,
-    );
-    assert.ok(
-      counts.every((count) => count >= 12),
-      counts.join(),
-    );
-    const label = (await figure.getAttribute('aria-label')) ?? '';
-    assert.match(label, new RegExp(`Every day, the newest 7 kept: ${counts[0]} backups, at most`));
-    assert.match(label, /By hand, the newest 2 kept: 2 backups, at most 2 at a time/);
+    assert.equal(await drawing().count(), 1);
+    assert.match(await drawing().innerText(), new RegExp(`${await markCount()} backups`));
+    assert.match(await drawing().innerText(), /every day: 7 · every week: 4 · every month: \d/);
+    await drawing().getByRole('listbox').press('Home');
+    await drawing().getByRole('option', { name: /exists today · made by hand/ }).waitFor();
   });
 
-  it('draws an hourly year without being slow', async () => {
+  it('forecasts an hourly year', async () => {
     const settings = retentionSettings();
     const [production] = settings.kinds;
     assert.ok(production);
-    production.policy.schedules.unshift({ interval: '1h', count: 48 });
+    production.policy.schedules.unshift({ interval: '1h', count: 24 });
     await show({ settings });
-    const total = await Promise.all(['1h', '1d', '1w', '1M'].map((lane) => bars(drawing(), lane)));
-    assert.ok(total.reduce((sum, count) => sum + count, 0) >= 8_760);
+    assert.match(await drawing().innerText(), /every hour: 24/);
   });
 
   it('moves the date with the keyboard, and describes the backups at that date', async () => {
     await show();
     const value = async () => Number(await slider().inputValue());
+    await screen.page.getByText('Show the backups on this date').click();
+    await slider().press('Home');
     assert.equal(await value(), 0);
     const now = (await slider().getAttribute('aria-valuetext')) ?? '';
     assert.match(now, /2026.*: 5 backups, the oldest .* old\), the newest .* \(7 hours old\)/);
@@ -95,23 +78,7 @@ describe('The page of a platform’s retention in a browser', function () {
     const end = (await slider().getAttribute('aria-valuetext')) ?? '';
     const [, count] = /2027.*: (\d+) backups/.exec(end) ?? [];
     assert.equal(await rows.count(), Number(count));
-    // The page shows the same count, and the chart's line is at that date.
-    assert.ok((await screen.page.locator('#at').innerText()).includes(`${count} backups`));
-    const line = drawing().locator('line.date');
-    assert.equal(await line.getAttribute('x1'), '100%');
-  });
-
-  it('moves the date with the pointer in the drawing', async () => {
-    await show();
-    const box = await drawing().boundingBox();
-    assert.ok(box);
-    await screen.page.mouse.move(box.x + box.width / 2, box.y + 20);
-    await screen.page.mouse.down();
-    const middle = Number(await slider().inputValue());
-    assert.ok(Math.abs(middle - 182) <= 1, `${middle}`);
-    await screen.page.mouse.move(box.x + box.width / 4, box.y + 20);
-    await screen.page.mouse.up();
-    assert.ok(Math.abs(Number(await slider().inputValue()) - 91) <= 1);
+    assert.equal(await markCount(), Number(count));
   });
 
   it('shows the backups of one environment at a time', async () => {
@@ -119,7 +86,8 @@ describe('The page of a platform’s retention in a browser', function () {
     const existing = settings.kinds[0]?.existing ?? [];
     existing.forEach((backup, at) => (backup.group = at < 3 ? 'main' : 'shop-2'));
     await show({ settings });
-    assert.equal(await bars(drawing(), 'manual'), 1);
+    await slider().press('Home');
+    assert.equal(await markCount(), 3);
     const list = screen.page.getByRole('combobox', { name: 'Backups of' });
     assert.equal(await list.inputValue(), 'main');
     await list.selectOption('shop-2');
@@ -130,10 +98,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await show();
     await screen.page.getByRole('combobox', { name: 'Show' }).selectOption('Next week');
     assert.equal(await slider().getAttribute('max'), String(7 * 24));
-    assert.equal(
-      (await bars(drawing(), '1d')) + (await bars(drawing(), '1w')) + (await bars(drawing(), '1M')),
-      3 + 7,
-    );
+    assert.match(await drawing().innerText(), /every day: 7/);
   });
 
   it('shows an error beside an invalid field while typing, and disables the review', async () => {
@@ -181,11 +146,9 @@ describe('The page of a platform’s retention in a browser', function () {
     await show();
     await kept(1).fill('2');
     await screen.page.getByText('With the change', { exact: true }).waitFor();
-    const [before, after] = await Promise.all(
-      [0, 1].map(async (at) => (await drawing().nth(at).getAttribute('aria-label')) ?? ''),
-    );
-    assert.match(before ?? '', /^Current policy: .*the newest 7 kept/);
-    assert.match(after ?? '', /^With the change: .*the newest 2 kept/);
+    const [before = '', after = ''] = await drawing().allInnerTexts();
+    assert.match(before, /^Current policy.*every day: 7/s);
+    assert.match(after, /^With the change.*every day: 2/s);
     const places = await Promise.all(
       [0, 1].map(async (at) => (await drawing().nth(at).boundingBox())?.y),
     );
@@ -194,8 +157,7 @@ describe('The page of a platform’s retention in a browser', function () {
       (await slider().getAttribute('aria-valuetext')) ?? '',
       /; with the change: \d+ backups/,
     );
-    await slider().focus();
-    await screen.page.keyboard.press('PageUp');
+    await screen.page.getByText('Show the backups on this date').click();
     assert.ok(
       (await screen.page.getByRole('cell', { name: 'only without the change' }).count()) > 0,
     );
@@ -243,7 +205,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await screen.page.keyboard.press('End');
     await screen.page.getByText('No schedule:').waitFor();
     await screen.page.getByText('could not be read').waitFor();
-    await screen.page.getByText('none will be made').waitFor();
+    await drawing().getByText('0 backups').waitFor();
     await screen.page.keyboard.press('ArrowRight');
     assert.equal(await kept(1).inputValue(), '3');
     assert.equal(await screen.page.getByText('Default policy of the platform').count(), 0);

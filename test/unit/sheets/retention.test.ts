@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { forecastBackups } from '../../../src/core/retention/forecast';
+import { backupsPresentAt, forecastBackups } from '../../../src/core/retention/forecast';
 import type { RetentionPolicy } from '../../../src/core/retention/settings';
 import { policyFormSheet } from '../../../src/sheets/policy/policy';
 import {
@@ -14,14 +14,9 @@ import {
   withNextSchedule,
 } from '../../../src/webview/policy/draft';
 import type { PolicyDraft, ScheduleRow, PolicySubject } from '../../../src/webview/policy/draft';
-import {
-  SPANS,
-  chartText,
-  lanesOf,
-  timeRangeOf,
-  ticksOf,
-} from '../../../src/webview/policy/timeline';
-import type { Span } from '../../../src/webview/policy/timeline';
+import { forecastMarks, forecastRange, ruleCountsText } from '../../../src/webview/policy/forecastMarks';
+import { SPANS, timeRangeOf } from '../../../src/webview/policy/spans';
+import type { Span } from '../../../src/webview/policy/spans';
 import { shownRetention } from '../../support/pages/sampleRetention';
 
 const DAY = 86_400_000;
@@ -140,62 +135,31 @@ describe('the timeline of a retention policy', () => {
     year.from,
     year.until,
   );
-  const lanes = lanesOf(backups, policy, year);
+  const at = year.until;
+  const present = backupsPresentAt(backups, at);
 
-  it('draws each backup once, in the lane of the rule that keeps it longest', () => {
+  it('has a mark for each backup that exists on the date, with the rules that keep it', () => {
+    const marks = forecastMarks(present, at);
     assert.deepEqual(
-      lanes.map(({ id }) => id),
-      ['1d', '1M', 'manual'],
+      [marks[0], marks.at(-1)].map((mark) => [mark?.style, mark?.text]),
+      [
+        ['info', 'exists today · made by hand'],
+        ['good', 'future · every day · every month'],
+      ],
     );
-    const count = lanes.reduce((sum, { bars }) => sum + bars.length, 0);
-    assert.equal(count, backups.length);
-    // A year has 365 days, and one of each month is kept longer.
-    assert.equal(lanes[0]?.bars.length, 366 - 13);
-    assert.equal(lanes[1]?.bars.length, 13);
+    assert.equal(marks.length, present.length);
   });
 
-  it('never overlaps two backups on one line, and uses as few lines as possible', () => {
-    for (const { bars, lines, id } of lanes) {
-      const ends = new Map<number, number>();
-      for (const { from: start, to, line } of bars) {
-        assert.ok(start >= (ends.get(line) ?? -Infinity), `${id}: two on line ${line}`);
-        assert.ok(line < lines);
-        ends.set(line, to);
-      }
-      const most = bars.map((at) => bars.filter((b) => b.from <= at.from && at.from < b.to).length);
-      assert.equal(lines, Math.max(1, ...most), id);
-    }
+  it('counts a backup for each rule that keeps it', () => {
+    assert.equal(ruleCountsText(present, at), 'every day: 7 · every month: 3 · made by hand: 1');
   });
 
-  it('is clipped to its period', () => {
-    const times = lanes.flatMap(({ bars }) => bars.flatMap((bar) => [bar.from, bar.to]));
-    assert.ok(times.every((time) => time >= year.from.getTime() && time <= year.until.getTime()));
-  });
-
-  it('has a lane for a schedule without backups, and no lanes without schedules', () => {
-    const empty = lanesOf([], { schedules: [{ interval: '1d', count: 1 }] }, year);
-    assert.deepEqual(
-      empty.map(({ id, bars, lines }) => [id, bars.length, lines]),
-      [['1d', 0, 1]],
-    );
-    assert.deepEqual(lanesOf([], { schedules: [] }, year), []);
-  });
-
-  it('has ticks at months, Mondays or days', () => {
-    const months = ticksOf(year, 'year');
-    assert.equal(months.length, 12);
-    assert.ok(months.every((tick) => tick.getDate() === 1));
-    const weeks = ticksOf(timeRangeOf(from, span('month')), 'month');
-    assert.ok(weeks.length >= 4 && weeks.every((tick) => tick.getDay() === 1));
-    assert.equal(ticksOf(timeRangeOf(from, span('week')), 'week').length, 7);
-  });
-
-  it('has a text description for screen readers', () => {
-    const text = chartText('Current policy', lanes, year);
-    assert.match(text, /^Current policy: which backups there are from .*2026.* to .*2027/);
-    assert.match(text, /Every day, the newest 7 kept: 353 backups, at most \d+ at a time\./);
-    assert.match(text, /By hand, the newest 2 kept: 1 backup, at most 1 at a time\./);
-    assert.match(chartText('X', [], year), /None\.$/);
+  it('begins at the oldest scheduled backup, not at an older manual one', () => {
+    assert.deepEqual(forecastRange(present, at), {
+      from: present.find(({ automated }) => automated)?.made.getTime(),
+      until: at.getTime(),
+    });
+    assert.equal(forecastRange([], at).from, at.getTime() - DAY);
   });
 });
 
@@ -240,10 +204,6 @@ describe('the texts of the retention page', () => {
       'Every day × 7, every month × 3; 2 made by hand; 20 in total.',
     );
     assert.equal(retentionPolicyText({ schedules: [] }), 'No automatic backups.');
-    const old = [{ id: 'a', created: '2026-05-01T00:00:00Z', automated: true }];
-    const lanes = lanesOf(forecastBackups({ schedules: [] }, old, from, year.until), policy, year);
-    assert.equal(lanes[1]?.title, 'Every month, the newest 3 kept');
-    assert.equal(lanes[2]?.title, 'Automatic, kept by no schedule');
   });
 
   it('describe the result of a change, a concurrent change and a failure', () => {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
+import { countByKind, totalDifferences } from '../../../../src/core/contents/compare';
 import { comparePaths } from '../../../../src/core/contents/pathIndex';
 import { ListingBuilder } from '../../../../src/core/index/listing';
 import { IndexTable } from '../../../../src/core/index/table';
@@ -87,6 +88,29 @@ describe('the table of the index', () => {
       }
     });
     await fc.assert(property, { numRuns: 300 });
+  });
+
+  it('counts the changes of many pairs as it compares each of them', async () => {
+    const coverage = fc.option(fc.constant<CoverageRule[]>([{ prefix: 'a', depth: 0, isCovered: false }]), {
+      nil: undefined,
+    });
+    const backups = fc.array(fc.tuple(objects, coverage), { maxLength: 6 });
+    const property = fc.asyncProperty(backups, async (all) => {
+      const table = all.reduce(
+        (before, [contents, rules], day) => before.with(backupOn(day), listingOf(contents, rules)),
+        new IndexTable(),
+      );
+      const ids = table.backups.map(({ id }) => id);
+      const pairs = ids.flatMap((before) => ids.map((after) => ({ before, after })));
+      const compared = pairs.map(async ({ before, after }) =>
+        totalDifferences(countByKind((await table.compare(before, after, signal)).differences)),
+      );
+      assert.deepEqual(table.countChanges([...pairs, { before: 'day 0', after: 'other' }]), [
+        ...(await Promise.all(compared)),
+        undefined,
+      ]);
+    });
+    await fc.assert(property, { numRuns: 100 });
   });
 
   it('grows only by what has changed, and keeps nothing of a deleted backup', () => {

@@ -10,7 +10,7 @@ import {
   withPreset,
 } from '../../../../src/webview/policy/draft';
 import type { PolicyDraft, PolicySubject } from '../../../../src/webview/policy/draft';
-import { spansFor } from '../../../../src/webview/policy/timeline';
+import { spansFor } from '../../../../src/webview/policy/spans';
 import { POLICY_READ_AT, backupsEvery, shownPolicy } from '../../../support/pages/samplePolicy';
 
 const shown = shownPolicy();
