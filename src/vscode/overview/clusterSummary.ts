@@ -14,7 +14,7 @@ import {
   verdictDisplay,
 } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
-import { ageText, bytesText, counted, listText, spanText } from '../../text/figures';
+import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../copyLocations';
 import { remedyFor } from '../tree/remedies';
@@ -169,7 +169,7 @@ function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const [last] = entry.backups
     .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
-  const took = last?.seconds === undefined ? '' : `, ${spanText(Math.max(1, last.seconds))}`;
+  const took = last?.seconds === undefined ? '' : `, ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
   const age = last && ageText(last.at, now);
   const result = last?.result === 'ok' ? `Rehearsed ${age}${took}` : `Rehearsal failed ${age}`;
   return {
@@ -180,15 +180,12 @@ function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   };
 }
 
-function countFact(findings: ClusterFindings): Fact | undefined {
-  const { backups } = findings;
+function countFact({ backups }: ClusterFindings): Fact | undefined {
   if (backups.length === 0) return undefined;
-  const newest = restorableOf(findings)?.backup.bytes;
   const undated = backups.filter((one) => one.undated).length;
   const text = applicableEntries([
     counted(backups.length, 'backup'),
     undated > 0 && `${undated} without a known time`,
-    newest !== undefined && newest > 0 && `newest ${bytesText(newest)}`,
   ]);
   return { icon: 'archive', text: text.join(', ') };
 }

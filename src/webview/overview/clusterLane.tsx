@@ -30,7 +30,7 @@ function Header({ cluster, name, type, verdict, state, problems, explanation, bu
     <>
       <h2 tabIndex={-1}>
         {name}{' '}
-        <span class="type">
+        <span class="type" title={type.title}>
           <Icon name={type.icon} /> {type.title}
         </span>
       </h2>

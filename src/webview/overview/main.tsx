@@ -30,7 +30,7 @@ const NO_MARKS: readonly Mark[] = [];
 
 const STATE_WORDS: Record<ShownCluster['state'], string> = {
   restorable: 'restorable',
-  atRisk: 'at risk',
+  atRisk: 'restorable, but at risk',
   notRestorable: 'not restorable',
   unknown: 'unknown',
   unchecked: 'not checked yet',
@@ -172,7 +172,7 @@ function Clusters(
         <Timeline
           lanes={matching.map((one) => clusterLane(one, marksOf(one), one.key === revealed?.key))}
           range={timeRangeOf(range, times, now)}
-          cursor={now}
+          endsNow
           selected={selected.map(({ id }) => id)}
           onChoose={onChoose}
         />

@@ -13,8 +13,8 @@ export interface Scale extends TimeRange {
   x(time: number): number;
 }
 
-/** In pixels. The left one has room for the count of older marks. */
-const [LEFT_MARGIN, RIGHT_MARGIN] = [36, 12];
+/** In pixels. The left one has room for the largest size, and the count of older marks. */
+const [LEFT_MARGIN, RIGHT_MARGIN] = [48, 14];
 const MIN_TICK_GAP = 64;
 
 export function scaleOf({ from, until }: TimeRange, width: number): Scale {

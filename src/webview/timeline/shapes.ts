@@ -75,7 +75,7 @@ export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) 
   const [first, last] = [columns[0], columns.at(-1)];
   if (first === undefined || last === undefined || first === last) return undefined;
   const line = `M${points.join('L')}`;
-  return { line, area: `${line}V${height}H${rounded(first.x)}Z` };
+  return { most, line, area: `${line}V${height}H${rounded(first.x)}Z` };
 }
 
 /** Returns the marks that a pointer at `x` can't tell apart, newest first. */

@@ -17,7 +17,7 @@ export interface Lane extends Pick<TrackProps, 'label' | 'marks' | 'hasChart'> {
   class?: string;
 }
 
-interface Props extends Pick<TrackProps, 'cursor' | 'selected'> {
+interface Props extends Pick<TrackProps, 'endsNow' | 'selected'> {
   lanes: readonly Lane[];
   /** Older marks are counted at the left edge, and can still be chosen. */
   range: TimeRange;
@@ -25,14 +25,16 @@ interface Props extends Pick<TrackProps, 'cursor' | 'selected'> {
   onChoose?: (mark: Mark, adds: boolean, lane: Lane) => void;
 }
 
-/** A label that ends closer to the right edge than this many pixels would be cut off. */
-const LABEL_ROOM = 22;
+/** The pixels that half a label needs at the right edge, and with the label "now". */
+const [LABEL_ROOM, NOW_ROOM] = [22, 56];
 
 /** Lanes of marks on one time axis. The left and right arrow keys move along a lane, and the others between lanes. */
 export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
   const [axis, width] = useWidth();
   const scale = useMemo(() => scaleOf(range, width), [range.from, range.until, width]);
   const ticks = useMemo(() => ticksOf(scale), [scale]);
+  const labels = ticks.filter(({ x }) => x < width - (shared.endsNow ? NOW_ROOM : LABEL_ROOM));
+  if (shared.endsNow) labels.push({ x: scale.x(scale.until), text: 'now' });
   return (
     <div
       class={lanes.some(({ header }) => header) ? 'timeline with-headers' : 'timeline'}
@@ -40,10 +42,7 @@ export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
     >
       <div class="axis" aria-hidden="true">
         <div ref={axis}>
-          {ticks.map(
-            ({ x, text }) =>
-              x < width - LABEL_ROOM && <span style={{ left: `${x}px` }}>{text}</span>,
-          )}
+          {labels.map(({ x, text }) => <span style={{ left: `${x}px` }}>{text}</span>)}
         </div>
       </div>
       {lanes.map((lane) => (

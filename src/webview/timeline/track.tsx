@@ -1,5 +1,5 @@
 import { useId, useMemo, useState } from 'preact/hooks';
-import { countText } from '../../text/figures';
+import { bytesText, countText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import type { Scale, Tick } from './axis';
 import {
@@ -20,8 +20,8 @@ export interface TrackProps {
   marks: readonly Mark[];
   scale: Scale;
   ticks: readonly Tick[];
-  /** A time that is drawn as a line. */
-  cursor?: number | undefined;
+  /** The end of the axis is the present. */
+  endsNow?: boolean | undefined;
   /** The IDs of the selected marks. */
   selected?: readonly string[] | undefined;
   /** Leaves room above the marks for their amounts and sizes. */
@@ -39,7 +39,7 @@ const markText = ({ time, text }: Mark) => [timeText(time), text].filter(Boolean
 
 /** The marks of one lane. To the keyboard and to screen readers, it is a list box. */
 export function Track(props: TrackProps) {
-  const { label, marks, scale, ticks, cursor, selected = [], hasChart, onChoose } = props;
+  const { label, marks, scale, ticks, endsNow, selected = [], hasChart, onChoose } = props;
   const [activeId, setActiveId] = useState<string>();
   const [isFocusVisible, setFocusVisible] = useState(false);
   const [hovered, setHovered] = useState<readonly Mark[]>([]);
@@ -121,7 +121,7 @@ export function Track(props: TrackProps) {
           class="grid"
           d={ticks.map(({ x }) => `M${Math.round(x) + 0.5} 0V${height}`).join('')}
         />
-        {cursor !== undefined && <path class="cursor" d={`M${scale.x(cursor)} 0V${height}`} />}
+        {endsNow && <path class="now" d={`M${scale.x(scale.until)} 0V${height}`} />}
         {drawing}
         {marks.filter(({ id }) => selected.includes(id)).map((mark) => ring(mark, 'selected'))}
         {described[0] && ring(described[0], 'active')}
@@ -161,6 +161,7 @@ function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: num
     <g>
       {sizes && <path class="size-area" d={sizes.area} />}
       {sizes && <path class="size-line" d={sizes.line} />}
+      {sizes && <text class="size-text" y="9">{bytesText(sizes.most)}</text>}
       <path class="amounts" d={barsPath(marks, scale, chartHeight)} />
       <path class="base" d={`M${scale.x(scale.from)} ${y}H${scale.x(scale.until)}`} />
       {MARK_STYLES.map((style) => (

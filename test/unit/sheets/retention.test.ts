@@ -182,7 +182,7 @@ describe('a date on the timeline', () => {
       /^3 backups, the oldest .* \(2 days old\), the newest .* \(less than a second old\)$/,
     );
     assert.equal(forecastSummaryText([], at), 'no backup');
-    assert.match(forecastSummaryText(there(one), at), /^1 backup, made on .*2026/);
+    assert.match(forecastSummaryText(there(one), at), /^1 backup, made on \d Jun/);
   });
 
   it('lists each backup of either policy once, newest first', () => {

@@ -1,0 +1,82 @@
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { Manifest } from '../../src/core/model';
+import { timeText } from '../../src/text/localTime';
+import { startConsul } from '../programs/consul/server';
+import type { RunningConsul } from '../programs/consul/server';
+import { temporaryFolder } from '../programs/folders';
+import { type Workbench, openWorkbench } from '../support/editor/workbench';
+import { addConsulHistory } from '../support/history/consulHistory';
+import { DAILY_POLICY } from '../support/history/pastCluster';
+
+describe('A person who opens the overview', function () {
+  this.timeout(240_000);
+  let consul: RunningConsul;
+  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let workbench: Workbench;
+  let backups: Manifest[];
+
+  before(async () => {
+    [consul, folder] = await Promise.all([startConsul(), temporaryFolder('overview')]);
+    const { address } = consul;
+    const [backupFolder, copies] = [join(folder.path, 'backups'), [folder.path]];
+    backups = await addConsulHistory({ name: 'prod', address, backupFolder, copies, days: 7 });
+    const clusters = {
+      prod: { system: 'consul', address, policy: DAILY_POLICY, copies },
+      lab: { system: 'consul', address, encryption: 'none' },
+    };
+    workbench = await openWorkbench({
+      files: { 'cluster-backup.jsonc': JSON.stringify({ backupFolder, clusters }) },
+    });
+  });
+
+  after(async () => {
+    await workbench.close();
+    await consul.stop();
+    await folder.remove();
+  });
+
+  const page = () => workbench.customEditorFrame();
+  const lane = (name: string) => page().locator('.lane', { hasText: name });
+  const track = () => page().getByRole('listbox', { name: 'Backups of prod' });
+  const activeTab = (text: string) => workbench.page.locator('.tab.active', { hasText: text });
+  const status = () => workbench.page.locator('.statusbar-item[id$="clusterBackup.state"]');
+
+  it('sees from the status bar which cluster could be restored, and fixes the other with its button', async () => {
+    await status().getByText('lab: No backup').click();
+    await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
+    assert.match(await lane('prod').innerText(), /Restorable.*Next \d.*1 copy.*Not rehearsed.*7 backups/s);
+    await track().getByRole('option', { name: /restorable · 2 added/ }).waitFor();
+    await workbench.screenshotsInThemes('overview');
+    await lane('lab').getByRole('button', { name: 'Back Up Now…' }).click();
+    await workbench.pressUntil('Enter', lane('lab').getByText('Restorable · just now'));
+    await page().getByRole('heading', { name: '2 of 2 clusters can be restored' }).waitFor();
+  });
+
+  it('opens a backup with a click, and compares two by keyboard', async () => {
+    await workbench.hideNotifications();
+    await track().press('Home');
+    const ring = await page().locator('.ring.active').boundingBox();
+    assert.ok(ring);
+    await workbench.page.mouse.click(ring.x + ring.width / 2, ring.y + ring.height / 2);
+    await activeTab(timeText(backups[0]?.created ?? '')).waitFor();
+    await workbench.openView('Cluster Backup');
+    await workbench.contextMenu('Clusters', /^prod/, 'Overview', activeTab('Overview'));
+    await lane('prod').and(page().locator('.revealed')).waitFor();
+    // The backup that was opened is still selected.
+    await track().press('End');
+    await track().press('Space');
+    await activeTab('↔').waitFor();
+  });
+
+  it('opens it from the view’s title, and sees a lost file without a refresh', async () => {
+    const view = workbench.page.locator('.pane', { hasText: 'Clusters' }).first();
+    await view.hover();
+    await view.getByRole('button', { name: /Overview/ }).click();
+    await activeTab('Overview').waitFor();
+    await rm(join(folder.path, 'backups', 'prod', backups.at(-1)?.file ?? ''));
+    await lane('prod').getByText('At risk · backup file missing').waitFor();
+    await track().getByRole('option', { name: /file missing, intact copy/ }).waitFor();
+  });
+});

@@ -1,0 +1,123 @@
+import assert from 'node:assert/strict';
+import type { ClusterEntry } from '../../../../src/app/clusterEntry';
+import { backupOfFile } from '../../../../src/core/backups/backup';
+import type { StoredBackup } from '../../../../src/core/backups/backup';
+import { verdictOf } from '../../../../src/core/backups/verdict';
+import type { Manifest } from '../../../../src/core/model';
+import { commands } from '../../../../src/ids';
+import { clusterState } from '../../../../src/sheets/clusterState';
+import type { Findings } from '../../../../src/sheets/clusterState';
+import { systemById } from '../../../../src/systems/registry';
+import { backupMarks } from '../../../../src/vscode/overview/backupMarks';
+import { clusterSummary } from '../../../../src/vscode/overview/clusterSummary';
+
+const now = new Date(2026, 4, 3, 12);
+const made = new Date(2026, 4, 3, 10).toISOString();
+
+function backup(facts: Partial<StoredBackup> = {}, more: Partial<Manifest> = {}): StoredBackup {
+  const manifest = {
+    id: 'b1',
+    file: 'b1.snap',
+    created: made,
+    finished: made,
+    bytes: 1200,
+    origin: { kind: 'manual' },
+    sha256: { stored: 's', content: 's' },
+    encryption: { kind: 'none' },
+    verification: { at: made, by: '', result: 'ok' },
+    ...more,
+  } as Manifest;
+  return { ...backupOfFile({ manifest, path: '/b1.snap', state: 'present' }), ...facts };
+}
+
+function summaryOf(backups: StoredBackup[], policy: object = {}, more: Partial<ClusterEntry> = {}, findings: Findings = {}) {
+  const entry = {
+    key: 'prod',
+    config: { name: 'prod', policy },
+    definition: systemById('consul'),
+    judged: { name: 'prod', key: 'prod', policy },
+    health: { state: 'unknown' },
+    dependsOnPlatform: false,
+    backups,
+    vanished: [],
+    unknown: [],
+    ...more,
+  } as ClusterEntry;
+  const state = clusterState(entry, { verdict: verdictOf(entry, entry.judged, now), ...findings });
+  const { shown, actions } = clusterSummary({ entry, state, backups }, now);
+  return {
+    label: shown.verdict.label,
+    facts: shown.facts.map(({ text }) => text),
+    buttons: shown.buttons.map(({ id, title }) => [title, actions.get(id)?.command]),
+  };
+}
+
+describe('the marks of the overview', () => {
+  const markOf = (facts: Partial<StoredBackup>) => backupMarks([backup(facts)], {}, () => undefined)[0];
+
+  it('are green only for a backup that the cluster could be restored from', () => {
+    const cases: [Partial<StoredBackup>, string, string][] = [
+      [{}, 'good', 'restorable'],
+      [{ check: 'none' }, 'open', 'not verified'],
+      [{ check: 'damaged' }, 'bad', 'damaged'],
+      [{ missing: true }, 'bad', 'file missing'],
+      [{ check: 'damaged', intactCopy: '/copies' }, 'warning', 'damaged, intact copy'],
+      [{ incomplete: ['volume/a'] }, 'warning', 'incomplete'],
+      [{ rehearsed: { at: 0, isGood: false } }, 'warning', 'rehearsal failed'],
+      [{ safety: true }, 'minor', 'safety backup'],
+      [{ singleObjects: true }, 'minor', 'partial'],
+      [{ parts: ['services'] }, 'minor', 'partial'],
+    ];
+    for (const [facts, style, state] of cases) {
+      const mark = markOf(facts);
+      assert.deepEqual([mark?.style, mark?.text], [style, `${state} · 1.20 kB`]);
+    }
+  });
+
+  it('have the label and the changes in words, and no size for a part', () => {
+    const changes = { added: 1, removed: 0, changed: 2 };
+    const [mark] = backupMarks([backup({}, { label: 'v2' })], {}, () => changes);
+    assert.equal(mark?.text, 'restorable · v2 · 1 added, 2 changed · 1.20 kB');
+    assert.deepEqual([mark.amount, mark.size], [3, 1200]);
+    assert.equal(markOf({ singleObjects: true })?.size, undefined);
+  });
+});
+
+describe('a cluster in the overview', () => {
+  it('names its restorable backup, its next one, its copies and its last rehearsal', () => {
+    const drill = { at: made, by: '', result: 'ok', seconds: 14 } as const;
+    const policy = { copies: [{ to: '/a' }, { to: '/b' }] };
+    const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
+    const { facts, buttons } = summaryOf([backup({ copies: ['/a'] }, { drill })], policy, {}, { policyStatus });
+    assert.deepEqual(facts, [
+      'Restore to 3 May 10:00',
+      'Next 4 May 02:00',
+      '1 of 2 copies',
+      'Rehearsed 2 hours ago, 14 s',
+      '1 backup',
+    ]);
+    assert.deepEqual(buttons, []);
+  });
+
+  it('counts a backup that has no place on the timeline', () => {
+    const undated = backup({ undated: true });
+    assert.deepEqual(backupMarks([undated], {}, () => undefined), []);
+    assert.equal(summaryOf([undated]).facts.at(-1), '1 backup, 1 without a known time');
+  });
+
+  it('promises no next backup while nothing runs the schedules, and offers to run them', () => {
+    const { facts, buttons } = summaryOf([], {}, {}, { idle: {}, policyStatus: { lines: [], next: 1 } });
+    assert.equal(facts[0], 'Schedules off');
+    assert.deepEqual(buttons, [
+      ['Back Up Now…', commands.createBackup],
+      ['Run Schedules', commands.startSchedules],
+    ]);
+  });
+
+  it('offers the cause instead of a backup if its folder can’t be read', () => {
+    const error = { code: 'vault.notMounted', message: 'No.', next: 'Mount it.', category: 'failed' } as const;
+    const { label, buttons } = summaryOf([], {}, { unknown: [{ what: 'backupFolder', where: '/b', error }] });
+    assert.equal(label, 'Unknown · folder not mounted');
+    assert.deepEqual(buttons, [['Show Why', commands.showState]]);
+  });
+});
