@@ -164,5 +164,7 @@ export function backupsOnDateTable(
 
 /** Names the rules that keep a backup at a time: "every day", "pin". */
 export function keepingRules(backup: ForecastBackup, at: Date): string[] {
-  return keepReasonsAt(backup, at).map((rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule));
+  return keepReasonsAt(backup, at).map(
+    (rule) => KEEP_REASON_LABELS[rule] ?? formatIntervalText(rule),
+  );
 }

@@ -46,8 +46,13 @@ describe('A person who opens the overview', function () {
   it('sees from the status bar which cluster could be restored, and fixes the other with its button', async () => {
     await status().getByText('lab: No backup').click();
     await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
-    assert.match(await lane('prod').innerText(), /Restorable.*Next \d.*1 copy.*Not rehearsed.*7 backups/s);
-    await track().getByRole('option', { name: /restorable · 2 added/ }).waitFor();
+    assert.match(
+      await lane('prod').innerText(),
+      /Restorable.*Next \d.*1 copy.*Not rehearsed.*7 backups/s,
+    );
+    await track()
+      .getByRole('option', { name: /restorable · 2 added/ })
+      .waitFor();
     await workbench.screenshotsInThemes('overview');
     await lane('lab').getByRole('button', { name: 'Back Up Now…' }).click();
     await workbench.pressUntil('Enter', lane('lab').getByText('Restorable · just now'));
@@ -77,6 +82,8 @@ describe('A person who opens the overview', function () {
     await activeTab('Overview').waitFor();
     await rm(join(folder.path, 'backups', 'prod', backups.at(-1)?.file ?? ''));
     await lane('prod').getByText('At risk · backup file missing').waitFor();
-    await track().getByRole('option', { name: /file missing, intact copy/ }).waitFor();
+    await track()
+      .getByRole('option', { name: /file missing, intact copy/ })
+      .waitFor();
   });
 });

@@ -169,7 +169,10 @@ function rehearsalFact(findings: ClusterFindings, now: Date): Fact | undefined {
   const [last] = entry.backups
     .flatMap(({ files }) => files.flatMap(({ manifest }) => manifest.drill ?? []))
     .sort((a, b) => Date.parse(b.at) - Date.parse(a.at));
-  const took = last?.seconds === undefined ? '' : `, ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
+  const took =
+    last?.seconds === undefined
+      ? ''
+      : `, ${spanText(Math.max(1, last.seconds)).replace(/seconds?/, 's')}`;
   const age = last && ageText(last.at, now);
   const result = last?.result === 'ok' ? `Rehearsed ${age}${took}` : `Rehearsal failed ${age}`;
   return {

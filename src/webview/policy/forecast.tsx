@@ -153,10 +153,7 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
       <Timeline lanes={lanes} range={forecastRange([...now, ...(after ?? [])], at)} />
       <Legend names={{ info: 'Exists today', good: 'Future' }} />
       {table.rows.length > 0 && (
-        <Expander
-          id="on-date"
-          title="Show the backups on this date"
-        >
+        <Expander id="on-date" title="Show the backups on this date">
           <TableView table={table} />
         </Expander>
       )}

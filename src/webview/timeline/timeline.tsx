@@ -31,6 +31,7 @@ const [LABEL_ROOM, NOW_ROOM] = [22, 56];
 /** Lanes of marks on one time axis. The left and right arrow keys move along a lane, and the others between lanes. */
 export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
   const [axis, width] = useWidth();
+  useKeptFocus();
   const scale = useMemo(() => scaleOf(range, width), [range.from, range.until, width]);
   const ticks = useMemo(() => ticksOf(scale), [scale]);
   const labels = ticks.filter(({ x }) => x < width - (shared.endsNow ? NOW_ROOM : LABEL_ROOM));
@@ -42,7 +43,9 @@ export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
     >
       <div class="axis" aria-hidden="true">
         <div ref={axis}>
-          {labels.map(({ x, text }) => <span style={{ left: `${x}px` }}>{text}</span>)}
+          {labels.map(({ x, text }) => (
+            <span style={{ left: `${x}px` }}>{text}</span>
+          ))}
         </div>
       </div>
       {lanes.map((lane) => (
@@ -89,6 +92,14 @@ function moveBetweenLanes(event: KeyboardEvent & { currentTarget: HTMLElement })
   if (step === undefined || index < 0) return;
   event.preventDefault();
   tracks[index + step]?.focus();
+}
+
+/** A lane loses the focus when it is moved to another place in the list. */
+function useKeptFocus(): void {
+  const focused = document.activeElement;
+  useLayoutEffect(() => {
+    if (focused instanceof HTMLElement && document.activeElement === document.body) focused.focus();
+  });
 }
 
 function useWidth() {

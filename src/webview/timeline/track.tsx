@@ -161,7 +161,11 @@ function Drawing(props: { marks: readonly Mark[]; scale: Scale; chartHeight: num
     <g>
       {sizes && <path class="size-area" d={sizes.area} />}
       {sizes && <path class="size-line" d={sizes.line} />}
-      {sizes && <text class="size-text" y="9">{bytesText(sizes.most)}</text>}
+      {sizes && (
+        <text class="size-text" y="9">
+          {bytesText(sizes.most)}
+        </text>
+      )}
       <path class="amounts" d={barsPath(marks, scale, chartHeight)} />
       <path class="base" d={`M${scale.x(scale.from)} ${y}H${scale.x(scale.until)}`} />
       {MARK_STYLES.map((style) => (

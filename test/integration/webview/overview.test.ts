@@ -28,17 +28,25 @@ describe('The overview in a browser', function () {
 
   it('opens one backup and compares two by keyboard, and gives a screen reader each one', async () => {
     const marks = { prod: sampleMarks('prod', 30, 24), shop: sampleMarks('shop', 3, 24) };
-    await screen.reply(sampleOverview([sampleCluster('prod'), sampleCluster('shop', { canCompare: false })], marks));
+    await screen.reply(
+      sampleOverview([sampleCluster('prod'), sampleCluster('shop', { canCompare: false })], marks),
+    );
     await lane('prod').focus();
     await press('ArrowLeft', 'PageUp');
     const option = lane('prod').getByRole('option', { name: /Apr.* · restorable · number 18$/ });
     assert.equal(await option.getAttribute('aria-posinset'), '19');
-    assert.equal(await lane('prod').getAttribute('aria-activedescendant'), await option.getAttribute('id'));
+    assert.equal(
+      await lane('prod').getAttribute('aria-activedescendant'),
+      await option.getAttribute('id'),
+    );
     await press('Space');
     await lane('prod').getByRole('option', { selected: true }).waitFor();
     assert.deepEqual(await last(), { type: 'ready' });
     await press('End', 'Space');
-    assert.deepEqual(await last(), { type: 'compare', backups: [backup('prod', 18), backup('prod', 29)] });
+    assert.deepEqual(await last(), {
+      type: 'compare',
+      backups: [backup('prod', 18), backup('prod', 29)],
+    });
     await press('Escape', 'Home', 'Enter');
     assert.deepEqual(await last(), { type: 'open', backup: backup('prod', 0) });
     // Backups that can't be compared are opened.
@@ -63,10 +71,17 @@ describe('The overview in a browser', function () {
 
   it('keeps the backups and the focus when only a verdict changes', async () => {
     const { key } = overdue;
-    await screen.reply(sampleOverview([sampleCluster('prod'), sampleCluster(key)], { prod: sampleMarks('prod', 5, 24) }));
+    await screen.reply(
+      sampleOverview([sampleCluster('prod'), sampleCluster(key)], {
+        prod: sampleMarks('prod', 5, 24),
+      }),
+    );
     await lane('prod').press('Home');
     await screen.reply(sampleOverview([overdue, sampleCluster('prod')]));
-    await screen.page.getByRole('status').getByText('1 restorable, 1 restorable, but at risk').waitFor();
+    await screen.page
+      .getByRole('status')
+      .getByText('1 restorable, 1 restorable, but at risk')
+      .waitFor();
     await press('Enter');
     assert.deepEqual(await last(), { type: 'open', backup: backup('prod', 0) });
     await screen.page.getByRole('button', { name: `Back Up Now… (${key})` }).click();
@@ -81,6 +96,9 @@ describe('The overview in a browser', function () {
     await screen.reply({ ...sampleOverview([]), mistake: 'Line 3 is wrong.' });
     await screen.page.getByRole('button', { name: 'Open Configuration' }).click();
     await screen.page.getByRole('button', { name: 'Add Cluster…' }).click();
-    assert.deepEqual((await screen.sent()).slice(1), [{ type: 'openConfiguration' }, { type: 'addCluster' }]);
+    assert.deepEqual((await screen.sent()).slice(1), [
+      { type: 'openConfiguration' },
+      { type: 'addCluster' },
+    ]);
   });
 });

@@ -117,7 +117,9 @@ describe('The page of a cluster’s policy in a browser', function () {
     const inAYear = await drawing().innerText();
     assert.match(inAYear, /\d+ backups, [\d.]+ MB.*pin/s);
     await slider().press('Home');
-    await drawing().getByText(/^26 backups, /).waitFor();
+    await drawing()
+      .getByText(/^26 backups, /)
+      .waitFor();
   });
 
   it('begins with one question, and fills in the schedules from the answer', async () => {

@@ -30,7 +30,8 @@ describe('The page of a platform’s retention in a browser', function () {
     screen.page.getByRole('group', { name: `Schedule ${row}` }).getByLabel('keep the newest');
   const every = (row: number) =>
     screen.page.getByRole('group', { name: `Schedule ${row}` }).getByLabel('One every');
-  const markCount = async () => Number(await drawing().getByRole('option').getAttribute('aria-setsize'));
+  const markCount = async () =>
+    Number(await drawing().getByRole('option').getAttribute('aria-setsize'));
   const focused = () => screen.page.evaluate(() => document.activeElement?.id);
   const last = async () => (await screen.sent()).at(-1);
 
@@ -44,7 +45,9 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.match(await drawing().innerText(), new RegExp(`${await markCount()} backups`));
     assert.match(await drawing().innerText(), /every day: 7 · every week: 4 · every month: \d/);
     await drawing().getByRole('listbox').press('Home');
-    await drawing().getByRole('option', { name: /exists today · made by hand/ }).waitFor();
+    await drawing()
+      .getByRole('option', { name: /exists today · made by hand/ })
+      .waitFor();
   });
 
   it('forecasts an hourly year', async () => {
@@ -63,7 +66,7 @@ describe('The page of a platform’s retention in a browser', function () {
     await slider().press('Home');
     assert.equal(await value(), 0);
     const now = (await slider().getAttribute('aria-valuetext')) ?? '';
-    assert.match(now, /2026.*: 5 backups, the oldest .* old\), the newest .* \(7 hours old\)/);
+    assert.match(now, /^3 May.*: 5 backups, the oldest .* old\), the newest .* \(7 hours old\)/);
     const rows = screen.page.getByRole('table', { name: /^Backups on/ }).locator('tbody tr');
     assert.equal(await rows.count(), 5);
     await slider().focus();

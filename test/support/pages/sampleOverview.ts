@@ -31,6 +31,9 @@ export function sampleMarks(name: string, count: number, everyHours: number): Ma
   }));
 }
 
-export function sampleOverview(clusters: ShownCluster[], marks: OverviewMessage['marks'] = {}): OverviewMessage {
+export function sampleOverview(
+  clusters: ShownCluster[],
+  marks: OverviewMessage['marks'] = {},
+): OverviewMessage {
   return { type: 'overview', now: OVERVIEW_NOW, clusters, marks };
 }

@@ -14,7 +14,11 @@ import {
   withNextSchedule,
 } from '../../../src/webview/policy/draft';
 import type { PolicyDraft, ScheduleRow, PolicySubject } from '../../../src/webview/policy/draft';
-import { forecastMarks, forecastRange, ruleCountsText } from '../../../src/webview/policy/forecastMarks';
+import {
+  forecastMarks,
+  forecastRange,
+  ruleCountsText,
+} from '../../../src/webview/policy/forecastMarks';
 import { SPANS, timeRangeOf } from '../../../src/webview/policy/spans';
 import type { Span } from '../../../src/webview/policy/spans';
 import { shownRetention } from '../../support/pages/sampleRetention';

@@ -91,9 +91,12 @@ describe('the table of the index', () => {
   });
 
   it('counts the changes of many pairs as it compares each of them', async () => {
-    const coverage = fc.option(fc.constant<CoverageRule[]>([{ prefix: 'a', depth: 0, isCovered: false }]), {
-      nil: undefined,
-    });
+    const coverage = fc.option(
+      fc.constant<CoverageRule[]>([{ prefix: 'a', depth: 0, isCovered: false }]),
+      {
+        nil: undefined,
+      },
+    );
     const backups = fc.array(fc.tuple(objects, coverage), { maxLength: 6 });
     const property = fc.asyncProperty(backups, async (all) => {
       const table = all.reduce(

@@ -30,7 +30,12 @@ function backup(facts: Partial<StoredBackup> = {}, more: Partial<Manifest> = {})
   return { ...backupOfFile({ manifest, path: '/b1.snap', state: 'present' }), ...facts };
 }
 
-function summaryOf(backups: StoredBackup[], policy: object = {}, more: Partial<ClusterEntry> = {}, findings: Findings = {}) {
+function summaryOf(
+  backups: StoredBackup[],
+  policy: object = {},
+  more: Partial<ClusterEntry> = {},
+  findings: Findings = {},
+) {
   const entry = {
     key: 'prod',
     config: { name: 'prod', policy },
@@ -53,7 +58,8 @@ function summaryOf(backups: StoredBackup[], policy: object = {}, more: Partial<C
 }
 
 describe('the marks of the overview', () => {
-  const markOf = (facts: Partial<StoredBackup>) => backupMarks([backup(facts)], {}, () => undefined)[0];
+  const markOf = (facts: Partial<StoredBackup>) =>
+    backupMarks([backup(facts)], {}, () => undefined)[0];
 
   it('are green only for a backup that the cluster could be restored from', () => {
     const cases: [Partial<StoredBackup>, string, string][] = [
@@ -88,7 +94,12 @@ describe('a cluster in the overview', () => {
     const drill = { at: made, by: '', result: 'ok', seconds: 14 } as const;
     const policy = { copies: [{ to: '/a' }, { to: '/b' }] };
     const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
-    const { facts, buttons } = summaryOf([backup({ copies: ['/a'] }, { drill })], policy, {}, { policyStatus });
+    const { facts, buttons } = summaryOf(
+      [backup({ copies: ['/a'] }, { drill })],
+      policy,
+      {},
+      { policyStatus },
+    );
     assert.deepEqual(facts, [
       'Restore to 3 May 10:00',
       'Next 4 May 02:00',
@@ -101,12 +112,20 @@ describe('a cluster in the overview', () => {
 
   it('counts a backup that has no place on the timeline', () => {
     const undated = backup({ undated: true });
-    assert.deepEqual(backupMarks([undated], {}, () => undefined), []);
+    assert.deepEqual(
+      backupMarks([undated], {}, () => undefined),
+      [],
+    );
     assert.equal(summaryOf([undated]).facts.at(-1), '1 backup, 1 without a known time');
   });
 
   it('promises no next backup while nothing runs the schedules, and offers to run them', () => {
-    const { facts, buttons } = summaryOf([], {}, {}, { idle: {}, policyStatus: { lines: [], next: 1 } });
+    const { facts, buttons } = summaryOf(
+      [],
+      {},
+      {},
+      { idle: {}, policyStatus: { lines: [], next: 1 } },
+    );
     assert.equal(facts[0], 'Schedules off');
     assert.deepEqual(buttons, [
       ['Back Up Now…', commands.createBackup],
@@ -115,8 +134,17 @@ describe('a cluster in the overview', () => {
   });
 
   it('offers the cause instead of a backup if its folder can’t be read', () => {
-    const error = { code: 'vault.notMounted', message: 'No.', next: 'Mount it.', category: 'failed' } as const;
-    const { label, buttons } = summaryOf([], {}, { unknown: [{ what: 'backupFolder', where: '/b', error }] });
+    const error = {
+      code: 'vault.notMounted',
+      message: 'No.',
+      next: 'Mount it.',
+      category: 'failed',
+    } as const;
+    const { label, buttons } = summaryOf(
+      [],
+      {},
+      { unknown: [{ what: 'backupFolder', where: '/b', error }] },
+    );
     assert.equal(label, 'Unknown · folder not mounted');
     assert.deepEqual(buttons, [['Show Why', commands.showState]]);
   });

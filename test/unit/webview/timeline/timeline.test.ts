@@ -7,8 +7,15 @@ import { barsPath, marksAt, marksPath, sizePaths } from '../../../../src/webview
 
 const [HOUR, DAY] = [3_600_000, 86_400_000];
 const now = new Date(2026, 11, 26, 14, 10).getTime();
-const lastDays = (days: number, width = 700) => scaleOf({ from: now - days * DAY, until: now }, width);
-const mark = (time: number, more: Partial<Mark> = {}): Mark => ({ id: String(time), time, style: 'good', text: '', ...more });
+const lastDays = (days: number, width = 700) =>
+  scaleOf({ from: now - days * DAY, until: now }, width);
+const mark = (time: number, more: Partial<Mark> = {}): Mark => ({
+  id: String(time),
+  time,
+  style: 'good',
+  text: '',
+  ...more,
+});
 const shapeCount = (path: string) => path.split('M').length - 1;
 
 describe('the axis of a timeline', () => {
@@ -25,7 +32,10 @@ describe('the axis of a timeline', () => {
     const minutes = fc.integer({ min: 10, max: 5_000_000 });
     const property = fc.property(minutes, fc.integer({ min: 240, max: 1400 }), (length, width) => {
       const xs = ticksOf(lastDays(length / 1440, width)).map(({ x }) => x);
-      assert.ok(xs.every((x, at) => x > (xs[at - 1] ?? -10) + 40 && x < width), xs.join());
+      assert.ok(
+        xs.every((x, at) => x > (xs[at - 1] ?? -10) + 40 && x < width),
+        xs.join(),
+      );
     });
     fc.assert(property);
   });
@@ -34,7 +44,11 @@ describe('the axis of a timeline', () => {
 describe('the shapes of a timeline', () => {
   const scale = lastDays(31);
   const many = Array.from({ length: 10_000 }, (_, at) =>
-    mark(now - 31 * DAY + at * 240_000, { amount: 1, size: 1000, ...(at === 5000 && { style: 'bad', size: 10 }) }),
+    mark(now - 31 * DAY + at * 240_000, {
+      amount: 1,
+      size: 1000,
+      ...(at === 5000 && { style: 'bad', size: 10 }),
+    }),
   );
 
   it('are limited by the width, not by the number of backups', () => {
@@ -53,7 +67,9 @@ describe('the shapes of a timeline', () => {
   });
 
   it('give a pointer the nearest backup, all that overlap, or those before the axis', () => {
-    const marks = [now - 90 * DAY, now - 60 * DAY, now - 9 * DAY, now - HOUR, now - 1].map((time) => mark(time));
+    const marks = [now - 90 * DAY, now - 60 * DAY, now - 9 * DAY, now - HOUR, now - 1].map((time) =>
+      mark(time),
+    );
     const at = (x: number) => marksAt(marks, scale, x).map((one) => marks.indexOf(one));
     assert.deepEqual(at(scale.x(now - 9 * DAY) + 10), [2]);
     assert.deepEqual(at(scale.x(now)), [4, 3]);
@@ -72,6 +88,9 @@ describe('the range of the overview', () => {
 
   it('begins with the oldest backup if all are shown', () => {
     const times = [now - 700 * DAY];
-    assert.deepEqual(timeRangeOf(defaultRange(times, now), times, now), { from: times[0], until: now });
+    assert.deepEqual(timeRangeOf(defaultRange(times, now), times, now), {
+      from: times[0],
+      until: now,
+    });
   });
 });
