@@ -199,6 +199,28 @@ describe('A new user with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
+  it('gets one short notification and one row for a backup with a copy', async () => {
+    const clusters = { copied: { system: 'consul', address: consul.address } };
+    await configure(JSON.stringify({ copies: ['./copies'], clusters }));
+    const backUp = workbench.quickPickItem('Back Up Now');
+    await workbench.inlineAction(VIEW, /^copied.*healthy/, 'Back Up Now…', backUp);
+    await workbench.pick('Back Up Now');
+    await workbench.notification('Backed up copied');
+    const row = await workbench.row('Activity', /^Back up copied.*done/);
+    await row.and(workbench.page.locator('[aria-expanded="false"]')).waitFor();
+    assert.equal((await workbench.rows('Activity')).length, 1);
+    assert.match(
+      (await workbench.notifications()).join('|'),
+      /^Backed up copied \([\d.]+ k?B\)\.$/,
+    );
+    await workbench.screenshotsInThemes('first-backup-with-copy');
+    await workbench.expand('Activity', /^Back up copied/);
+    await workbench.row('Activity', /^Copy copied.*done/);
+    await workbench.hideNotifications();
+    await configure(prodWith({}));
+    await workbench.row(VIEW, /^prod.*healthy/);
+  });
+
   it('keeps the cluster and its backups while the configuration has a mistake', async () => {
     for (const [text, problem] of [
       [prodWith({}).slice(0, -1), /line 1/],

@@ -97,7 +97,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   });
   await showIfAsked(answer, chosenPlan);
   if (answer !== accept) return;
-  const show = ['Show Cluster', commands.showState, { entry }] as const;
+  const show = ['Show Overview', commands.showOverview, { entry }] as const;
   try {
     const params = { ...target, plan: chosenPlan };
     const result = await runOperation(services, `Prune ${name}`, 'prune', params);

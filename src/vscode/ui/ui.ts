@@ -6,21 +6,7 @@ import { toQuickPickRows } from './quickPickItems';
 import type { PickItem, QuickPickRow } from './quickPickItems';
 import { pickOrType } from './typedPick';
 import type { TypedPick } from './typedPick';
-import type { DialogText } from './messages/dialog';
-
-/** A modal dialog with one button to continue. */
-export interface Confirmation extends DialogText {
-  /** The label of the button that continues. */
-  accept: string;
-}
-
-/** A modal dialog with several ways to continue. */
-export interface Decision extends DialogText {
-  /** The labels of the buttons that continue, the default first. */
-  buttons: readonly string[];
-  /** Replaces the "Cancel" label if closing the dialog cancels nothing. */
-  leave?: string;
-}
+import type { Confirmation, Decision } from './messages/dialog';
 
 /** A step of a wizard, with its number in the title and a Back button. */
 export interface Step {

@@ -10,6 +10,7 @@ import type { Message } from '../../../src/vscode/ui/messages/message';
 import type { BACK } from '../../../src/vscode/ui/ui';
 import type { Ui } from '../../../src/vscode/ui/ui';
 import type { DialogText } from '../../../src/vscode/ui/messages/dialog';
+import { dialogBreach, notificationBreach, recordBreach } from './textRules';
 
 /** Activates the extension, and returns the services that it exports for tests. */
 export async function activatedServices(): Promise<Services> {
@@ -117,14 +118,16 @@ export function scriptedUi(answers: Answers): Ui & Seen {
   const decisions = [...(answers.decisions ?? [])];
   const presses = [...(answers.presses ?? [])];
   const notify: Ui['info'] = (shown, ...actions) => {
-    const message = typeof shown === 'string' ? { text: shown } : shown;
+    const message: Message = typeof shown === 'string' ? { text: shown } : shown;
     const buttons = hasDetails(message) ? [...actions, 'Details'] : actions;
     told.push([message.text, ...buttons.map((button) => `[${button}]`)].join(' '));
     details.push(detailsText(message));
+    recordBreach(notificationBreach(message.text, message.code));
     const at = presses.findIndex((press) => actions.includes(press));
     return Promise.resolve(at < 0 ? undefined : presses.splice(at, 1)[0]);
   };
   const showDialog = ({ message, detail, unabridged, more }: DialogText): void => {
+    recordBreach(dialogBreach(`${message}\n${detail ?? ''}`));
     dialogs.push(applicableEntries([message, unabridged ?? detail, more]).join('\n'));
   };
   return {

@@ -1,5 +1,5 @@
 import type { PlanLine } from '../../../core/plan';
-import type { Decision } from '../../ui/ui';
+import type { Decision } from '../../ui/messages/dialog';
 import { noticeText } from '../../../core/sheet';
 import { planNotice, planNotices } from '../../../sheets/planLines';
 import { fitDialog } from '../../ui/messages/dialog';

@@ -74,8 +74,9 @@ async function exportFolderAsJson(
   const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
   await vscode.window.showTextDocument(document);
   if (next !== undefined) {
-    void ui.info(
-      `The document contains the first ${MAX_EXPORTED_OBJECTS} objects. To export all of them, use "cluster-backup cat --all".`,
-    );
+    void ui.info({
+      text: `The document contains the first ${MAX_EXPORTED_OBJECTS} objects.`,
+      next: 'To export all of them, run "cluster-backup cat --all".',
+    });
   }
 }

@@ -17,6 +17,20 @@ export interface DialogText {
   unabridged?: string;
 }
 
+/** A modal dialog with one button to continue. */
+export interface Confirmation extends DialogText {
+  /** The label of the button that continues. */
+  accept: string;
+}
+
+/** A modal dialog with several ways to continue. */
+export interface Decision extends DialogText {
+  /** The labels of the buttons that continue, the default first. */
+  buttons: readonly string[];
+  /** Replaces the "Cancel" label if closing the dialog cancels nothing. */
+  leave?: string;
+}
+
 /** Counts the lines of texts as a dialog shows them. */
 export function dialogLines(...texts: readonly string[]): number {
   const lines = texts.flatMap((text) => text.split('\n'));

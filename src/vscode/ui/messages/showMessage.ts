@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import { applicableEntries } from '../../../core/sheet';
 import { editorText, printable } from '../../../text/escape';
 import { withLocalTimes } from '../../../text/localTime';
-import type { Decision } from '../ui';
+import type { Decision } from './dialog';
 import { DETAILS, detailsSheet, hasDetails } from './message';
 import type { Message } from './message';
 

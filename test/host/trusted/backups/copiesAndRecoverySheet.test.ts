@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { existsSync } from 'node:fs';
 import { readFile, readdir, rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
@@ -71,6 +72,28 @@ describe('The backup commands in the editor', function () {
       await services.store.refreshBackups();
     }
     assert.equal(services.store.entries[0]?.backups[0]?.copyOnly, undefined);
+  });
+
+  it('refill a lost backup folder from the copies, after a confirmation', async () => {
+    const entry = () => services.store.entries[0];
+    const backupFolder = join(workspaceFolder(), 'vault');
+    await until('the end of the copy', () => !services.activities.isBusy);
+    await removeFolder(backupFolder);
+    const refill = async (confirm: boolean) => {
+      const ui = (services.ui = scriptedUi({ confirm }));
+      await vscode.commands.executeCommand(commands.refillFolder, { entry: entry() });
+      return ui;
+    };
+    const declined = await refill(false);
+    assert.match(declined.dialogs.join(), /^Download 1 backup of "prod" .*\nA new backup folder/);
+    assert.ok(!existsSync(join(backupFolder, 'prod')));
+
+    assert.deepEqual((await refill(true)).told, ['Downloaded 1 backup of prod. [Show Overview]']);
+    const names = await readdir(join(backupFolder, 'prod'));
+    assert.equal(names.filter((name) => name.endsWith('.snap')).length, 1);
+    const rows = await services.activities.getChildren();
+    assert.ok(rows.some((row) => services.activities.getTreeItem(row).label === 'Refill prod'));
+    assert.match((await refill(true)).told.join(), /^No lost backup of prod has a copy\./);
   });
 
   it('rehearse the newest backup of a cluster, or a selected backup', async () => {

@@ -266,7 +266,7 @@ describe('Clusters in the editor', function () {
     });
     services.ui = { ...ui, openFile: () => Promise.resolve(vscode.Uri.file(keyFile)) };
     await vscode.commands.executeCommand(commands.encryptBackups);
-    assert.ok(ui.told.includes('Encrypted 1 backup of prod. [Show Cluster]'), ui.told.join());
+    assert.ok(ui.told.includes('Encrypted 1 backup of prod. [Show Overview]'), ui.told.join());
     const [cluster] = services.store.entries;
     assert.deepEqual(cluster?.config.encryption, { publicKeys: [keyFile] });
     const [backup, ...others] = cluster.backups;

@@ -109,7 +109,7 @@ describe('Prune… for backups on a platform', function () {
     assert.equal(deletions(), 0);
     // Unticked backups are kept this time.
     ui = await prune({ ticks: [[auto(2)]], decisions: ['Delete 1 Backup'] });
-    assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"\. \[Show Cluster\]$/);
+    assert.match(ui.told.join(), /Deleted 1 backup of cluster "prod"\. \[Show Overview\]$/);
     assert.deepEqual(there(), [auto(3), auto(4), 'by-hand']);
     assert.equal(deletions(), 1);
     await until('the tree', () => rows().join() === [auto(3), auto(4), 'by-hand'].join());
