@@ -80,7 +80,6 @@ export function hostedLabel({ entry, hosted }: HostedSubject): string {
 export function hostedFacts(
   backup: HostedBackup,
   { group, decision }: Pick<HostedSubject, 'decision'> & { group?: string | undefined },
-  _now?: Date,
 ): Fact[] {
   const { id, name, finished, encrypted, where, restore, expires } = backup;
   const { text } = hostedStateDisplay(backup);
@@ -146,7 +145,7 @@ function outdatedNotice({ gone, asking, error }: ListingState): Notice | undefin
 }
 
 /** Builds the sheet of a backup on a platform, for its page and for `show`. */
-export function hostedSheet(subject: HostedSubject & ListingState, _now?: Date): Sheet {
+export function hostedSheet(subject: HostedSubject & ListingState): Sheet {
   const { entry, hosted, gone = false } = subject;
   const { parts = [], restores = [], restore } = hosted;
   const platform = entry.definition.capabilities.hosted;

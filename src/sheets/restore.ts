@@ -69,7 +69,7 @@ export function restoreFacts(plan: AnyPlan): Fact[] {
 /** Returns enough facts to recognize a backup on a platform, and few enough for a dialog. */
 export function mainHostedFacts(backup: HostedBackup): Fact[] {
   const names = ['ID', 'Group', 'State', 'Created', 'Size', 'Origin', 'Location'];
-  return hostedFacts(backup, {}, new Date()).filter(([name]) => names.includes(name));
+  return hostedFacts(backup, {}).filter(([name]) => names.includes(name));
 }
 
 export function restoreNotices(plan: AnyPlan, choices = plan.choices ?? {}): Notice[] {

@@ -53,5 +53,3 @@ export function withLocalTimes(sentence: string, now = new Date()): string {
     return Number.isNaN(time) ? match : timeText(time, now);
   });
 }
-
-export { timeText as shortTimeText, fullTimeText as localTimeText };

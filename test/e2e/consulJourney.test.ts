@@ -55,7 +55,7 @@ describe('A person with a Consul cluster', function () {
     const row = await workbench.row(VIEW, 'before-upgrade');
     assert.match(
       (await row.getAttribute('aria-label')) ?? '',
-      /consistent.*not encrypted.*verified/,
+      /^Backup before-upgrade, .*not encrypted, verified/,
     );
     await workbench.row('Activity', /Back up prod.*done/);
     const [clusters = 0, activity = 0] = await workbench.page
@@ -158,7 +158,7 @@ describe('A person with a Consul cluster', function () {
     await workbench.runCommand('View: Close All Editors');
     const frame = workbench.customEditorFrame();
     const dryRun = frame.getByText('Dry run: nothing was changed.').first();
-    await workbench.contextMenu(VIEW, 'before-upgrade', 'Test Restore > Show Restore Plan', dryRun);
+    await workbench.contextMenu(VIEW, 'before-upgrade', 'Show Restore Plan', dryRun);
     await workbench.screenshotsInThemes('consul-dry-run');
     await frame.getByRole('button', { name: 'Restore…' }).click();
     assert.match(await workbench.dialogText(), /Replace everything in cluster "prod"\?/);
@@ -182,7 +182,8 @@ describe('A person with a Consul cluster', function () {
     const told = await (await workbench.notification('Restored "prod"')).innerText();
     assert.match(told, /matches the snapshot: .*KVS 40/);
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
-    await workbench.row(VIEW, 'Before a restore');
+    await workbench.row(VIEW, /^Safety backup/);
+    await workbench.assertFirstWordsVisible(VIEW);
   });
 
   const value = async (key: string) => {
@@ -257,7 +258,11 @@ describe('A person with a Consul cluster', function () {
     const frame = workbench.customEditorFrame();
     await frame.getByRole('button', { name: 'Undo This Undo…' }).click();
     await frame.getByText('revert 1 object and delete 1 object').first().waitFor();
-    await frame.getByText('Changes between the backups "before-undo" and "after-undo".').waitFor();
+    await frame
+      .getByText(
+        'Changes between the backups "Safety backup (before undo)" and "Safety backup (after undo)".',
+      )
+      .waitFor();
     await workbench.screenshot('consul-undo-undo');
     await frame.getByRole('button', { name: 'Undo…', exact: true }).click();
     await workbench.answerDialog('Undo in prod');

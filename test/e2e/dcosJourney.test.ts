@@ -48,23 +48,25 @@ describe('A person with DC/OS Enterprise', function () {
   });
 
   it('sees what backups cover, and the state of each backup and its components', async () => {
-    const prod = await workbench.row(VIEW, /^prod.*healthy.*DC\/OS Enterprise/);
-    await workbench.expand(VIEW, /^On the Master/);
-    await workbench.row(VIEW, /^Only Marathon’s state/);
-    await workbench.row(VIEW, /^before-upgrade.*ready/);
-    await workbench.expand(VIEW, /^nightly.*failed/);
+    const prod = await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Backups of prod.*Only Marathon’s state/ });
+    await workbench.row(VIEW, /^before-upgrade/);
+    await workbench.expand(VIEW, /^Failed: nightly/);
     await workbench.row(VIEW, /^marathon.*failed.*no space left on device/);
-    await workbench.expand(VIEW, /^weekly.*ready/);
+    await workbench.expand(VIEW, /^weekly/);
     await workbench.row(VIEW, /^Restore.*done/);
+    await workbench.assertFirstWordsVisible(VIEW);
     await prod.hover();
-    const hover = workbench.page.locator('.monaco-hover:visible').filter({ hasText: 'Version' });
+    const hover = workbench.page
+      .locator('.monaco-hover:visible')
+      .filter({ hasText: 'DC/OS Enterprise' });
     await hover.first().waitFor();
-    assert.match(await hover.first().innerText(), /Version\s+2\.1\.0/);
+    assert.match(await hover.first().innerText(), /version 2\.1\.0/);
   });
 
   it('makes a backup, with a validated label and a warning that Marathon restarts', async () => {
     const list = workbench.quickPickItem('Back Up Now');
-    await workbench.contextMenu(VIEW, /^On the Master/, 'Back Up Now…', list);
+    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up Now…', list);
     await workbench.pick('Label');
     await workbench.answer('ab', { expect: 'Label' });
     await workbench.questionMessage(/3 to 25 characters/);
@@ -81,14 +83,16 @@ describe('A person with DC/OS Enterprise', function () {
     await workbench.notification(/STATUS_BACKING_UP/);
     dcos.hold(undefined);
     await workbench.notification('Backed up prod as before-change');
-    await workbench.row(VIEW, /^before-change.*ready/);
+    await workbench.row(VIEW, /^before-change/);
     assert.equal(dcos.backups.at(-1)?.status, 'STATUS_READY');
     await workbench.hideNotifications();
   });
 
   it('exports the Marathon groups to the backup folder, and opens the export as text', async () => {
-    const list = workbench.quickPickItem('Export Now');
-    await workbench.contextMenu(VIEW, /^Exports in the Backup Folder/, 'Back Up Now…', list);
+    const list = workbench.quickPickItem('Back Up Now');
+    await workbench.contextMenu(VIEW, /^Backups/, 'Back Up Now…', list);
+    await workbench.pick('Mode');
+    await workbench.pick('Export');
     await workbench.pick('Label');
     await workbench.answer('friday', { expect: 'Export prod' });
     await workbench.pick('Export Now');
@@ -96,8 +100,7 @@ describe('A person with DC/OS Enterprise', function () {
     const files = await readdir(join(workbench.folder, 'home'), { recursive: true });
     assert.equal(files.filter((file) => /\.marathon\.json\.gpg$/.test(file)).length, 1);
     await workbench.hideNotifications();
-    await workbench.expand(VIEW, /^Exports in the Backup Folder/);
-    await (await workbench.row(VIEW, /^friday/)).click();
+    await (await workbench.row(VIEW, /^Export friday/)).click();
     await workbench.page.getByText('/monitoring/prometheus').first().waitFor();
     await workbench.page.locator('.tab', { hasText: /^Export of prod .*not a backup/ }).waitFor();
   });
@@ -147,7 +150,7 @@ describe('A person with DC/OS Enterprise', function () {
     const told = await workbench.notification('Restored "prod" from before-change', 90_000);
     assert.match(await told.innerText(), /Revert Restore/);
     await page.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
-    await workbench.row(VIEW, /^before-restore.*ready/);
+    await workbench.row(VIEW, /^Safety backup/);
     const web = dcos.groups.groups?.flatMap(({ apps = [] }) => apps);
     assert.equal(web?.find(({ id }) => id === '/shop/web')?.instances, 3);
     await workbench.hideNotifications();

@@ -62,7 +62,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
 
   it('chooses a passphrase, and is asked about the existing backups', async () => {
     const choice = workbench.quickPickItem('OpenPGP public keys');
-    await workbench.contextMenu(VIEW, /^prod/, 'Encrypt Backups…', choice);
+    await workbench.contextMenu(VIEW, /^prod/, 'Manage > Encrypt Backups…', choice);
     await workbench.screenshotsInThemes('encryption-choice');
     await workbench.pick('Passphrase');
     await workbench.answer('x', { expect: 'Enter a new passphrase' });
@@ -98,7 +98,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   it('changes the passphrase, and keeps the backups as they are', async () => {
     await workbench.hideNotifications();
     const question = workbench.question('Enter the new passphrase');
-    await workbench.contextMenu(VIEW, /^prod/, 'Change Passphrase…', question);
+    await workbench.contextMenu(VIEW, /^prod/, 'Manage > Change Passphrase…', question);
     await enterTwice(SECOND, 'Enter the new passphrase');
     await workbench.answerDialog('Not Now');
   });

@@ -14,7 +14,7 @@ const VIEW = 'Clusters';
 const RESULTS = 'Search Results';
 const EXPLORER = 'Files Explorer';
 const CONFIG = 'cluster-backup.jsonc';
-const SCHEDULED = /schedule 2s/;
+const SCHEDULED = /^\d+ \w+ \d\d:/;
 
 /** The line before the new policy, which a formatter would split. */
 const NEIGHBOUR = '"vault": "./vault", "encryption": "none"';
@@ -167,10 +167,11 @@ describe('A person with a policy', function () {
     assert.equal(restore, 'Cluster Backup: Restore…');
     assert.deepEqual(await workbench.contextMenuEntries(VIEW, SCHEDULED), [
       'Restore…',
+      'Show Restore Plan (Dry Run)…',
+      'Test Restore (Rehearse)…',
       'Browse Backup…',
       'Compare Backups (Diff)…',
       'Verify Backup',
-      'Test Restore',
       'Manage',
       'Delete Backup…',
     ]);
@@ -186,24 +187,25 @@ describe('A person with a policy', function () {
   });
 
   it('pins a backup, and prunes with a plan that shows its reasons', async () => {
-    const [pinned, ...others] = await backups();
-    const oldest = (await workbench.rows(VIEW)).findLast((row) => SCHEDULED.test(row)) ?? '';
-    const time = oldest.slice(0, 'YYYY-MM-DD hh:mm:ss'.length);
+    const newest = (await backups()).at(-1);
+    const older = /^\d+ \w+ \d\d:(?!.*newest restorable)/;
     const isPinned = workbench.notificationToast(/Pinned .*no policy will delete it/);
-    await workbench.contextMenu(VIEW, time, 'Manage > Pin Backup', isPinned);
-    await workbench.row(VIEW, new RegExp(`^${time}.*pinned`));
+    await workbench.contextMenu(VIEW, older, 'Manage > Pin Backup', isPinned);
+    await workbench.row(VIEW, /pinned/);
     await workbench.hideNotifications();
     await writePolicy({ schedules: [{ interval: '1d', count: 1 }] });
-    await workbench.row(VIEW, /will be deleted at the next prune/);
+    await workbench.row(VIEW, /to be pruned/);
     const plan = workbench.page.getByPlaceholder(/^Uncheck to keep/);
-    await workbench.contextMenu(VIEW, /^prod/, 'Prune Backups…', plan);
+    await workbench.contextMenu(VIEW, /^prod/, 'Manage > Prune Backups…', plan);
     await workbench.quickPickItem(/newer backup|limit of 1/).waitFor();
     await key('Enter');
     assert.match(await workbench.dialogText(), /Delete \d+ backups? of cluster "prod"\?/);
     await workbench.answerDialog(/^Delete \d+ Backup/);
     await workbench.notification(/Deleted \d+ backups? of cluster "prod" \(/);
     await workbench.row('Activity', /^Prune prod.*done/);
-    assert.deepEqual(await backups(), [pinned, others.at(-1)], 'the newest stays, and the pinned');
+    await workbench.row(VIEW, /^Backups2$/);
+    await workbench.row(VIEW, /pinned/);
+    assert.deepEqual((await backups()).slice(1), [newest], 'the newest stays, and the pinned');
   });
 
   it("searches the paths of one cluster's backups from its menu", async () => {

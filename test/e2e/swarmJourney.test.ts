@@ -54,6 +54,7 @@ describe('A person with a Docker swarm', function () {
     assert.match((await web.getAttribute('aria-label')) ?? '', /service shop_web, 2 of 2/);
     await workbench.expand(VIEW, /^Volumes/);
     await workbench.row(VIEW, /shop_data.*node1/);
+    await workbench.assertFirstWordsVisible(VIEW);
   });
 
   it('backs up the stack by right-click', async () => {

@@ -38,12 +38,15 @@ describe('A person with Docker UCP', function () {
   const page = () => workbench.customEditorFrame();
 
   it('sees version, health and managers', async () => {
-    const prod = await workbench.row(VIEW, /^prod.*healthy.*Docker UCP \/ MKE/);
+    const prod = await workbench.row(VIEW, /^prod.*healthy/);
     await workbench.expand(VIEW, /^Managers/);
     await workbench.row(VIEW, /^node1.*3\.8\.1.*leader.*makes the backup/);
+    await workbench.assertFirstWordsVisible(VIEW);
     await prod.hover();
-    const hover = workbench.page.locator('.monaco-hover:visible').filter({ hasText: 'Quorum' });
-    assert.match(await hover.first().innerText(), /Version\s+3\.8\.1/);
+    const hover = workbench.page
+      .locator('.monaco-hover:visible')
+      .filter({ hasText: 'Docker UCP / MKE' });
+    assert.match(await hover.first().innerText(), /version 3\.8\.1/);
   });
 
   it('backs up on a manager without a confirmation, and is offered a swarm backup', async () => {

@@ -53,18 +53,17 @@ describe('A person with a project on Upsun', function () {
 
   it('sees the environments and the state of each backup', async () => {
     await workbench.row(VIEW, /^shop.*healthy/);
-    await workbench.expand(VIEW, /^Environments/);
-    await workbench.row(VIEW, /^main.*production, active · newest backup 2 h old$/);
-    await workbench.row(VIEW, /^feature\/old-idea.*inactive · newest backup 90 days old$/);
-    await workbench.expand(VIEW, /^On the Platform/);
-    await workbench.row(VIEW, /^On the Platform7/);
-    await workbench.row(VIEW, /Git does not change/);
-    await workbench.expand(VIEW, /^main.*newest restorable 2 hours ago/);
-    await workbench.row(VIEW, /ready · 2 hours ago · automated · live · expires in/);
-    await workbench.row(VIEW, /ready · 5 days ago · manual · consistent/);
-    await workbench.row(VIEW, /not restorable · 9 days ago · manual · live/);
+    await workbench.row(VIEW, { spoken: /^Backups of shop, 7, .*Git does not change/ });
+    await workbench.row(VIEW, /^main4 · 2 hours ago$/);
+    await workbench.row(VIEW, /^feature\/old-idea1/);
+    await workbench.row(VIEW, /^qano backup$/);
+    await workbench.row(VIEW, /automated · expires in .* · newest restorable$/);
+    await workbench.row(VIEW, /^Not restorable: \d+ \w+ .*manual/);
+    await workbench.assertFirstWordsVisible(VIEW);
     const useless = site.backups('main').find(({ restorable }) => !restorable)?.id ?? '';
-    assert.ok(!(await workbench.contextMenuEntries(VIEW, useless)).includes('Restore…'));
+    assert.ok(
+      !(await workbench.contextMenuEntries(VIEW, { spoken: useless })).includes('Restore…'),
+    );
   });
 
   it('backs up after a warning about the pause and the replaced backup, and sees the progress', async () => {
@@ -88,16 +87,16 @@ describe('A person with a project on Upsun', function () {
     const told = await workbench.notification('Backed up shop');
     const made = site.backups('main')[0]?.id ?? '';
     assert.match(await told.innerText(), new RegExp(`as ${made} on the platform`));
-    await workbench.row(VIEW, new RegExp(`ready · .* · manual · consistent · ${made}$`));
+    await workbench.row(VIEW, { spoken: new RegExp(`^Backup .*manual.*${made}`) });
     await workbench.row(VIEW, /^main4/);
-    assert.ok(!(await workbench.hasRow(VIEW, going)));
+    assert.ok(!(await workbench.hasRow(VIEW, { spoken: going })));
     assert.deepEqual(site.sent(/\/main\/backup$/), [{ safe: true }]);
     await workbench.hideNotifications();
   });
 
   it('restores a backup to another environment, without code, after a safety backup', async () => {
     const page = workbench.customEditorFrame();
-    await (await workbench.row(VIEW, site.backups('main')[0]?.id ?? '')).click();
+    await (await workbench.row(VIEW, { spoken: site.backups('main')[0]?.id ?? '' })).click();
     await page.getByRole('heading', { name: 'Details' }).waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
     await page.getByRole('heading', PLAN).waitFor();
@@ -127,11 +126,11 @@ describe('A person with a project on Upsun', function () {
     const log = 'E: The volume "uploads" is full';
     const type = 'environment.restore';
     site.upsun.faults.activities({ kind: 'fails', reason: 'error', log }, { type });
-    await workbench.expand(VIEW, /^feature\/checkout.*newest restorable/);
+    await workbench.expand(VIEW, /^feature\/checkout/);
     const page = workbench.customEditorFrame();
     const planned = page.getByText('Restore to feature/checkout');
     const id = site.backups('feature/checkout')[0]?.id ?? '';
-    await workbench.contextMenu(VIEW, id, 'Restore…', planned);
+    await workbench.contextMenu(VIEW, { spoken: id }, 'Restore…', planned);
     await page.getByLabel('Make a safety backup').uncheck();
     await page.getByText('No safety backup').first().waitFor();
     await page.getByRole('button', { name: 'Restore…' }).click();
@@ -147,13 +146,13 @@ describe('A person with a project on Upsun', function () {
 
   it('permanently deletes a backup on the platform', async () => {
     const id = site.backups('staging').at(-1)?.id ?? '';
-    await workbench.expand(VIEW, /^staging.*newest restorable/);
-    await workbench.contextMenu(VIEW, id, 'Delete Backup…', workbench.dialog());
+    await workbench.expand(VIEW, /^staging/);
+    await workbench.contextMenu(VIEW, { spoken: id }, 'Delete Backup…', workbench.dialog());
     assert.match(await workbench.dialogText(), /There is no other copy of backup/);
     await workbench.answerDialog('Delete Permanently');
     await workbench.page.locator('.statusbar').getByText('Deleted').waitFor();
     await workbench.row(VIEW, /^staging1/);
-    assert.ok(!(await workbench.hasRow(VIEW, id)));
+    assert.ok(!(await workbench.hasRow(VIEW, { spoken: id })));
     await workbench.hideNotifications();
   });
 

@@ -208,8 +208,8 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.expand(VIEW, /^On the Platform/);
-    await window.expand(VIEW, /^main.*newest restorable/);
+    await window.expand(VIEW, /^shop/);
+    await window.row(VIEW, /newest restorable/);
     const add = page.getByRole('button', { name: 'Add Schedule' });
     await window.contextMenu(VIEW, /^shop/, 'Edit Retention on the Platform…', add);
     await add.click();
@@ -221,9 +221,9 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
 
     await window.runCommand('View: Close All Editors');
     await (await window.row(VIEW, /^shop/)).locator('.monaco-tl-twistie').click();
-    await window.expand(VIEW, /^On the Master/);
+    await window.expand(VIEW, /^prod/);
     const plan = page.getByRole('heading', { name: 'Restore plan: prod' });
-    await window.contextMenu(VIEW, /^\S+ready/, 'Restore…', plan);
+    await window.contextMenu(VIEW, /newest restorable/, 'Restore…', plan);
     await page.getByText('Marathon restarts').first().waitFor();
     await shoot(window, 'dcos-restore-plan');
   } finally {

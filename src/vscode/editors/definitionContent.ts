@@ -4,7 +4,7 @@ import type { CallOptions } from '../../app/workers/operationsClient';
 import { coreErrors } from '../../core/errors';
 import type { DecryptionSecrets, TextForm } from '../../core/ports';
 import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';
-import { localTimeText } from '../../text/localTime';
+import { fullTimeText } from '../../text/localTime';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { notifyDocumentChanged } from './definitionDocuments';
 import { backupObjectTitle, definitionUri, parseDefinitionUri } from './definitionUris';
@@ -69,7 +69,7 @@ async function loadPrunePlanText(services: Services, entry: ClusterEntry): Promi
   if (policy === undefined) throw sourceGoneError('The cluster no longer has a policy.');
   const target = await resolvePruneTarget(services.store, entry, services.secrets.stored);
   const plan = await services.client.call('planPrune', { ...target, policy });
-  return pruneDocument(prunesOnPlatform(entry) ? withNamesAsLabels(plan) : plan, localTimeText);
+  return pruneDocument(prunesOnPlatform(entry) ? withNamesAsLabels(plan) : plan, fullTimeText);
 }
 
 /** Reads a definition from a backup, or a whole export if there is no ID. Asks for the passphrase if needed. */

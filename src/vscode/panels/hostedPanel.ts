@@ -89,7 +89,7 @@ export function showHostedBackup(
     logPrefix: title,
     panel,
     shown: { entry, hosted },
-    sheet: (shown) => hostedSheet({ ...shown, updates: true }, new Date()),
+    sheet: (shown) => hostedSheet({ ...shown, updates: true }),
     transientKeys: [],
     receive(request) {
       const { type } = request as SheetRequest;

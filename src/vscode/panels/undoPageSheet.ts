@@ -101,7 +101,7 @@ export function unseenOverwrites({ plan, choices }: UndoPageState, newer: UndoPl
 }
 
 function afterCancelText({ safetyBackup }: UndoPlan): string {
-  const previous = ' If so, the previous state is in the newest safety backup "before-undo".';
+  const previous = ' If so, the previous state is in the newest "Safety backup (before undo)".';
   return `Some changes may already be undone.${safetyBackup ? previous : ''} ${PLAN_AGAIN}`;
 }
 

@@ -29,7 +29,7 @@ export interface ProblemNode {
 }
 
 type NoteKind = 'warning' | 'loading' | 'empty' | 'info';
-type HostedKind = 'hostedGroup' | 'hostedHeading' | 'hosted' | 'hostedPart';
+type HostedKind = 'hostedHeading' | 'hosted' | 'hostedPart';
 
 /** A row that is rendered from its own sheet. */
 export interface SheetNode extends Partial<ProblemNode> {

@@ -23,7 +23,7 @@ const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
-export const REMEDIES: Readonly<Record<string, Remedy>> = {
+const REMEDIES: Readonly<Record<string, Remedy>> = {
   noBackup: BACK_UP,
   vanished: ACKNOWLEDGE,
   damaged: BACK_UP,

@@ -7,7 +7,7 @@ import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand'
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
-import { REMEDIES } from '../tree/remedies';
+import { remedyFor } from '../tree/remedies';
 import { CONFIG_FILE } from '../../app/environment/userFolders';
 import type { ConfigProblem } from '../../core/config/parse';
 import { messageFrom } from './messages/message';
@@ -113,7 +113,7 @@ export class ProblemNotifier extends Observable {
         return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
       }
       const show: Action = ['Show Overview', commands.showOverview, { entry }];
-      const remedy = REMEDIES[code];
+      const remedy = remedyFor(code, verdict);
       if (!line.isReason || verdict === undefined || remedy === undefined) {
         return { key, severity, message, actions: [show] };
       }

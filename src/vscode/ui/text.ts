@@ -2,8 +2,6 @@ import { escapeMarkdown } from '../../text/escape';
 
 export { escapeMarkdown };
 
-export { shortTimeText } from '../../text/localTime';
-
 /** Formats an object's kind as words: `marathonApp` becomes "marathon app". */
 export function kindText(kind: string): string {
   return kind.replace(/[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`);

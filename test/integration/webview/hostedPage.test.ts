@@ -43,7 +43,7 @@ describe('The page of a backup on a platform, in a browser', function () {
   beforeEach(async () => (page = await ScreenPage.open('sheet', { width: 400 })));
   afterEach(() => page.close());
   const show = (more: { hosted?: HostedBackup; gone?: boolean; updates?: boolean } = {}) =>
-    page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }, new Date()) });
+    page.reply({ shown: hostedSheet({ entry, hosted: backup, ...more }) });
 
   it('shows all details, components and restores as text, within 400 pixels', async () => {
     await show();

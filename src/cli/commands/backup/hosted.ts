@@ -145,7 +145,7 @@ export function printHostedBackup(cli: Cli, { config, system, hosted }: FoundHos
   const { title, noRehearsalAdvice } = system;
   const now = cli.services.clock.now();
   cli.out.document({ cluster: config.name, hosted });
-  const sheet = hostedSheet({ entry: { definition: system, config }, hosted }, now);
+  const sheet = hostedSheet({ entry: { definition: system, config }, hosted });
   cli.out.sheet({ ...sheet, title: hosted.name }, now);
   if (noRehearsalAdvice !== undefined && isHostedByDefault(system)) {
     cli.out.note(`A restore of ${title} can't be rehearsed. ${noRehearsalAdvice}`);

@@ -158,10 +158,11 @@ describe('Browsing a backup', function () {
     try {
       const row = () => {
         const [cluster] = tree.getChildren();
-        const rows = tree.getChildren(cluster).filter(({ kind }) => kind === 'backup');
+        const heading = tree.getChildren(cluster).find(({ kind }) => kind === 'backups');
+        const rows = heading ? tree.getChildren(heading) : [];
         return rows[0] && tree.getTreeItem(rows[0]);
       };
-      await until('the counts', () => String(row()?.description).includes('+1 −1 ~1'));
+      await until('the counts', () => String(row()?.description).startsWith('+1 −1 ~1'));
       assert.match(row()?.accessibilityInformation?.label ?? '', /1 added, 1 removed, 1 changed/);
     } finally {
       tree.dispose();

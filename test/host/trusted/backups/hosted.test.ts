@@ -196,7 +196,7 @@ describe('Backups on a platform, in the editor', function () {
     return node;
   };
   const group = (name = 'shop') => {
-    const node = tree.getChildren(clusterNode(name)).find(({ kind }) => kind === 'hostedGroup');
+    const node = tree.getChildren(clusterNode(name)).find(({ kind }) => kind === 'backups');
     assert.ok(node);
     return node;
   };
@@ -225,40 +225,37 @@ describe('Backups on a platform, in the editor', function () {
       const rows = await listed();
       assert.deepEqual(
         rows.map(({ kind }) => kind),
-        ['info', 'hostedHeading', 'hostedHeading'],
+        ['hostedHeading', 'hostedHeading'],
       );
-      const [about, x, main] = rows;
-      assert.match(label(about), /Git does not change/);
+      const [x, main] = rows;
+      assert.match((item(group()).tooltip as vscode.MarkdownString).value, /Git does not change/);
       assert.deepEqual([item(x).label, item(main).label], ['feature/x', 'main']);
-      assert.match(String(item(main).description), /^2 · newest restorable 2 hours ago$/);
+      assert.match(String(item(main).description), /^2 · 2 hours ago$/);
       assert.match(
         item(main).accessibilityInformation?.label ?? '',
-        /^Environment main, 2, newest/,
+        /^Environment main, 2, 2 hours ago/,
       );
       assert.ok(main);
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        [
-          'being deleted · 1 hour ago · automated · going',
-          'newest restorable · ready · 2 hours ago · manual · newest',
-        ],
+        ['automated', 'manual · newest restorable'],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),
-        ['backup+deleting+platform', 'backup+platform+ready+rehearsable+removable+restorable'],
+        ['backup+platform', 'backup+platform+rehearsable+removable+restorable'],
       );
       assert.equal(backups[1]?.command?.command, commands.openBackup);
       const { value } = backups[0]?.tooltip as vscode.MarkdownString;
       assert.match(value, /It is being deleted/);
-      assert.match(value, /c0ffee/);
+      assert.match(backups[0]?.label as string, /^Being deleted: \d+ \w+ /);
     });
 
-    it('have no row for the backup folder, and the cluster row shows the age of the newest', async () => {
-      assert.deepEqual(
-        tree.getChildren(clusterNode()).filter(({ kind }) => kind === 'backups'),
-        [],
-      );
+    it('are the only heading, and the cluster row shows the age of the newest', async () => {
+      const headings = tree
+        .getChildren(clusterNode())
+        .filter(({ kind }) => kind === 'group' || kind === 'backups');
+      assert.deepEqual(headings.map(label), ['Backups']);
       await listed();
       const row = item(clusterNode());
       assert.match(String(row.description), /^Restorable · 2 hours · /);
@@ -266,12 +263,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Backup folder/);
     });
 
-    it('are separate from exports, which are labelled as exports and cannot be restored', () => {
-      const node = tree.getChildren(clusterNode('masters')).find(({ kind }) => kind === 'backups');
-      const heading = item(node);
-      assert.equal(heading.label, 'Exports in the Backup Folder');
-      assert.equal(heading.contextValue, 'backups');
-      assert.match(label(tree.getChildren(node)[0]), /^No export yet$/);
+    it('share their heading with exports, which are labelled as exports and cannot be restored', () => {
       const manifest = { id: 'e1', label: 'weekly', cluster: 'masters', bytes: 10, file: 'e.gz' };
       const rest = {
         created: hoursAgo(1),
@@ -286,7 +278,7 @@ describe('Backups on a platform, in the editor', function () {
         entry: entry('masters'),
         backup: backupOfFile(file as never),
       });
-      assert.equal(row.contextValue, 'backup+backupFolder+inside+present+removable');
+      assert.equal(row.contextValue, 'backup+inside+present+removable+stored');
       assert.match(row.accessibilityInformation?.label ?? '', /^Export weekly/);
       assert.match((row.tooltip as vscode.MarkdownString).value, /^\*\*Export weekly/);
     });
@@ -296,9 +288,9 @@ describe('Backups on a platform, in the editor', function () {
       const rows = await listed('masters');
       assert.deepEqual(
         rows.map((node) => node.kind),
-        ['info', 'warning', 'hosted'],
+        ['warning', 'hosted'],
       );
-      const node = rows[2];
+      const node = rows[1];
       const children = tree.getChildren(node).map((child) => item(child));
       assert.deepEqual(
         children.map((child) => `${child.label as string}: ${String(child.description)}`),
@@ -318,11 +310,12 @@ describe('Backups on a platform, in the editor', function () {
         hostedBackup(`b${i}`, { created: hoursAgo(i) }),
       );
       fakes.listHosted = () => ({ backups: many, warnings: [] });
-      const [, main] = await listed();
-      const rows = tree.getChildren(main);
+      const [main] = await listed();
+      const newest = tree.getChildren(main);
+      assert.equal(label(newest[10]), 'Older');
+      const rows = tree.getChildren(newest[10]);
       assert.equal(rows.length, 202);
-      assert.equal(item(rows[200]).label, 'Backups 201 to 400');
-      assert.equal(tree.getChildren(rows[201]).length, 50);
+      assert.equal(tree.getChildren(rows[201]).length, 40);
     });
   });
 

@@ -138,7 +138,7 @@ describe('the page of an undo', () => {
     const stopped = toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
     const state = { ...stateOf({}), stopped };
     assert.doesNotMatch(JSON.stringify(undoPageSheet(state)), /Nothing has been changed/);
-    assert.match(undoPageSheet(state).verdict?.next ?? '', /safety backup "before-undo"/);
+    assert.match(undoPageSheet(state).verdict?.next ?? '', /"Safety backup \(before undo\)"/);
     assert.deepEqual(buttonsOf(state), ['Plan Again']);
   });
 });
