@@ -156,12 +156,12 @@ describe('A person who encrypts the backups of an existing cluster', function ()
     );
     await workbench.page.keyboard.press('Escape');
     await workbench.runCommand('Cluster Backup: Search All Backups…');
-    await workbench.quickPickItem('Paths only').waitFor();
+    await workbench.quickPickItem('Paths Only').waitFor();
     await workbench.screenshotsInThemes('search-choice');
-    await workbench.pick('Paths, values and secrets');
+    await workbench.pick('Search Secrets Too');
     await workbench.answer('hunter2', { expect: 'Enter the text to find' });
     await workbench.page.getByText('Found the hidden text in 2 objects.').waitFor();
-    await workbench.row(RESULTS, /^kv\/db\/password/);
+    await workbench.row(RESULTS, /^password/);
     await workbench.row(RESULTS, /^Only 4 Mar/);
     await workbench.row(RESULTS, /^prod: 1 unreadable backup/);
     assert.doesNotMatch(await workbench.page.locator('.part.sidebar').innerText(), /hunter2/);
