@@ -6,6 +6,7 @@ import { activityOwnerLabel } from './app/state/activityOwnerLabel';
 import { lazyActivityLog } from './app/state/lazyActivityLog';
 import { registerActivityLogs } from './vscode/editors/activityLogDocuments';
 import { registerClusterFolders } from './vscode/editors/clusterFolders';
+import { registerTools } from './vscode/assistant/registerTools';
 import { registerCommands } from './vscode/commands/registerCommands';
 import { registerDefinitionDocuments } from './vscode/editors/definitionDocuments';
 import { registerEditors } from './vscode/editors/registerEditors';
@@ -135,6 +136,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     vscode.window.registerTreeDataProvider(views.activity, services.activities),
     registerCommands(services),
     registerEditors(services),
+    registerTools(services),
     registerActivityLogs(activityLog),
     registerDefinitionDocuments(services),
     registerClusterFolders(services),

@@ -1,5 +1,5 @@
 import { readLiveListing } from '../../core/contents/liveContents';
-import type { Differences } from '../../core/model';
+import type { BackupScope, Differences } from '../../core/model';
 import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
@@ -17,7 +17,8 @@ interface StoredSide {
 }
 
 /** A backup or a file, or a cluster as it is now. */
-export type ComparedSide = StoredSide | { cluster: ResolvedCluster };
+export type ComparedSide =
+  StoredSide | { cluster: ResolvedCluster; scope?: BackupScope | undefined };
 
 /**
  * Questions that need no values. For backups in a backup folder, the index answers them, after missing backups were
@@ -39,7 +40,7 @@ export function createIndexOperations({ options }: Runtime) {
       if ('cluster' in side) {
         other(
           await withClusterDependencies(side.cluster, options, context.log, (deps) =>
-            readLiveListing(deps, context),
+            readLiveListing(deps, context, side.scope),
           ),
         );
         continue;

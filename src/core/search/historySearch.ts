@@ -4,6 +4,7 @@ import type { ErrorInfo } from '../errors';
 import type { IndexedBackup, Span } from '../index/table';
 import type { Contents, FileVisitor } from '../ports';
 import { StreamedFilesSearch } from './fileSearch';
+import { searchGuarded } from './guardedSearch';
 import { Timeline } from './periods';
 import type { SearchedBackup } from './periods';
 import { searchValue } from './search';
@@ -33,6 +34,8 @@ export interface HistoryQuery extends Pick<SearchQuery, 'by' | 'secrets'> {
   text: string;
   /** Adds `changes` to the matches in paths. */
   changes?: boolean;
+  /** Values are searched by `searchGuarded`. */
+  guarded?: boolean;
 }
 
 /** Limits the size of a message to another process. */
@@ -153,8 +156,9 @@ export class HistorySearch {
         throwIfCancelled(this.signal);
         const version = wanted.get(object.path);
         if (version === undefined) continue;
-        const outcome =
-          object.stream === undefined
+        const outcome = query.guarded
+          ? await searchGuarded(object, query.text)
+          : object.stream === undefined
             ? searchValue(object, needle, query.secrets)
             : files.outcomeOf(object.path);
         outcomes.set(version.key, outcome);

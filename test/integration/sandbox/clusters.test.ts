@@ -3,11 +3,15 @@ import { readFile, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { type Manifest, manifestSchema } from '../../../src/core/manifest';
+import { type ToolName, tools } from '../../../src/ids';
+import { runTool } from '../../../src/vscode/assistant/tools';
 import { temporaryFolder } from '../../programs/folders';
 import { MissingPart } from '../../programs/missingPart';
 import { runCli, startClusters } from '../../sandbox/clusters';
 import type { Sandbox, Starters } from '../../sandbox/clusters';
 import { startDcosMockCluster } from '../../sandbox/mockClusters';
+import { toolContextOf } from '../../support/toolContext';
+import { createTestFolders, operationsIn } from '../operations/support';
 
 describe('The clusters of npm start', function () {
   this.timeout(240_000);
@@ -78,6 +82,35 @@ describe('The clusters of npm start', function () {
       assert.equal(snapshot?.time?.slice(0, 13), created.slice(0, 13));
       assert.ok(file.includes(created.slice(0, 19).replace(/[-:]/g, '')), file);
     }
+  });
+
+  it('answer the assistant’s tools without values, also the swarm and UCP', async () => {
+    const place = await createTestFolders();
+    const client = operationsIn(place);
+    stops.push(place.remove, () => client.dispose());
+    const file = join(sandbox.folder, 'cluster-backup.jsonc');
+    const context = await toolContextOf(file, sandbox.env, client);
+    const ask = async (name: ToolName, cluster: string, input: object) => {
+      const text = JSON.stringify(await runTool(name, { cluster, ...input }, context));
+      // A label, a variable, an image and a config of the swarm's services.
+      assert.doesNotMatch(text, /release|production|busybox|eu-west/);
+      return text;
+    };
+    const backup = 'first-deployment';
+    assert.match(
+      await ask(tools.compare, 'swarm', { before: backup }),
+      /"onlyParts":\["definitions"\].*"changed","path":"service\/shop_web".*DoesNotCover/,
+    );
+    assert.match(
+      await ask(tools.restorePlan, 'swarm', { backup, conflict: 'replace' }),
+      /"update","path":"service\/shop_web"/,
+    );
+    assert.match(
+      await ask(tools.search, 'swarm', { text: 'invoice 7', in: 'values' }),
+      /"matches":\{"total":0.*never searched/,
+    );
+    assert.match(await ask(tools.backups, 'ucp-mock', {}), /"before-upgrade".*"encrypted":true/);
+    assert.match(await ask(tools.restorePlan, 'ucp-mock', {}), /"possible":false.*ucp\.installed/);
   });
 
   it('are restorable, except for the swarm until it is backed up', async () => {

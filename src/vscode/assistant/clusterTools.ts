@@ -1,0 +1,135 @@
+import type { ClusterEntry } from '../../app/clusterEntry';
+import { verdictSourcesOf } from '../../app/verdictSources';
+import { isStored } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
+import { verdictOf } from '../../core/backups/verdict';
+import type { VerdictReason } from '../../core/backups/verdict';
+import { secondsBefore } from '../../core/history/backupAtTime';
+import { REMEDIES } from '../tree/remedies';
+import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
+import { notListed, parseTime } from './lookup';
+import { PAGING, firstOf, pageOf, shownBackupRef, shownText, shownTime } from './results';
+import { defineTool, inputText } from './tool';
+import type { ToolContext } from './tool';
+
+/** The texts of these reasons have only IDs, names and times. The others can quote an error or an address. */
+const PLAIN_REASONS: ReadonlySet<VerdictReason['code']> = new Set([
+  'noBackup',
+  'vanished',
+  'damaged',
+  'missing',
+  'unverified',
+  'rehearsalFailed',
+  'incomplete',
+  'partial',
+  'undated',
+  'overdue',
+]);
+
+export const verdictsTool = defineTool(
+  { cluster: inputText.optional(), offset: PAGING.offset },
+  async ({ cluster, offset }, context) => {
+    const entries = findClusters(cluster, context);
+    const verdicts = await Promise.all(entries.map((entry) => verdictResult(entry, context)));
+    const { configProblems } = context;
+    return {
+      clusters: pageOf(verdicts, { offset, limit: Infinity }, (verdict) => verdict),
+      // A cluster with an error may be missing from the list.
+      configurationErrors: firstOf(configProblems, 10, ({ file, line, cluster: name }) => ({
+        file,
+        line,
+        cluster: name && shownText(name),
+      })),
+      ...(entries.length + configProblems.length === 0 && {
+        next: 'No cluster is configured. The user can run "Cluster Backup: Add Cluster…".',
+      }),
+    };
+  },
+);
+
+async function verdictResult(entry: ClusterEntry, context: ToolContext) {
+  const sources = await verdictSourcesOf(entry.config, () => context.resolve(entry));
+  const list = await context.call('verdictBackups', sources);
+  const { state, backup, reasons } = verdictOf(list, entry.judged, context.now);
+  return {
+    cluster: nameOf(entry, context),
+    type: entry.definition.title,
+    verdict: state,
+    restoreFrom: backup && shownBackupRef(backup, context),
+    reasons: reasons.slice(0, 10).map(({ code, label, text }) => ({
+      code,
+      summary: label,
+      text: PLAIN_REASONS.has(code) ? shownText(text) : undefined,
+      button: REMEDIES[code]?.title,
+    })),
+    moreReasons: reasons.length > 10 ? reasons.length - 10 : undefined,
+    notRead: notListed(list, context),
+  };
+}
+
+export const backupsTool = defineTool(
+  {
+    cluster: inputText.optional(),
+    from: inputText.optional(),
+    until: inputText.optional(),
+    ...PAGING,
+  },
+  async (input, context) => {
+    const entry = findCluster(input.cluster, context);
+    const from =
+      input.from === undefined ? undefined : parseTime('from', input.from, context).start;
+    const until =
+      input.until === undefined ? undefined : parseTime('until', input.until, context).time;
+    const list = await listBackups(entry, 'always', context);
+    const isInPeriod = (backup: Backup) =>
+      backup.undated === true ||
+      ((from === undefined || secondsBefore(backup, from) <= 0) &&
+        (until === undefined || secondsBefore(backup, until) >= 0));
+    return {
+      cluster: nameOf(entry, context),
+      from: from === undefined ? undefined : shownTime(from, context),
+      until: until === undefined ? undefined : shownTime(until, context),
+      backups: pageOf(list.backups.filter(isInPeriod), input, (one) => backupResult(one, context)),
+      vanished: firstOf(list.vanished, 10, (one) => shownBackupRef(one, context)),
+      notRead: notListed(list, context),
+    };
+  },
+);
+
+function backupResult(backup: Backup, context: ToolContext) {
+  const { rehearsed } = backup;
+  return {
+    ...shownBackupRef(backup, context),
+    label: labelOf(backup),
+    origin: originOf(backup),
+    ...(isStored(backup)
+      ? {
+          storedIn: backup.copyOnly ? 'copy' : 'backupFolder',
+          state: backup.missing ? 'missing' : STATES[backup.check],
+          bytes: backup.bytes,
+          encrypted: backup.files[0].manifest.encryption.kind !== 'none',
+          copies: backup.copies?.length ?? 0,
+          partial: backup.part,
+        }
+      : {
+          storedIn: 'platform',
+          state: backup.onPlatform.state,
+          bytes: backup.onPlatform.bytes,
+          group: backup.onPlatform.group,
+          restorable: backup.onPlatform.restore === true,
+        }),
+    incomplete: backup.incomplete && true,
+    isExport: backup.isExport,
+    pinned: backup.pinned || undefined,
+    rehearsal: rehearsed && { time: shownTime(rehearsed.at, context), passed: rehearsed.isGood },
+  };
+}
+
+const STATES = { ok: 'intact', damaged: 'damaged', none: 'notVerified' } as const;
+
+function originOf(backup: Backup): string {
+  if (backup.safety) return 'safetyBackup';
+  if (backup.imported) return 'imported';
+  const isAutomated = !isStored(backup) && backup.onPlatform.automated === true;
+  return backup.scheduled || isAutomated ? 'schedule' : 'manual';
+}

@@ -1,0 +1,36 @@
+import { readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { createClusterEntry } from '../../src/app/clusterEntry';
+import type { ClusterEntry } from '../../src/app/clusterEntry';
+import { resolveCluster } from '../../src/app/config/resolvedCluster';
+import { dependsOnPlatform, judgedCluster } from '../../src/app/verdictSources';
+import type { OperationsClient } from '../../src/app/workers/operationsClient';
+import { parseConfig } from '../../src/core/config/parse';
+import { systems } from '../../src/systems/registry';
+import type { ToolContext } from '../../src/vscode/assistant/tool';
+
+/** Returns what the assistant's tools need, without the editor. Secrets come from `env`. */
+export async function toolContextOf(
+  configFile: string,
+  env: Readonly<Record<string, string>>,
+  client: OperationsClient,
+): Promise<ToolContext> {
+  const options = { systems, defaultBackupFolder: dirname(configFile) };
+  const { clusters } = parseConfig(await readFile(configFile, 'utf8'), configFile, options);
+  const types = { systems, judgedCluster, dependsOnPlatform };
+  const resolve = ({ config, definition }: ClusterEntry) =>
+    resolveCluster(config, definition, ({ reference }) =>
+      Promise.resolve('env' in reference ? env[reference.env] : undefined),
+    );
+  return {
+    entries: clusters.flatMap((config) => createClusterEntry(config, types, []) ?? []),
+    configProblems: [],
+    call: (method, params) => client.call(method, params),
+    resolve,
+    decryptionOf: async (entry) => (await resolve(entry)).decryption,
+    logProblem: () => undefined,
+    safetyBackup: true,
+    now: new Date(),
+    zone: 'UTC',
+  };
+}
