@@ -2,7 +2,7 @@ import type { FilePage } from '../../app/messages/fileMessages';
 import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/copies/copyText';
 import { errorNotice, applicableEntries } from '../../core/sheet';
-import type { Action, Notice, Sheet } from '../../core/sheet';
+import type { Action, Fact, Notice, Sheet } from '../../core/sheet';
 import { backupSheet, fileSheet } from '../../sheets/backup';
 import { amountText, bytesText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
@@ -15,6 +15,8 @@ const readAction = (title: string): Action => ({
 });
 
 const RESTORE: Action = { id: 'restore', title: 'Restore…', icon: 'history' };
+
+const HEADING_FACTS = ['Label', 'Cluster', 'Cluster type'];
 
 const FILE_NOTICES: Record<FilePage['file'], Notice | undefined> = {
   same: undefined,
@@ -58,7 +60,7 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
     return {
       title: name,
       verdict: copyNotice(listed),
-      facts: listed && backupSheet(listed, { time: timeText }).facts,
+      ...(listed && withFoldedFacts({ facts: backupSheet(listed, { time: timeText }).facts })),
       actions: [{ ...RESTORE, primary: true, busy }, read],
     };
   }
@@ -84,6 +86,7 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
     ...sheet,
     title: name,
     subtitle: `${sheet.title} · ${bytesText(size)}`,
+    ...withFoldedFacts(sheet),
     verdict,
     notices: [...notices, ...applicableEntries(sheet.notices)],
     actions: [
@@ -98,6 +101,18 @@ export function pageSheet({ name, state, file, busy, listed, intactCopy }: FileP
         ...slowAction,
       },
     ],
+  };
+}
+
+/** Folds away IDs, paths, counters, and what the page's heading already shows. */
+function withFoldedFacts({ facts, sections }: Pick<Sheet, 'facts' | 'sections'>) {
+  const isFolded = ([name, value, options]: Fact) =>
+    options?.as === 'code' || typeof value === 'number' || HEADING_FACTS.includes(name);
+  const all = applicableEntries(facts);
+  const technical = { id: 'technical', title: 'Technical details', folded: true };
+  return {
+    facts: all.filter((fact) => !isFolded(fact)),
+    sections: [...applicableEntries(sections), { ...technical, facts: all.filter(isFolded) }],
   };
 }
 
