@@ -82,6 +82,16 @@ describe('The packaged extension', () => {
     }
   });
 
+  it('contains the pictures of the walkthrough', async () => {
+    const steps = names.filter((name) => name.startsWith('extension/media/walkthrough/'));
+    const texts = await Promise.all(steps.map((name) => readFile(join(folder.path, name), 'utf8')));
+    const pictures = [...texts.join('\n').matchAll(/!\[.*\]\((.+)\)/g)];
+    assert.ok(pictures.length > 0);
+    for (const [, path = ''] of pictures) {
+      await access(join(folder.path, 'extension/media/walkthrough', path));
+    }
+  });
+
   it('contains every file that package.json names', async () => {
     const text = await readFile(join(repositoryRoot, 'package.json'), 'utf8');
     const manifest = JSON.parse(text) as { main: string; bin: Record<string, string> };
