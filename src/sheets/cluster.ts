@@ -46,7 +46,7 @@ export function clusterWarnings({ warnings, health }: ClusterEntry): string[] {
   return [...new Set([...warnings, ...(health.state === 'known' ? health.status.warnings : [])])];
 }
 
-/** Builds the row of a cluster: its verdict first, then its own health. */
+/** Builds the row of a cluster: its verdict first, then its own health unless that is good. */
 export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Date): RowSheet {
   const { config, definition, health } = cluster;
   const { label, tone, icon } = verdictDisplay(state, now);
@@ -54,24 +54,22 @@ export function clusterSheet(cluster: ClusterEntry, state: ClusterState, now: Da
   // The health shows the others.
   const lines = state.lines.filter(({ code }) => code !== 'unreachable' && code !== 'noLeader');
   const warnings = clusterWarnings(cluster);
+  const others = [
+    ...otherProblemLabels({ lines }),
+    warnings.length > 0 && counted(warnings.length, 'warning'),
+  ];
   const backup = state.verdict?.backup;
   return {
     title: config.name,
     subtitle: definition.title,
-    screenReaderTitle: `Cluster ${config.name}`,
-    screenReaderHint: applicableEntries([definition.title, lines[0]?.text]).join('. '),
+    spoken: [`Cluster ${config.name}`, label, word, ...others, definition.title, lines[0]?.text],
     tone,
     icon: definition.icon,
     verdict: { tone, icon, title: label, text: lines[0]?.text },
-    words: [
-      label,
-      word,
-      ...otherProblemLabels({ lines }),
-      warnings.length > 0 && counted(warnings.length, 'warning'),
-    ],
+    words: [label, word !== HEALTH_DISPLAY.healthy.word && word, ...others],
     facts: [
       [
-        'Restorable backup',
+        'Restore from',
         backup && (backup.undated ? 'age not known' : timeText(backup.created, now)),
       ],
       ['Next backup', state.next !== undefined && nextBackupText(state.next, now)],

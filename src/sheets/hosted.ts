@@ -48,7 +48,7 @@ export function hostedStateDisplay({ state, stateText, error }: WithState, succe
 const booleanText = (value: boolean | undefined, yes = 'yes', no = 'no') =>
   value === undefined ? undefined : value ? yes : no;
 
-export const hostedOriginText = ({ automated }: HostedBackup) =>
+const hostedOriginText = ({ automated }: HostedBackup) =>
   booleanText(automated, 'automated', 'manual');
 
 /** A platform that reports whether a backup can be restored may not report when it finished. */

@@ -1,3 +1,4 @@
+import { labelText } from '../core/backups/safetyName';
 import type { PruneItem, PrunePlan, PruneResult } from '../core/operations/prune/prune';
 import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
@@ -47,7 +48,7 @@ export function pruneSummary(plan: PrunePlan, timeText: TimeFormatter): string {
   if (deleted.length === 0) return `Nothing to prune: cluster "${cluster}" keeps its ${kept}.`;
   const firstAndLast = new Set(applicableEntries([deleted[0], deleted.at(-1)]));
   const span = [...firstAndLast].map(({ label, created }) =>
-    applicableEntries([label, !!created && timeText(created)]).join(', '),
+    applicableEntries([label && labelText(label), !!created && timeText(created)]).join(', '),
   );
   const lastGoodText = lastGood
     ? ` That includes the newest backup that can be restored, made ${timeText(lastGood)}.`
@@ -69,7 +70,7 @@ export function pruneTable({ cluster, at, items }: PrunePlan, timeText: TimeForm
         bytes ? bytesText(bytes) : '-',
         keep ? 'keep' : 'DELETE',
         holds.join(', ') || '-',
-        label === undefined ? why : `${why} (${label})`,
+        label === undefined ? why : `${why} (${labelText(label)})`,
       ],
     })),
   } satisfies Table;

@@ -37,7 +37,7 @@ describe('A person with a Consul cluster', function () {
   });
 
   it('backs up by right-click, with mode and label', async () => {
-    const healthy = await workbench.row(VIEW, /prod.*healthy/);
+    const healthy = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     assert.match((await healthy.getAttribute('aria-label')) ?? '', /No backup/);
     await workbench.contextMenu(
       VIEW,

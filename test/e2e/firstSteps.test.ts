@@ -66,7 +66,7 @@ describe('A new user with a Consul cluster', function () {
     assert.match(told, /datacenter dc1/);
     const text = await readFile(join(workbench.workspace, 'cluster-backup.jsonc'), 'utf8');
     assert.match(text, /"prod"/);
-    const row = await workbench.row(VIEW, /^prod.*No backup · healthy/);
+    const row = await workbench.row(VIEW, { spoken: /^Cluster prod, No backup, healthy/ });
     await waitFor(
       'the new row to be selected',
       async () => (await row.getAttribute('class'))?.includes('selected') || undefined,
@@ -193,7 +193,7 @@ describe('A new user with a Consul cluster', function () {
     await details.getByText(/^Check /).waitFor();
     await workbench.screenshotsInThemes('first-failed-backup');
     await configure(prodWith({}));
-    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await details.getByRole('button', { name: 'Try Again' }).click();
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();
@@ -203,7 +203,12 @@ describe('A new user with a Consul cluster', function () {
     const clusters = { copied: { system: 'consul', address: consul.address } };
     await configure(JSON.stringify({ copies: ['./copies'], clusters }));
     const backUp = workbench.quickPickItem('Back Up Now');
-    await workbench.inlineAction(VIEW, /^copied.*healthy/, 'Back Up Now…', backUp);
+    await workbench.inlineAction(
+      VIEW,
+      { spoken: /^Cluster copied, .*healthy/ },
+      'Back Up Now…',
+      backUp,
+    );
     await workbench.pick('Back Up Now');
     await workbench.notification('Backed up copied');
     const row = await workbench.row('Activity', /^Back up copied.*done/);
@@ -218,7 +223,7 @@ describe('A new user with a Consul cluster', function () {
     await workbench.row('Activity', /^Copy copied.*done/);
     await workbench.hideNotifications();
     await configure(prodWith({}));
-    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
   });
 
   it('keeps the cluster and its backups while the configuration has a mistake', async () => {
@@ -231,7 +236,7 @@ describe('A new user with a Consul cluster', function () {
       const rows = await workbench.rows(VIEW);
       assert.match(rows[0] ?? '', problem);
       await workbench.row(VIEW, 'Using the last valid configuration');
-      await workbench.row(VIEW, /^prod.*healthy/);
+      await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
       await workbench.row(VIEW, /^\d+ \w+ \d\d:/);
       await workbench.assertFirstWordsVisible(VIEW);
     }
@@ -247,7 +252,7 @@ describe('A new user with a Consul cluster', function () {
     await workbench.page.keyboard.press('Escape');
     await workbench.pressUntil('Enter', workbench.question('prod.token'));
     await workbench.answer('any token', { expect: 'prod.token' });
-    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.hideNotifications();
   });
 

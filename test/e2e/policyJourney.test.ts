@@ -74,7 +74,7 @@ describe('A person with a policy', function () {
   const key = (name: string) => workbench.page.keyboard.press(name);
 
   it('sees that a cluster has no backup, and selects a preset with the keyboard', async () => {
-    await workbench.row(VIEW, /^prod.*No backup · healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, No backup, healthy/ });
     await statusIs('prod: No backup', 'error');
     const nothing = page().getByText('No automatic backups yet.');
     await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', nothing);

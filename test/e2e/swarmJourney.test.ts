@@ -41,7 +41,7 @@ describe('A person with a Docker swarm', function () {
     const told = await (await workbench.notification('Added prod')).innerText();
     assert.match(told, new RegExp(`version ${shop.engine.version()}`));
     assert.match(await readFile(configuration(), 'utf8'), /"prod"/);
-    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.hideNotifications();
   });
 

@@ -38,7 +38,7 @@ describe('A person with Docker UCP', function () {
   const page = () => workbench.customEditorFrame();
 
   it('sees version, health and managers', async () => {
-    const prod = await workbench.row(VIEW, /^prod.*healthy/);
+    const prod = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.expand(VIEW, /^Managers/);
     await workbench.row(VIEW, /^node1.*3\.8\.1.*leader.*makes the backup/);
     await workbench.assertFirstWordsVisible(VIEW);
@@ -109,7 +109,7 @@ describe('A person with Docker UCP', function () {
     assert.match(await told.innerText(), /Revert Restore/);
     await page().getByRole('main').getByText('Healthy managers: 1 of 1').waitFor();
     await page().getByRole('heading', { name: 'Restored', exact: true }).waitFor();
-    await workbench.row(VIEW, /^prod.*healthy/);
+    await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.row('Activity', /Restore prod.*done/);
   });
 });

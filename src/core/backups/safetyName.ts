@@ -18,3 +18,8 @@ export function safetyBackupName(label: string | undefined): string {
   const occasion = safetyOccasion(label);
   return occasion === '' ? SAFETY_BACKUP : `${SAFETY_BACKUP} (${occasion})`;
 }
+
+/** For lists that know only a backup's label, and not its origin. */
+export function labelText(label: string): string {
+  return OCCASIONS.has(label) ? safetyBackupName(label) : label;
+}

@@ -16,7 +16,7 @@ export const NEWEST_RESTORABLE = 'newest restorable';
 const ROUTINE_FACTS = new Set(['Made by', 'Created', 'Size', 'Mode', 'Encryption']);
 
 /** A tooltip has these facts, and those that a row can show. */
-const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal', 'Copy']);
+const TOOLTIP_FACTS = new Set(['Kept', 'Rehearsal']);
 
 /** Returns the texts that the tree and quick picks share. */
 export function backupRow(backup: StoredBackup, now: Date, context: BackupContext = {}) {
@@ -84,7 +84,7 @@ export function backupTreeRow(
     ],
     ...backupIcon(backup, sheet.verdict, { problem, isEncrypted, isNewestRestorable }),
     verdict: sheet.verdict,
-    facts: facts.flatMap(tooltipFact),
+    facts: [...facts.flatMap(tooltipFact), ['Copies', copiesText(backup)]],
   };
 }
 
@@ -94,6 +94,13 @@ function tooltipFact([name, value, { row, detail, as }]: ReturnType<
   if (name === 'Encryption') return [[name, value]];
   if (!row && !TOOLTIP_FACTS.has(name)) return [];
   return [[name, value, { detail, ...(as && { as }) }]];
+}
+
+function copiesText({ files: [{ manifest }] }: StoredBackup): string | undefined {
+  const { copies = [] } = manifest;
+  const damaged = copies.filter((copy) => copy.damaged !== undefined).length;
+  if (copies.length === 0) return undefined;
+  return damaged === 0 ? String(copies.length) : `${copies.length}, ${damaged} damaged`;
 }
 
 function backupIcon(

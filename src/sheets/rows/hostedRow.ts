@@ -9,7 +9,6 @@ import {
   HOSTED_STATES,
   hostedFacts,
   hostedLabel,
-  hostedOriginText,
   hostedStateDisplay,
   hostedVerdict,
   isUnfinished,
@@ -58,7 +57,7 @@ export function hostedRow(subject: HostedSubject, now: Date): RowSheet {
       decision?.keep === false && TO_BE_PRUNED,
       restoresFromBackupFolder(entry.definition) &&
         entry.definition.capabilities.hosted?.title.toLowerCase(),
-      hostedOriginText(hosted),
+      hosted.automated === false && 'manual',
       expires && (secondsLeft > 0 ? `expires in ${spanText(secondsLeft)}` : 'expired'),
     ],
     verdict: hostedVerdict(subject),

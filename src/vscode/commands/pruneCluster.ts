@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { labelText } from '../../core/backups/safetyName';
 import { isCancellation, toErrorInfo } from '../../core/errors';
 import type { PrunePlan } from '../../core/operations/prune/prune';
 import { noPruningReason } from '../../core/policy/hostedPolicy';
@@ -138,7 +139,7 @@ async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<vo
 function pickBackupsToDelete({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
   const items = itemsToDelete(plan).map(({ id, label, created, bytes, why }) => {
     const [name = id, ...facts] = applicableEntries([
-      label,
+      label && labelText(label),
       !!created && timeText(created),
       bytes > 0 && bytesText(bytes),
     ]);

@@ -2,6 +2,8 @@ import { basename } from 'node:path';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { VerifyResult } from '../../core/operations/verify/verifySource';
 import { verifyResultSheet } from '../../sheets/result';
+import { backupDisplayName } from '../../sheets/backup';
+import { timeText } from '../../text/localTime';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import { notify } from '../ui/messages/notify';
 import type { CommandButton } from '../ui/messages/notify';
@@ -58,7 +60,7 @@ async function verifyStored(
   const { manifest, path } = backup.files[0];
   const configured = knownSecrets ?? (await configuredDecryption(services, entry));
   return withDecryption(services, path, configured, (decryption) =>
-    runOperation(services, `Verify ${manifest.label ?? manifest.file}`, 'verify', {
+    runOperation(services, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
       source: backupSourceOf(entry, manifest.id),
       decryption,
     }),

@@ -64,8 +64,10 @@ export class ClusterTree extends Observable<Node | undefined> {
       });
     }
     const sheet = node.sheet(now);
-    if (node.hosted && isNewestRestorable(node.hosted))
+    if (node.hosted && isNewestRestorable(node.hosted)) {
       sheet.words = [...(sheet.words ?? []), NEWEST_RESTORABLE];
+      if (sheet.tone === 'good') sheet.icon = 'pass-filled';
+    }
     const { kind, id, menu = kind, command, children, expanded } = node;
     return sheetTreeItem(sheet, now, {
       ...defined({ id }),

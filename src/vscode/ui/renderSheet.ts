@@ -69,7 +69,7 @@ export function dialogText({ facts, notices }: Pick<Sheet, 'facts' | 'notices'>)
 
 function factTexts(facts: List<Fact>): [name: string, text: string][] {
   return factsWithValues(facts).map(([name, value, { as, detail }]) => {
-    let text = String(value);
+    let text = as === undefined ? withLocalTimes(String(value)) : String(value);
     if (as === 'time') text = fullTimeText(text);
     if (as === 'bytes') text = `${bytesText(Number(value))} (${counted(Number(value), 'byte')})`;
     return [name, detail ? `${text}; ${detail}` : text];

@@ -215,7 +215,7 @@ function valueLines(value: string | number, as: FactOptions['as']) {
       ? [bytesText(value), value >= 1000 && counted(value, 'byte')]
       : [countText(value)];
   }
-  if (as !== 'time') return [value];
+  if (as !== 'time') return [withLocalTimes(value)];
   return [<time dateTime={value}>{fullTimeText(value)}</time>, <Age time={value} />];
 }
 

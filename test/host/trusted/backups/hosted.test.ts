@@ -239,7 +239,7 @@ describe('Backups on a platform, in the editor', function () {
       const backups = tree.getChildren(main).map((node) => item(node));
       assert.deepEqual(
         backups.map(({ description }) => description),
-        ['automated', 'manual · newest restorable'],
+        ['', 'manual · newest restorable'],
       );
       assert.deepEqual(
         backups.map(({ contextValue }) => contextValue),
@@ -258,7 +258,7 @@ describe('Backups on a platform, in the editor', function () {
       assert.deepEqual(headings.map(label), ['Backups']);
       await listed();
       const row = item(clusterNode());
-      assert.match(String(row.description), /^Restorable · 2 hours · /);
+      assert.match(String(row.description), /^Restorable · 2 hours/);
       assert.match(row.contextValue ?? '', /\+restores(\+|$)/);
       assert.doesNotMatch((row.tooltip as vscode.MarkdownString).value, /Backup folder/);
     });

@@ -141,7 +141,8 @@ describe('Backups on a platform', () => {
   it('show their origin and expiry', () => {
     const expires = (hours: number) => new Date(now.getTime() + hours * 3_600_000).toISOString();
     const kept = { ...ready, automated: true, expires: expires(5) };
-    assert.equal(rowText(kept, sampleEntry('upsun')), `${time} | automated | expires in 5 hours`);
+    assert.equal(rowText(kept, sampleEntry('upsun')), `${time} | expires in 5 hours`);
+    assert.match(rowText({ ...ready, automated: false }), /manual$/);
     assert.match(rowText({ ...kept, expires: expires(-1) }), /expired$/);
   });
 
