@@ -5,7 +5,7 @@ import type { Backup } from '../../core/backups/backup';
 import { verdictOf } from '../../core/backups/verdict';
 import type { VerdictReason } from '../../core/backups/verdict';
 import { secondsBefore } from '../../core/history/backupAtTime';
-import { REMEDIES } from '../tree/remedies';
+import { remedyFor } from '../tree/remedies';
 import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
 import { notListed, parseTime } from './lookup';
 import { PAGING, firstOf, pageOf, shownBackupRef, shownText, shownTime } from './results';
@@ -50,7 +50,8 @@ export const verdictsTool = defineTool(
 async function verdictResult(entry: ClusterEntry, context: ToolContext) {
   const sources = await verdictSourcesOf(entry.config, () => context.resolve(entry));
   const list = await context.call('verdictBackups', sources);
-  const { state, backup, reasons } = verdictOf(list, entry.judged, context.now);
+  const verdict = verdictOf(list, entry.judged, context.now);
+  const { state, backup, reasons } = verdict;
   return {
     cluster: nameOf(entry, context),
     type: entry.definition.title,
@@ -60,7 +61,7 @@ async function verdictResult(entry: ClusterEntry, context: ToolContext) {
       code,
       summary: label,
       text: PLAIN_REASONS.has(code) ? shownText(text) : undefined,
-      button: REMEDIES[code]?.title,
+      button: remedyFor(code, verdict)?.title,
     })),
     moreReasons: reasons.length > 10 ? reasons.length - 10 : undefined,
     notRead: notListed(list, context),

@@ -9,7 +9,7 @@ export interface ShownProblem {
   next: string;
 }
 
-const SEE_LOG = 'Ask the user to run "Cluster Backup: Show Log", which has the details.';
+const SEE_LOG = 'Ask the user to run "Cluster Backup: Show Full Log", which has the details.';
 const NO_SECRETS_IN_CHAT = 'Never ask for the secret in the chat.';
 
 /** Stands for a warning of a platform's listing, which has no code of its own. */
