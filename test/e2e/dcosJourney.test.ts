@@ -48,7 +48,7 @@ describe('A person with DC/OS Enterprise', function () {
   });
 
   it('sees what backups cover, and the state of each backup and its components', async () => {
-    const prod = await workbench.row(VIEW, /^prod.*healthy/);
+    const prod = await workbench.row(VIEW, { spoken: /^Cluster prod, .*healthy/ });
     await workbench.row(VIEW, { spoken: /^Backups of prod.*Only Marathon’s state/ });
     await workbench.row(VIEW, /^before-upgrade/);
     await workbench.expand(VIEW, /^Failed: nightly/);
