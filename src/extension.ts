@@ -85,12 +85,9 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
   });
   const healthChecks = new HealthChecks(store);
   const focused = new FocusedRows(view);
-  const reveal = async (entry: ClusterEntry, backup?: string) => {
-    const options = { select: true, focus: true };
+  const reveal = async (entry: ClusterEntry) => {
     const node = tree.clusterNode(entry);
-    if (node !== undefined) await view.reveal(node, { ...options, expand: true });
-    const row = backup === undefined ? undefined : tree.backupNode(entry, backup);
-    if (row !== undefined) await view.reveal(row, options);
+    if (node !== undefined) await view.reveal(node, { select: true, focus: true, expand: true });
   };
   const baseServices = {
     context,

@@ -1,6 +1,6 @@
 import { watch, type FSWatcher } from 'node:fs';
 import { lstat, mkdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { FOLDER_MODE } from './fs/files';
 import {
@@ -31,12 +31,14 @@ export interface WatchOptions {
 /** Reports changes of the backup folder by any process, even if the file system sends no events. */
 export class FolderWatch {
   private readonly watchers = new Map<string, FSWatcher>();
-  private lastStamp = '';
+  /** By folder. */
+  private stamps = new Map<string, string>();
   private debounceTimer: NodeJS.Timeout | undefined;
   private settleTimer: NodeJS.Timeout | undefined;
   private readonly poll: NodeJS.Timeout;
   private checking: Promise<void> | undefined;
-  private isUnlisted = false;
+  /** The folders that have changed since the last `beforeListing`. */
+  private unlisted = new Set<string>();
   private disposed = false;
 
   /** @param listener `isUnlisted`: something has changed since the last `beforeListing` */
@@ -49,12 +51,19 @@ export class FolderWatch {
     this.poll.unref();
   }
 
-  /** Marks all changes so far as listed. The caller lists the backup folder next. */
-  async beforeListing(): Promise<void> {
+  /**
+   * Marks all changes so far as listed. The caller lists the backup folder next.
+   *
+   * @returns whether these changes may concern a cluster
+   */
+  async beforeListing(): Promise<(cluster: string) => boolean> {
     // Otherwise the next poll would report the same changes again. A slow share is not waited for.
     const checked = Promise.resolve(this.checking).then(() => this.check(false));
     await Promise.race([checked, delay(this.options.debounceMs)]);
-    this.isUnlisted = false;
+    const folders = [...this.unlisted];
+    this.unlisted = new Set();
+    return (cluster) =>
+      folders.some((one) => one === this.options.root || basename(one) === cluster);
   }
 
   dispose(): void {
@@ -91,9 +100,12 @@ export class FolderWatch {
     // Acknowledging a loss changes only these folders.
     const ids = join(root, KNOWN_IDS_FOLDER);
     const idFolders = (await listClusterFolders(ids)).map((name) => join(ids, name));
-    const now = (await Promise.all([...folders, ...idFolders].map(folderStamp))).join('\n');
-    if (!first && now !== this.lastStamp) this.notifyChange();
-    this.lastStamp = now;
+    const before = this.stamps;
+    this.stamps = new Map(await Promise.all([...folders, ...idFolders].map(folderStamp)));
+    if (first) return;
+    for (const folder of new Set([...before.keys(), ...this.stamps.keys()])) {
+      if (before.get(folder) !== this.stamps.get(folder)) this.notifyChange(folder);
+    }
   }
 
   private attach(folder: string): void {
@@ -101,7 +113,7 @@ export class FolderWatch {
     try {
       const watcher = watch(folder, { persistent: false }, (event, name) => {
         if (folder === this.options.root) void this.check(false);
-        if (isVisibleChange(event, name)) this.notifyChange();
+        if (isVisibleChange(event, name)) this.notifyChange(folder);
       });
       watcher.on('error', () => {
         watcher.close();
@@ -113,17 +125,17 @@ export class FolderWatch {
     }
   }
 
-  private notifyChange(): void {
+  private notifyChange(folder: string): void {
     if (this.disposed) return;
     const { debounceMs, settleMs } = this.options;
-    this.isUnlisted = true;
+    this.unlisted.add(folder);
     this.debounceTimer ??= setTimeout(() => {
       this.debounceTimer = undefined;
-      this.listener(this.isUnlisted);
+      this.listener(this.unlisted.size > 0);
     }, debounceMs);
     clearTimeout(this.settleTimer);
     this.settleTimer = setTimeout(
-      () => this.listener(this.isUnlisted),
+      () => this.listener(this.unlisted.size > 0),
       debounceMs + settleMs + 100,
     );
     this.settleTimer.unref();
@@ -144,7 +156,7 @@ function isVisibleChange(event: string, name: string | null): boolean {
   );
 }
 
-async function folderStamp(folder: string): Promise<string> {
+async function folderStamp(folder: string): Promise<[folder: string, stamp: string]> {
   const stat = await lstat(folder).catch(() => undefined);
-  return `${folder} ${stat?.ino ?? ''} ${stat?.mtimeMs ?? ''}`;
+  return [folder, `${stat?.ino ?? ''} ${stat?.mtimeMs ?? ''}`];
 }

@@ -35,8 +35,8 @@ export interface Services {
   statusBar: StatusBar;
   /** Runs schedules in this window if the setting is on. */
   schedules: vscode.Disposable & { state: AgentState | undefined; isRunning: boolean };
-  /** Reveals a cluster, or one of its backups, in the *Clusters* view. */
-  reveal: (entry: ClusterEntry, backup?: string) => Promise<void>;
+  /** Reveals a cluster in the *Clusters* view. */
+  reveal: (entry: ClusterEntry) => Promise<void>;
   /** Returns the rows of the *Clusters* view that a key was pressed on. */
   focusedRows: () => readonly ClusterTreeNode[];
   secrets: SecretStore;

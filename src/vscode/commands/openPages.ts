@@ -1,7 +1,4 @@
-import * as vscode from 'vscode';
 import { coreErrors } from '../../core/errors';
-import { commands, views } from '../../ids';
-import { SCHEDULES_NOT_RUNNING, mostUrgent, sortWorstFirst } from '../../sheets/clusterState';
 import { policyPanels } from '../panels/policyPanel';
 import { showRecovery } from '../panels/recoveryPanel';
 import { retentionPanels } from '../panels/retentionPanel';
@@ -10,31 +7,6 @@ import type { ClusterEntry } from '../store/clusterStore';
 import { chooseCluster } from './choose';
 import type { ClusterArgument } from './choose';
 import { PALETTE_CAPABILITIES } from './paletteCapabilities';
-import { notify } from '../ui/messages/notify';
-
-/**
- * Reveals the most urgent problem in the *Clusters* view: a cluster or one of its backups. Without an argument, it
- * selects the cluster with the worst status.
- */
-export async function revealProblem(services: Services, argument?: ClusterArgument): Promise<void> {
-  const { store, policyStatus, reveal, ui } = services;
-  await vscode.commands.executeCommand(`${views.clusters}.focus`);
-  const all = store.entries.map((entry) => ({ entry, state: policyStatus.of(entry) }));
-  const urgent = mostUrgent(all);
-  const [problem] = store.problems;
-  if (argument?.entry === undefined && urgent === undefined && problem !== undefined) {
-    await vscode.commands.executeCommand(commands.openConfig, { kind: 'problem', problem });
-    return;
-  }
-  const entry = argument?.entry ?? (urgent ?? sortWorstFirst(all)[0])?.entry;
-  if (entry === undefined) return;
-  const { lines } = policyStatus.of(entry);
-  await reveal(entry, lines[0]?.id);
-  const line = lines.find(({ code }) => code === SCHEDULES_NOT_RUNNING);
-  if (line === undefined) return;
-  const message = { text: `${entry.config.name}: ${line.text}`, next: line.next };
-  notify(ui.warn, message, ['Run in This Editor', commands.startSchedules]);
-}
 
 /** *Edit Policy (Schedule, Retention)…*: opens the form for a cluster's schedules, retention and verification. */
 export async function editPolicy(services: Services, argument?: ClusterArgument): Promise<void> {

@@ -97,7 +97,7 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
       ? (await import('../tree/explainProblem')).explainProblem(s, a)
-      : (await import('./openPages')).revealProblem(s, a),
+      : (await import('../overview/overviewPanel')).showOverview(s, a),
   ),
   [commands.editPolicy]: clusterCommand(async (s, a) =>
     (await import('./openPages')).editPolicy(s, a),

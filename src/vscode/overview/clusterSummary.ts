@@ -83,7 +83,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
 
 function remedyOf(
   { entry, state, platformError }: ClusterFindings,
-  { code, id }: ClusterProblem,
+  { code, id, isReason }: ClusterProblem,
 ): (Action & { title: string }) | undefined {
   const { health, unknown, definition } = entry;
   if (code === SCHEDULES_NOT_RUNNING)
@@ -97,8 +97,17 @@ function remedyOf(
   if (code === 'noLeader' && definition.capabilities.recovery === undefined) return undefined;
   // Only the platform can finish its backup.
   if (code === 'unverified' && entry.dependsOnPlatform) return undefined;
-  const remedy = remedyFor(code, state.verdict);
   const backup = entry.backups.find((one) => one.id === id);
+  // A new backup does not help with an older one. Its page has the cause, and the button to verify it again.
+  if (code === 'damaged' && !isReason)
+    return (
+      backup && {
+        title: 'Open Damaged Backup',
+        command: commands.openBackup,
+        argument: { entry, backup },
+      }
+    );
+  const remedy = remedyFor(code, state.verdict);
   return remedy && { title: remedy.title, command: remedy.command, argument: { entry, backup } };
 }
 

@@ -182,16 +182,23 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     await Promise.all(targets.map(({ config }) => this.#locations.refresh(config)));
   }
 
-  /** @returns the entries whose newest restorable backup may be a copy */
-  async #listAll(): Promise<ClusterEntry[]> {
-    await Promise.all(
-      [...this.#backupFolders.values()].map(({ watcher }) => watcher.beforeListing()),
+  /**
+   * @param onlyChanged skips the clusters whose folders have not changed, because they may have thousands of backups
+   * @returns the entries whose newest restorable backup may be a copy
+   */
+  async #listAll(onlyChanged = false): Promise<ClusterEntry[]> {
+    const watched = [...this.#backupFolders].map(
+      async ([folder, { watcher }]) => [folder, await watcher.beforeListing()] as const,
     );
+    const changes = new Map(await Promise.all(watched));
     this.#listings += 1;
-    const entries = this.#entries;
+    const all = this.#entries;
+    const entries = all.filter(
+      ({ config }) => !onlyChanged || changes.get(config.backupFolder)?.(config.name) !== false,
+    );
     const needsCopies = await Promise.all(entries.map((entry) => this.#list(entry)));
     // The configuration was reloaded meanwhile, and its new entries may have outdated lists.
-    if (entries !== this.#entries) return this.#listAll();
+    if (all !== this.#entries) return this.#listAll();
     // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
     for (const entry of entries) this.changed.fire(entry);
     return entries.filter((_, at) => needsCopies[at]);
@@ -315,7 +322,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     // Most likely the operation made this change, and is about to list the backup folder.
     if (this.#operations > 0) await delay(OPERATION_END_MS);
     if ((isUnlisted || hasFailed) && listings === this.#listings) {
-      for (const entry of await this.#listAll()) void this.refreshCopies(entry);
+      for (const entry of await this.#listAll(!hasFailed)) void this.refreshCopies(entry);
     }
     // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);

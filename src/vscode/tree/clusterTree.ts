@@ -23,8 +23,6 @@ export class ClusterTree extends Observable<Node | undefined> {
   /** The nodes that were given to the view, by cluster key. VS Code recognizes a node by its identity. */
   readonly #clusters = new Map<string, ClusterNode>();
   readonly #headings = new Map<string, SheetNode[]>();
-  /** Of the rows that lead to a backup which is revealed. */
-  readonly #parents = new WeakMap<Node, Node>();
 
   constructor(
     private readonly store: ClusterStore,
@@ -91,31 +89,15 @@ export class ClusterTree extends Observable<Node | undefined> {
     return node.kind !== 'backup' && node.children ? node.children() : [];
   }
 
-  getParent(node: Node): Node | undefined {
-    const { kind, entry } = node;
-    if (entry === undefined || kind === 'cluster') return undefined;
-    return this.#parents.get(node) ?? this.#clusters.get(entry.key);
+  /** VS Code needs it to reveal a row. Only clusters are revealed, and they have no parent. */
+  getParent(): undefined {
+    return undefined;
   }
 
   /** The row of a cluster, to be revealed. */
   clusterNode({ key }: ClusterEntry): ClusterNode | undefined {
     if (!this.#clusters.has(key)) this.#roots();
     return this.#clusters.get(key);
-  }
-
-  /** Returns the row of a backup in the backup folder, to be revealed. */
-  backupNode(entry: ClusterEntry, id: string): Node | undefined {
-    const findBelow = (parent: Node): Node | undefined => {
-      for (const node of this.getChildren(parent)) {
-        this.#parents.set(node, parent);
-        if (node.kind === 'backup' && node.backup.ids.includes(id)) return node;
-        const found = node.kind === 'backupPage' && findBelow(node);
-        if (found) return found;
-      }
-      return undefined;
-    };
-    const [heading] = this.#headings.get(entry.key) ?? this.#createHeadings(entry);
-    return heading && findBelow(heading);
   }
 
   /** Stops loading the data below a collapsed row. */

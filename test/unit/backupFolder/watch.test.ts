@@ -80,6 +80,22 @@ describe('the watcher of a backup folder', function () {
     while (!reports.includes(true)) await delay(20);
   });
 
+  it('tells which clusters have changed, so that the others are not listed again', async () => {
+    const { manifest } = await writeBackup(backupFolder);
+    await writeBackup(backupFolder, Buffer.from('x'), { cluster: 'second' });
+    const options = { folder, clock, debounceMs: 60_000 };
+    const watcher = openBackupFolder(options).watch(() => undefined);
+    watch = watcher;
+    await watcher.beforeListing();
+    const changed = async () => ['prod', 'second'].filter(await watcher.beforeListing());
+    assert.deepEqual(await changed(), []);
+    await rm(join(folder, 'prod', manifest.file));
+    let names = await changed();
+    while (names.length === 0) names = await delay(20).then(changed);
+    // Windows also reports the change for the folder above.
+    assert.deepEqual(names, process.platform === 'win32' ? ['prod', ...names.slice(1)] : ['prod']);
+  });
+
   it('reports nothing while a backup is written or a lock is refreshed', async () => {
     const lock = await backupFolder.lock('prod', 'backup');
     const writer = await backupFolder.create({

@@ -540,11 +540,6 @@ describe('Clusters in the editor', function () {
     const older = tree.getChildren(newest.at(-1));
     assert.equal(older.length, 202);
     assert.equal(labels(tree.getChildren(older.at(-1))).at(-1), 'many-0');
-    // VS Code reveals a row through its parents.
-    const oldest = tree.backupNode(root.entry ?? assert.fail(), '01ARZ3NDEKTSV4RRFFQ69G0000');
-    const parents = [];
-    for (let node = oldest; node; node = tree.getParent(node)) parents.push(node.kind);
-    assert.deepEqual(parents, ['backup', 'backupPage', 'backupPage', 'backups', 'cluster']);
   });
 
   it('encrypt with a passphrase that is entered twice, and open the encrypted backups', async () => {

@@ -106,7 +106,7 @@ describe('A policy in the editor', () => {
       await until('it is well', () => !codes().includes('overdue'));
     });
 
-    it('reveals the cluster with the worst state when it is clicked', async () => {
+    it('names the cluster with the worst state, and opens the overview when it is clicked', async () => {
       await lay({ hours: 5, origin: schedule });
       await writeSampleBackup(backupFolder(), 'other', { created: ago(1), check: 'ok' });
       await configure(services, {
@@ -117,19 +117,11 @@ describe('A policy in the editor', () => {
       });
       await until('it is told', () => text().startsWith('$(warning) prod: At risk'));
       assert.equal(services.statusBar.item.command, commands.showOverview);
-      const { reveal } = services;
-      const revealed: string[] = [];
-      services.reveal = async (one) => {
-        // The view itself reports an error if the row is unknown.
-        await reveal(one);
-        revealed.push(one.config.name);
-      };
-      try {
-        await vscode.commands.executeCommand(commands.showState);
-      } finally {
-        services.reveal = reveal;
-      }
-      assert.deepEqual(revealed, ['prod']);
+      // The released command of the status bar leads there too.
+      await vscode.commands.executeCommand(commands.showState);
+      const tab = () => vscode.window.tabGroups.activeTabGroup.activeTab;
+      await until('the overview is open', () => tab()?.label === 'Backup Overview');
+      await vscode.commands.executeCommand('workbench.action.closeActiveEditor');
     });
   });
 
