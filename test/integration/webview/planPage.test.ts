@@ -211,6 +211,17 @@ describe('The page of a restore plan in a browser', function () {
     await page.page.locator('#restore:enabled').waitFor();
   });
 
+  it('keeps a heading visible below the page header when it is scrolled to', async () => {
+    await page.page.setViewportSize({ width: 1100, height: 400 });
+    await page.show({ plan: itemisedPlan(created(30)) });
+    const heading = page.page.getByRole('heading', { name: 'What changes' });
+    await heading.evaluate((element) => element.scrollIntoView());
+    const top = (await heading.boundingBox())?.y ?? 0;
+    const header = await page.page.locator('header.head').boundingBox();
+    assert.ok(top >= (header?.y ?? 0) + (header?.height ?? 0), `${top}`);
+    assert.ok(top < 200);
+  });
+
   it('lists what changes, and folds away what is kept, the notes and the codes', async () => {
     const kept = created(10).map((one) => ({ ...one, action: 'leave' as const }));
     const items = [
