@@ -10,7 +10,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
-import { staysLine } from '../../sheets/restoreDialog';
+import { staysLine } from '../../sheets/restoreOutcome';
 import type { PlanSession } from '../panels/planSession';
 import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
 import { configuredDecryption, withDecryption, withEarlierSecrets } from '../secrets/decryption';

@@ -15,7 +15,7 @@ import type { Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet'
 import { defined } from '../../core/util/defined';
 import { planNotice, planNotices } from '../../sheets/planLines';
 import { safetyBackupText } from '../../sheets/restore';
-import { REVERT_UNDO } from '../../sheets/restoreDialog';
+import { REVERT_UNDO } from '../../sheets/restoreOutcome';
 import {
   UNDO_STATUSES,
   UNDO_VERSIONS,

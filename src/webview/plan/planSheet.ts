@@ -11,7 +11,7 @@ import {
   canChooseConflictPolicy,
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
-import { REVERT_RESTORE } from '../../sheets/restoreDialog';
+import { REVERT_RESTORE } from '../../sheets/restoreOutcome';
 import { pageText } from '../../text/escape';
 import { counted } from '../../text/figures';
 import type { PlanState } from './planState';

@@ -11,7 +11,7 @@ import type { AnyPlan } from '../../../core/plan';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { commands } from '../../../ids';
 import { restoreChecksText } from '../../../sheets/restore';
-import { REVERT_RESTORE, restoreDialog, restoredMessage } from '../../../sheets/restoreDialog';
+import { REVERT_RESTORE, restoredMessage } from '../../../sheets/restoreOutcome';
 import { spanText } from '../../../text/figures';
 import type { ConfirmedPlan, PlanSession } from '../../panels/planSession';
 import { revealPlan } from '../../panels/restorePlanPanel';
@@ -20,6 +20,7 @@ import type { ClusterEntry } from '../../store/clusterStore';
 import { editorAdvice } from '../../ui/messages/errorMessage';
 import { runCommand, showCommandError } from '../runCommand';
 import { runOperation } from '../runOperation';
+import { restoreDialog } from './planDialog';
 
 const SHOW_RESULT = 'Show Result';
 

@@ -1,0 +1,50 @@
+// The last question before a restore or an undo. The details are on the plan's page.
+import { isWritten } from '../../../core/operations/undo/undoPlan';
+import type { UndoPlan } from '../../../core/operations/undo/undoPlan';
+import { isHostedPlan } from '../../../core/plan';
+import type { AnyPlan, PlanLine } from '../../../core/plan';
+import { destructiveChanges, destructiveLines } from '../../../core/restoreChoices';
+import { applicableEntries } from '../../../core/sheet';
+import { restoreEffectParts, restoreQuestion, safetyBackupText } from '../../../sheets/restore';
+import { undoEffectText } from '../../../sheets/undo';
+import { counted, truncatedListText } from '../../../text/figures';
+import { withLocalTimes } from '../../../text/localTime';
+import { fitDialog } from '../../ui/messages/dialog';
+
+const MAX_NAMES = 2;
+
+export function restoreDialog(plan: AnyPlan, backup: string) {
+  const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => id);
+  const message = restoreQuestion(isHostedPlan(plan) ? { ...plan, source: backup } : plan);
+  const counts = restoreEffectParts(plan).join(', ');
+  const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
+  const loss = lossText(plan.items, overwritten, 'Existing data');
+  return { ...dialog(message, effect, loss, plan), accept: `Restore ${plan.cluster}` };
+}
+
+export function undoDialog(plan: UndoPlan) {
+  const overwritten = plan.changes.filter((one) => one.conflict && isWritten(one));
+  const paths = overwritten.map(({ path }) => path);
+  const message = `Undo the changes in cluster "${plan.cluster}"?`;
+  const loss = lossText(plan.items, paths, 'A later change');
+  return {
+    ...dialog(message, undoEffectText(plan), loss, plan),
+    accept: `Undo in ${plan.cluster}`,
+  };
+}
+
+function lossText(items: readonly PlanLine[], paths: string[], subject: string): string {
+  return applicableEntries([
+    ...destructiveLines(items).map(({ title }) => `${withLocalTimes(title)}.`),
+    paths.length > 0 && `${subject} is lost from ${truncatedListText(paths, MAX_NAMES)}.`,
+  ]).join(' ');
+}
+
+/** The effect is left to the details if there is no room for it. */
+function dialog(message: string, effect: string, loss: string, plan: AnyPlan | UndoPlan) {
+  const { length } = plan.items.filter((line) => line.severity === 'warning' && !line.destructive);
+  const warnings = length === 0 ? '' : ` The plan has ${counted(length, 'warning')}.`;
+  const mustRead = [loss !== '' && loss, safetyBackupText(plan) + warnings];
+  const whole = fitDialog(message, [effect !== '' && effect, ...mustRead]);
+  return whole.unabridged === undefined ? whole : fitDialog(message, mustRead, [effect]);
+}
