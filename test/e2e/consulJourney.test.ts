@@ -16,6 +16,11 @@ describe('A person with a Consul cluster', function () {
   const restoreThis = () => workbench.page.getByRole('button', { name: 'Restore This…' });
   const undoChanges = () => workbench.page.getByRole('button', { name: 'Undo Changes…' });
 
+  const value = async (key: string) => {
+    const { status, body } = await consul.request('GET', `/v1/kv/${key}?raw`);
+    return status === 404 ? undefined : String(body);
+  };
+
   before(async () => {
     consul = await startConsul();
     for (let i = 0; i < 40; i++) {
@@ -138,6 +143,23 @@ describe('A person with a Consul cluster', function () {
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
   });
 
+  it('reverts the restore of that key, after seeing its diff', async () => {
+    const frame = workbench.customEditorFrame();
+    await workbench.screenshotsInThemes('consul-restore-result');
+    await frame.getByRole('button', { name: 'Revert Restore…' }).click();
+    await frame.getByText('Reverts a restore').waitFor();
+    assert.equal(await value(CHANGED_KEY), 'v'.repeat(200));
+    await frame.getByRole('button', { name: CHANGED_KEY, exact: true }).press('Enter');
+    const written = workbench.page.locator('.monaco-diff-editor .modified .view-lines');
+    await written.getByText('a mistake').waitFor();
+    await workbench.screenshot('consul-plan-diff');
+    await workbench.page.getByRole('tab', { name: /Restore plan/ }).click();
+    await frame.getByRole('button', { name: 'Restore…', exact: true }).click();
+    await workbench.answerDialog('Restore prod');
+    await frame.getByRole('heading', { name: 'Restored', exact: true }).waitFor();
+    assert.equal(await value(CHANGED_KEY), 'a mistake');
+  });
+
   it('plans a restore into the original cluster from the backup page, and sees the keys to delete', async () => {
     await workbench.runCommand('View: Close All Editors');
     await workbench.runCommand('Notifications: Clear All Notifications');
@@ -146,8 +168,12 @@ describe('A person with a Consul cluster', function () {
     await frame.getByRole('button', { name: 'Restore…' }).first().click();
     await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
     await frame.getByRole('heading', { name: 'Deleted: 1 key' }).waitFor();
-    await frame.getByText('kv/late').waitFor();
     await workbench.screenshotsInThemes('consul-own-cluster');
+    await frame.getByRole('button', { name: 'kv/late', exact: true }).click();
+    const now = workbench.page.locator('.monaco-diff-editor .original .view-lines');
+    await workbench.page.getByRole('tab', { name: /late: prod now ↔ before-upgrade/ }).waitFor();
+    await now.getByText('written after the backup').waitFor();
+    await workbench.page.getByRole('tab', { name: /Restore plan/ }).click();
     await frame.getByRole('button', { name: 'Choose Another Cluster…' }).click();
     await workbench.pick('alpha');
     await frame.getByRole('heading', { name: /backup of another cluster, "prod"/ }).waitFor();
@@ -173,23 +199,19 @@ describe('A person with a Consul cluster', function () {
     await workbench.pick('before-upgrade');
     const frame = workbench.customEditorFrame();
     await frame.getByRole('heading', { name: 'Restore plan: prod' }).waitFor();
-    await frame.getByText('KVS').first().waitFor();
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 200);
-    await frame.getByRole('button', { name: /Restore/ }).click();
+    await frame.getByRole('button', { name: 'Restore…' }).click();
     const question = await workbench.dialogText();
     assert.match(question, /Replace everything in cluster "prod"\?/);
     await workbench.answerDialog('Restore prod');
-    const told = await (await workbench.notification('Restored "prod"')).innerText();
-    assert.match(told, /matches the snapshot: .*KVS 40/);
+    const told = await workbench.notification('Restored "prod" from before-upgrade.');
+    await frame.getByRole('main').getByText(/matches the snapshot: .*KVS 40/).waitFor();
+    await told.getByRole('button', { name: 'Revert Restore…' }).click();
+    await frame.getByRole('heading', { name: 'Created: 1 key' }).waitFor();
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
     await workbench.row(VIEW, /^Safety backup/);
     await workbench.assertFirstWordsVisible(VIEW);
   });
-
-  const value = async (key: string) => {
-    const { status, body } = await consul.request('GET', `/v1/kv/${key}?raw`);
-    return status === 404 ? undefined : String(body);
-  };
 
   it('undoes the changes between two backups, and keeps a key that was changed again', async () => {
     const put = (key: string, body: string) => consul.request('PUT', `/v1/kv/${key}`, { body });
@@ -224,7 +246,7 @@ describe('A person with a Consul cluster', function () {
     await workbench.screenshotsInThemes('consul-undo-plan');
 
     await conflict.getByRole('button', { name: 'Compare Before with Now' }).click();
-    await workbench.page.getByRole('tab', { name: /item-3: before-upgrade ↔ prod now/ }).waitFor();
+    await workbench.page.getByRole('tab', { name: /item-3: prod now ↔ before-upgrade/ }).waitFor();
     // The cluster is not a backup.
     await undoChanges().waitFor({ state: 'hidden' });
     await workbench.runCommand('View: Close Editor');
@@ -256,11 +278,11 @@ describe('A person with a Consul cluster', function () {
 
   it('undoes the undo', async () => {
     const frame = workbench.customEditorFrame();
-    await frame.getByRole('button', { name: 'Undo This Undo…' }).click();
+    await frame.getByRole('button', { name: 'Revert Undo…' }).click();
     await frame.getByText('revert 1 object and delete 1 object').first().waitFor();
     await frame
       .getByText(
-        'Changes between the backups "Safety backup (before undo)" and "Safety backup (after undo)".',
+        'Changes between "Safety backup (before undo)" and "Safety backup (after undo)".',
       )
       .waitFor();
     await workbench.screenshot('consul-undo-undo');

@@ -5,6 +5,7 @@ import { isSameVersion } from '../../core/contents/fingerprint';
 import { pathNotFoundError } from '../../core/contents/errors';
 import { readLiveContents } from '../../core/contents/liveContents';
 import { searchContents } from '../../core/search/search';
+import type { BackupScope } from '../../core/model';
 import type { SearchQuery } from '../../core/search/search';
 import { searchFiles } from '../../core/search/searchFiles';
 import { shareContents } from '../../core/contents/share';
@@ -67,10 +68,10 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       registerSession(await openBackupContents(source, decryption, options, context, { damaged })),
 
     /** Opens a session for the current contents of a cluster. */
-    contentsOpenLive: onCluster(async (deps, _, context) =>
+    contentsOpenLive: onCluster(async (deps, { scope }: { scope?: BackupScope | undefined }, context) =>
       registerSession(
         await withTempFiles(options, async (openTempFile) => ({
-          contents: await readLiveContents(deps, openTempFile, context),
+          contents: await readLiveContents(deps, openTempFile, context, scope),
         })),
       ),
     ),

@@ -1,6 +1,7 @@
 import { basename } from 'node:path';
 import type { StoredBackup } from '../../../core/backups/backup';
 import type { SourceRef } from '../../../app/createClusterDependencies';
+import type { BackupScope } from '../../../core/model';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { configuredDecryption, withDecryption } from '../../secrets/decryption';
 import { readWithDecryption, withReadProgress } from '../../editors/definitionContent';
@@ -71,11 +72,12 @@ export async function openSource(
 export async function openLiveContents(
   services: Services,
   entry: ClusterEntry,
+  scope?: BackupScope,
 ): Promise<OpenContents> {
   const { name } = entry.config;
   const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
   const session = await withReadProgress(name, (options) =>
-    services.client.call('contentsOpenLive', { cluster }, options),
+    services.client.call('contentsOpenLive', { cluster, scope }, options),
   );
   return toOpenContents(services, {
     session,

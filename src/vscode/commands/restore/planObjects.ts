@@ -36,9 +36,10 @@ export async function openPlanObject(
     return;
   }
   if (await compareDefinitions(services, sides, path)) return;
+  const scope = entry.definition.capabilities.inside?.liveScope?.(path)?.scope;
   const now = await (newest
     ? openBackupContents(services, entry, newest)
-    : openLiveContents(services, entry));
+    : openLiveContents(services, entry, scope));
   if (now === undefined) return;
   try {
     const planned = await openSource(services, source, { file, name, decryption });

@@ -6,8 +6,8 @@ import { showObjectActions } from '../../../../src/vscode/commands/contents/brow
 import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
 import { openObject } from '../../../../src/vscode/commands/contents/objectDocuments';
 import { showHistory } from '../../../../src/vscode/commands/history/showHistory';
-import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
-import { restoreFile } from '../../../../src/vscode/commands/restoreBackup';
+import { showUndoPlan, undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
+import { restoreBackup, restoreFile } from '../../../../src/vscode/commands/restoreBackup';
 import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
 import { restorableObjects, undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
@@ -261,7 +261,7 @@ describe('Browsing a backup', function () {
     await new Promise(setImmediate);
     await panel.receive({ type: 'cancel' });
     await undoing;
-    assert.match(ui.told.join(), /undo in "prod" was cancelled.*may already be undone/);
+    assert.match(ui.told.join(), /undo in "prod" was cancelled.*may have changed/);
     await panel.receive({ type: 'replan' });
     await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
     services.ui = scriptedUi({ confirm: false });
@@ -296,6 +296,28 @@ describe('Browsing a backup', function () {
     await panel.receive({ type: 'undo' });
     assert.equal((await consul.request('GET', '/v1/kv/since')).status, 404);
     assert.ok(panel.page.shown.result?.revert, 'the undo can be undone');
+  });
+
+  it('reverts a restore of keys, and deletes the key that it created', async () => {
+    await put('app/config', 'before the restore');
+    await put('app/unrelated', 'one');
+    await consul.request('DELETE', '/v1/kv/app/old');
+    const ui = (services.ui = scriptedUi({ confirm: true }));
+    const only = ['app/config', 'app/old'].map((name) => ({ kind: 'kv', name }));
+    const done = restoreBackup(services, argument() as never, { dryRun: false, choices: { only } });
+    await until('the plan', () => shownPlanOf('prod')?.state === 'planned');
+    handlePlanRequest('prod', { type: 'restore', edit: 0 });
+    await done;
+    assert.match(ui.told.join(), /Restored "prod" from before\. \[Revert Restore…\]/);
+    await put('app/unrelated', 'two');
+    const revert = shownPlanOf('prod')?.outcome?.revert;
+    assert.ok(typeof revert === 'object' && revert.by === 'undo');
+    const { safetyBackup: from, paths } = revert;
+    const request = { entry: entry(), from, to: undefined, choices: { only: paths } };
+    await (await showUndoPlan(services, request))?.receive({ type: 'undo' });
+    const read = async (key: string) => String((await consul.request('GET', `/v1/kv/${key}?raw`)).body);
+    assert.deepEqual([await read('app/config'), await read('app/unrelated')], ['before the restore', 'two']);
+    assert.equal((await consul.request('GET', '/v1/kv/app/old')).status, 404);
   });
 
   it('offers another cluster if the backup’s own does not respond', async () => {
