@@ -138,6 +138,8 @@ export type Cell =
       value?: string | number | undefined;
       as?: 'code' | 'time';
       tone?: Tone | undefined;
+      /** Replaces the icon of the tone. */
+      icon?: string | undefined;
       lines?: readonly string[] | undefined;
     };
 

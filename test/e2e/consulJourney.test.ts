@@ -57,6 +57,7 @@ describe('A person with a Consul cluster', function () {
     await workbench.pick('Back Up Now');
     const told = await (await workbench.notification('Backed up prod')).innerText();
     assert.match(told, /Backed up prod \([\d.]+ kB\)\./);
+    await workbench.expand(VIEW, /^prod/);
     const row = await workbench.row(VIEW, 'before-upgrade');
     assert.match(
       (await row.getAttribute('aria-label')) ?? '',
@@ -205,7 +206,10 @@ describe('A person with a Consul cluster', function () {
     assert.match(question, /Replace everything in cluster "prod"\?/);
     await workbench.answerDialog('Restore prod');
     const told = await workbench.notification('Restored "prod" from before-upgrade.');
-    await frame.getByRole('main').getByText(/matches the snapshot: .*KVS 40/).waitFor();
+    await frame
+      .getByRole('main')
+      .getByText(/matches the snapshot: .*KVS 40/)
+      .waitFor();
     await told.getByRole('button', { name: 'Revert Restore…' }).click();
     await frame.getByRole('heading', { name: 'Created: 1 key' }).waitFor();
     assert.equal((await consul.request('GET', '/v1/kv/late')).status, 404);
@@ -281,9 +285,7 @@ describe('A person with a Consul cluster', function () {
     await frame.getByRole('button', { name: 'Revert Undo…' }).click();
     await frame.getByText('revert 1 object and delete 1 object').first().waitFor();
     await frame
-      .getByText(
-        'Changes between "Safety backup (before undo)" and "Safety backup (after undo)".',
-      )
+      .getByText('Changes between "Safety backup (before undo)" and "Safety backup (after undo)".')
       .waitFor();
     await workbench.screenshot('consul-undo-undo');
     await frame.getByRole('button', { name: 'Undo…', exact: true }).click();

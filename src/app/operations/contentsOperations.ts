@@ -68,12 +68,13 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       registerSession(await openBackupContents(source, decryption, options, context, { damaged })),
 
     /** Opens a session for the current contents of a cluster. */
-    contentsOpenLive: onCluster(async (deps, { scope }: { scope?: BackupScope | undefined }, context) =>
-      registerSession(
-        await withTempFiles(options, async (openTempFile) => ({
-          contents: await readLiveContents(deps, openTempFile, context, scope),
-        })),
-      ),
+    contentsOpenLive: onCluster(
+      async (deps, { scope }: { scope?: BackupScope | undefined }, context) =>
+        registerSession(
+          await withTempFiles(options, async (openTempFile) => ({
+            contents: await readLiveContents(deps, openTempFile, context, scope),
+          })),
+        ),
     ),
 
     // eslint-disable-next-line @typescript-eslint/require-await -- what it throws has to reject

@@ -342,7 +342,7 @@ function versionFact(title: string, version: UndoVersion | undefined): Fact {
   return [title, isCut ? `${preview}…` : preview, { as: 'code', detail }];
 }
 
-function changesTable({ plan, result }: UndoPageState): Table | undefined {
+function changesTable({ plan, result, reverts }: UndoPageState): Table | undefined {
   const chosen = plan.changes.filter((change) => change.chosen);
   const listed = chosen.filter(({ action }) => action !== 'leave');
   if (listed.length === 0) return undefined;
@@ -350,7 +350,7 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
   const row = ({ path, action, target, reason, affects = [] }: UndoChange): Row => {
     const outcome = outcomes.get(path);
     const status = outcome?.result ?? action;
-    const { badge, tone } = UNDO_STATUSES[status];
+    const { badge, tone, icon } = UNDO_STATUSES[status];
     const isWritten = outcome === undefined || status === 'done';
     const order = STATUS_ORDER.indexOf(status);
     const also = outcome ? 'Also changed' : 'Also changes';
@@ -358,10 +358,10 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
     return {
       cells: [
         path,
-        // A check mark would suggest that a planned change is done.
         {
           text: (status === 'done' ? DONE_WORDS[action] : undefined) ?? badge,
-          tone: status === 'create' ? 'info' : tone,
+          tone,
+          icon,
           value: order < 0 ? STATUS_ORDER.length : order,
         },
         {
@@ -383,7 +383,7 @@ function changesTable({ plan, result }: UndoPageState): Table | undefined {
     first: true,
     noun: ['object', 'objects'],
     about:
-      others > 0
+      others > 0 && reverts === undefined
         ? `${counted(others, 'other change is', 'other changes are')} not chosen.`
         : undefined,
     columns: [{ title: 'Object' }, { title: result ? 'Result' : 'Action' }, { title: 'Details' }],

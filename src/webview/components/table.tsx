@@ -104,11 +104,11 @@ function cellContent(cell: Cell, { figures }: Column) {
       countText(cell)
     );
   }
-  const { as, tone, lines = [] } = cell;
+  const { as, tone, icon, lines = [] } = cell;
   const text = as === 'time' ? timeText(cell.text) : pageText(cell.text);
   return (
     <>
-      {tone && <Icon name={TONE_ICONS[tone]} class={`inline ${tone}`} />}
+      {tone && <Icon name={icon ?? TONE_ICONS[tone]} class={`inline ${tone}`} />}
       {as === 'code' ? <code>{text}</code> : text}
       <CollapsibleLines lines={lines.map(pageText)} first={4} />
     </>

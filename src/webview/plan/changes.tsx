@@ -158,7 +158,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       )}
       {others.length > 0 && !isFiltered && (
         <button class="link fold" aria-expanded={showsAll} onClick={() => setShowsAll(!showsAll)}>
-          <Icon name={showsAll ? 'chevron-down' : 'chevron-right'} class="inline" />
+          <Icon name={showsAll ? 'triangle-down' : 'triangle-right'} class="inline" />
           {counted(others.length, 'object stays as it is', 'objects stay as they are')}
         </button>
       )}

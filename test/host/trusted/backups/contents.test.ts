@@ -315,8 +315,12 @@ describe('Browsing a backup', function () {
     const { safetyBackup: from, paths } = revert;
     const request = { entry: entry(), from, to: undefined, choices: { only: paths } };
     await (await showUndoPlan(services, request))?.receive({ type: 'undo' });
-    const read = async (key: string) => String((await consul.request('GET', `/v1/kv/${key}?raw`)).body);
-    assert.deepEqual([await read('app/config'), await read('app/unrelated')], ['before the restore', 'two']);
+    const read = async (key: string) =>
+      String((await consul.request('GET', `/v1/kv/${key}?raw`)).body);
+    assert.deepEqual(
+      [await read('app/config'), await read('app/unrelated')],
+      ['before the restore', 'two'],
+    );
     assert.equal((await consul.request('GET', '/v1/kv/app/old')).status, 404);
   });
 
