@@ -72,9 +72,10 @@ describe('A person who wants to know what a key was', function () {
     await workbench.quickPickItem('Search Paths and Values').waitFor();
     await workbench.page.keyboard.type('web/\n');
     await workbench.page.getByText('Found "web/" in 3 objects.').waitFor();
+    await workbench.row(RESULTS, /^Deleted before/);
     assert.match(
       (await workbench.rows(RESULTS)).join('\n'),
-      /image.*\nUnchanged since.*\nlimits.*\nChanged before.*2 changes\npassword.*\nDeleted before/,
+      /image.*\nUnchanged since.*\nlimits.*\nChanged before.*\npassword.*\nDeleted before/,
     );
   });
 

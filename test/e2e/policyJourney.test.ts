@@ -272,6 +272,12 @@ describe('A person with a policy', function () {
     const text = window.locator('.monaco-editor .view-lines');
     await (await workbench.row(EXPLORER, /^limits$/)).click();
     await text.getByText('burst=50').waitFor();
+    await window
+      .locator('.editor-actions')
+      .getByRole('button', { name: /^Show History/ })
+      .click();
+    await workbench.customEditorFrame().getByRole('heading', { name: 'kv/limits' }).waitFor();
+    await workbench.runCommand('View: Close Editor');
 
     const explorer = window.getByRole('tree', { name: EXPLORER });
     await workbench.contextMenu(EXPLORER, /^limits$/, 'Select for Compare', explorer);

@@ -10,7 +10,7 @@ import type {
 import type { Excerpt, Line, VersionLines } from '../../core/contents/changeLines';
 import { applicableEntries } from '../../core/sheet';
 import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/history';
-import { bytesText, counted } from '../../text/figures';
+import { counted } from '../../text/figures';
 import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon } from '../components/controls';
 
@@ -86,7 +86,7 @@ export function VersionEntry(
   },
 ) {
   const { version, before, value, view, canRestore, selected, send } = props;
-  const { id, change, size, created } = version;
+  const { id, change, created } = version;
   const { title, when } = versionTexts(version);
   const exists = change !== 'removed';
   const button = (text: string, type: HistoryRequest['type']) => (
@@ -106,11 +106,7 @@ export function VersionEntry(
     canRestore && !exists && before && <RestoreDeleted {...{ send }} from={before} />,
   ];
   return (
-    <Entry
-      {...{ id, title, change, selected, actions }}
-      icon={CHANGE_ICONS[change]}
-      when={size === undefined ? when : `${when} · ${bytesText(size)}`}
-    >
+    <Entry {...{ id, title, change, selected, actions }} icon={CHANGE_ICONS[change]} when={when}>
       <Value {...props} exists={exists} />
     </Entry>
   );

@@ -179,8 +179,10 @@ function changesSheet({ count, last }: NonNullable<HistoryMatch['changes']>): Ro
   return {
     icon: CHANGE_ICONS[last.change],
     title: `${title} before ${time}`,
-    words: [count > 1 && counted(count, 'change')],
-    facts: [[title, when]],
+    facts: [
+      [title, when],
+      ['Changes', count],
+    ],
     screenReaderHint,
   };
 }
