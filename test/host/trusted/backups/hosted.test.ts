@@ -611,6 +611,7 @@ describe('Backups on a platform, in the editor', function () {
       const page = () => hostedPages.get(`${key}#newest`);
       const shown = () => page()?.shown;
       await openBackup(services, { entry: entry(), hosted: newest });
+      await until('the page', page);
       assert.deepEqual(shown()?.hosted.facts, newest.facts);
       const opened = page();
       const { actions, facts } = opened?.options.sheet?.(opened.shown) ?? {};
