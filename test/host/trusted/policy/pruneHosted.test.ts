@@ -216,7 +216,7 @@ describe('Prune… for backups on a platform', function () {
     await configure(services, {
       clusters: { prod: master({ policy: { ...policy, mode: 'export' } }) },
     });
-    assert.match(context(), /\+prunes/);
+    assert.doesNotMatch(context(), /\+prunes/, 'there is no export to prune');
     const ui = await prune({});
     assert.match(ui.told.join(), /Cluster "prod" has no backups to prune/);
     assert.equal(there().length, 4);
