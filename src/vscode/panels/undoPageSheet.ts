@@ -15,11 +15,9 @@ import type { Fact, Notice, Row, Section, Sheet, Table } from '../../core/sheet'
 import { defined } from '../../core/util/defined';
 import { planNotice, planNotices } from '../../sheets/planLines';
 import { safetyBackupText } from '../../sheets/restore';
-import { REVERT_UNDO } from '../../sheets/restoreOutcome';
 import {
   UNDO_STATUSES,
   UNDO_VERSIONS,
-  remainderTexts,
   undoAcceptQuestion,
   undoFacts,
   undoVerdict,
@@ -27,6 +25,7 @@ import {
 } from '../../sheets/undo';
 import { pageText } from '../../text/escape';
 import { counted, countText, truncatedListText } from '../../text/figures';
+import { PLAN_AGAIN, resultNotices, resultVerdict } from '../commands/restore/undoResult';
 
 export interface UndoPageState extends Pick<ShownPlan, 'reverts'> {
   plan: UndoPlan;
@@ -42,7 +41,6 @@ export interface UndoPageState extends Pick<ShownPlan, 'reverts'> {
   result?: UndoResult;
 }
 
-const PLAN_AGAIN = 'Plan again to see what is left.';
 const MAX_CONFLICTS = 200;
 const MAX_KEPT_NAMES = 200;
 const MAX_PREVIEW_LINES = 6;
@@ -176,54 +174,6 @@ export function undoPageSheet(state: UndoPageState): Sheet {
   };
 }
 
-/** Returns how many changes were undone, and the sentences about the others. */
-function summaryOf({ changes }: UndoPlan, { outcomes }: UndoResult) {
-  const planned = (wanted: UndoAction) =>
-    changes.filter(({ chosen, action }) => chosen && action === wanted).length;
-  const having = (wanted: string) => outcomes.filter(({ result }) => result === wanted).length;
-  const [conflicts, cannot] = [planned('conflict') + having('conflict'), planned('cannot')];
-  return {
-    done: having('done'),
-    left: conflicts + cannot,
-    rest: remainderTexts(conflicts, cannot),
-  };
-}
-
-/** Returns the notification about a finished undo. */
-export function undoneMessage(
-  plan: UndoPlan,
-  result: UndoResult,
-): { level: 'info' | 'warn' | 'error'; text: string } {
-  const { done, left } = summaryOf(plan, result);
-  const { error, revert } = result;
-  if (error) {
-    const isCancelled = error.category === 'cancelled';
-    const text = `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${countText(done)} of ${counted(result.outcomes.length, 'change')}.`;
-    return { level: isCancelled ? 'warn' : 'error', text };
-  }
-  const rest = left > 0 ? `, and kept ${countText(left)}` : '';
-  const final = done > 0 && revert === undefined ? "; this can't be reverted in one step" : '';
-  const text = `Undid ${counted(done, 'change')} in "${plan.cluster}"${rest}${final}.`;
-  return { level: left > 0 ? 'warn' : 'info', text };
-}
-
-function resultVerdict(plan: UndoPlan, result: UndoResult): Notice {
-  const { done, rest } = summaryOf(plan, result);
-  const { error, revert, safetyBackup } = result;
-  const isWhole = error === undefined && rest.length === 0;
-  const noRevert =
-    safetyBackup === undefined
-      ? "There is no safety backup, so this undo can't be reverted."
-      : 'To revert this undo, restore the previous values from the safety backup.';
-  return {
-    tone: isWhole ? 'good' : error && error.category !== 'cancelled' ? 'bad' : 'warning',
-    title: `Undid ${counted(done, 'change')} in "${plan.cluster}".`,
-    text: rest.join(' '),
-    next: done > 0 && revert === undefined ? noRevert : undefined,
-    actions: [revert && { id: 'revert', title: REVERT_UNDO, icon: 'discard' }],
-  };
-}
-
 function verdictOf({ plan, busy, problem, stopped, result, reverts }: UndoPageState): Notice {
   if (result) return resultVerdict(plan, result);
   if (stopped?.category === 'cancelled')
@@ -244,14 +194,6 @@ function verdictOf({ plan, busy, problem, stopped, result, reverts }: UndoPageSt
   return plan.possible
     ? { ...verdict, text: `${verdict.text ?? ''} ${safetyBackupText(plan)}` }
     : verdict;
-}
-
-function resultNotices({ error }: UndoResult): Sheet['notices'] {
-  return [
-    error?.category === 'cancelled'
-      ? { ...errorNotice(error), title: error.message, text: PLAN_AGAIN }
-      : error && errorNotice(error),
-  ];
 }
 
 function actionsOf(state: UndoPageState, isOver: boolean): Sheet['actions'] {

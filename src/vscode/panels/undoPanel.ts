@@ -9,6 +9,7 @@ import { truncatedListText } from '../../text/figures';
 import { compareBackupObjectWithLive } from '../commands/contents/compareObject';
 import { undoDialog } from '../commands/restore/planDialog';
 import { openPlanObject } from '../commands/restore/planObjects';
+import { undoneMessage } from '../commands/restore/undoResult';
 import { runCommand, showCommandError } from '../commands/runCommand';
 import { runOperation } from '../commands/runOperation';
 import type { BackupChanges } from '../editors/comparisonTabs';
@@ -20,7 +21,6 @@ import type { SheetRequest } from './statefulPage';
 import {
   canStartUndo,
   undoPageSheet,
-  undoneMessage,
   unseenOverwrites,
   withOverwrite,
   withUndoAnswer,

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../../src/core/errors';
 import type { UndoChange } from '../../../../src/core/operations/undo/undoPlan';
 import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
+import { undoneMessage } from '../../../../src/vscode/commands/restore/undoResult';
 import {
   canStartUndo,
   undoPageSheet,
-  undoneMessage,
   withUndoAnswer,
 } from '../../../../src/vscode/panels/undoPageSheet';
 import type { UndoPageState } from '../../../../src/vscode/panels/undoPageSheet';
