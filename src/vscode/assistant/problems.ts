@@ -52,7 +52,7 @@ const PROBLEMS: readonly [code: RegExp, problem: string, next: string][] = [
   [/^vault\./, 'The backup folder, or a file in it, can’t be read.', SEE_LOG],
   [/^copies\./, 'A location of copies can’t be read.', SEE_LOG],
   [/^config\./, 'The configuration, or a file that it names, can’t be used.', SEE_LOG],
-  [/^(http|docker)\./, 'The cluster can’t be reached, or gave no usable response.', SEE_LOG],
+  [/^http\.|\.unreachable$/, 'The cluster can’t be reached, or gave no usable response.', SEE_LOG],
 ];
 
 /** A message can quote a response, a file or an address with a password, so a model gets a fixed text instead. */

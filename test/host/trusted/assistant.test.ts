@@ -25,7 +25,6 @@ import {
   workspaceFolder,
 } from '../../support/editor/hostServices';
 import { DAILY_POLICY, daysAgo, inThePast } from '../../support/history/pastCluster';
-import { keysContent, writeBackupOfDay } from '../../support/snapshots/inBackupFolder';
 
 /** Each value contains it, and no path does. */
 const MARKER = 'Zq9marker';
@@ -95,8 +94,11 @@ describe('The assistant’s tools', function () {
       return [first, await past.backUp(daysAgo(3), { label: `token ${MARKER}` })];
     });
     await put('app/new', MARKER);
-    const content = await keysContent({ 'app/host': MARKER });
-    await writeBackupOfDay([backupFolder, 'locked'], 1, content, { passphrase: 'not stored' });
+    await inThePast(
+      { name: 'locked', backupFolder, env: { PASSPHRASE: 'a passphrase that is not stored' } },
+      { ...prod, encryption: { passphrase: { env: 'PASSPHRASE' } } },
+      (past) => past.backUp(daysAgo(1)),
+    );
     const { user, password } = dcos.admin;
     const { apiAddress, authAddress } = upsun;
     await configure(services, {
@@ -173,7 +175,8 @@ describe('The assistant’s tools', function () {
     assert.match(String(cut('backups.cut')), /1 more.*"offset" to 1/);
     const old = await ask(tools.backups, { cluster: 'prod', until: '100 hours ago' });
     assert.deepEqual(old('backups.items.*.label'), ['before-upgrade']);
-    assert.equal(Date.parse(String(old('backups.items.0.time'))), daysAgo(5).getTime());
+    const time = new Date(String(old('backups.items.0.time'))).toISOString();
+    assert.equal(time.slice(0, 19), backups[0]?.created.slice(0, 19));
   });
 
   it('find a deleted key, and name the backups that are locked or on a platform', async () => {
@@ -248,7 +251,7 @@ describe('The assistant’s tools', function () {
         /exact path with clusterBackup_search/,
       ],
       [tools.compare, { cluster: 'prod', before: 'nothing' }, /No backup has the ID.*listBackups/],
-      [tools.compare, { cluster: 'shop', before: 'newest' }, /Upsun can’t be listed/],
+      [tools.compare, { cluster: 'shop', before: 'newest' }, /Upsun.* can’t be listed/],
       [tools.restorePlan, { cluster: 'locked' }, /Enter Secrets.*Never ask for the secret/],
     ] as const) {
       await assert.rejects(askTool(name, input), expected);
