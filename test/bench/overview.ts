@@ -1,6 +1,6 @@
 import { sampleCluster, sampleMarks, sampleOverview } from '../support/pages/sampleOverview';
 import { ScreenPage } from '../support/pages/screenPage';
-import { sharedBrowser } from '../support/pages/browser';
+import { closeBrowser } from '../support/pages/browser';
 import type { BenchRow } from './measure';
 
 const TURNS = 5;
@@ -8,7 +8,7 @@ const TURNS = 5;
 /** Compares the overview's page with 50 clusters and 10,000 backups to the one with 5 and 100. */
 export async function bench(): Promise<BenchRow[]> {
   const [few, many] = [await measure(5, 20), await measure(50, 200)];
-  await (await sharedBrowser()).close();
+  await closeBrowser();
   return Object.entries(many).map(([what, ours]) => ({
     what: `overview of 50 clusters and 10,000 backups, ${what}`,
     floor: '5 clusters and 100 backups',

@@ -1,74 +1,83 @@
-import { open, readdir } from 'node:fs/promises';
+import { open, readFile, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createOperations } from '../../src/app/operations';
-import type { Manifest } from '../../src/core/model';
 import { startConsul } from '../programs/consul/server';
 import { startEngine } from '../programs/docker/engine';
-import { repositoryRoot } from '../programs/folders';
+import { repositoryRoot, temporaryFolder } from '../programs/folders';
+import { noLog } from '../programs/log';
+import { startClusters } from '../sandbox/clusters';
 import { seed } from '../sandbox/seed';
 import { startDcosMockCluster, startUpsunMockCluster } from '../sandbox/mockClusters';
-import { openBackupFolder } from '../../src/backupFolder/backupFolder';
-import { clusterAt, createTestFolders, silentLog } from '../integration/operations/support';
-import type { TestFolders } from '../integration/operations/support';
 import { installUcp } from '../mocks/ucp/image';
+import { addConsulHistory } from './history/consulHistory';
+import { DAILY_POLICY } from './history/pastCluster';
 import { closeBrowser } from './pages/browser';
 import { startShop } from './swarm/shopWindow';
 import { type Workbench, openWorkbench } from './editor/workbench';
-import { expectStored } from './expectResult';
 
 // Takes the pictures of the documentation from the packaged extension: `node out/test/support/pictures.js [consul …]`.
 
 const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';
-const DAY = 86_400_000;
 
 type TakeScreenshot = (window: Workbench, name: string) => Promise<void>;
 
-/** Creates a few weeks of history, with labeled and scheduled backups. */
-async function createEarlierBackups(place: TestFolders, address: string): Promise<void> {
-  const { activities, folder, backupFolder } = place;
-  const operations = createOperations({ activities, state: folder, by: 'pictures', env: {} });
-  const cluster = await clusterAt(place, address, {}, {}, 'production');
-  const [signal, clock] = [new AbortController().signal, { now: () => new Date() }];
-  const context = { signal, clock, log: silentLog, progress: () => undefined };
-  const backUp = async (days: number, label?: string, change: Partial<Manifest> = {}) => {
-    const made = { kind: 'schedule', schedule: '1d' } as const;
-    const origin = label === undefined ? made : ({ kind: 'manual' } as const);
-    const { manifest } = await expectStored(operations.backup({ cluster, origin, label }, context));
-    const created = new Date(Date.now() - days * DAY).toISOString();
-    await openBackupFolder({ folder: backupFolder, clock }).update(manifest.id, (was) => ({
-      ...was,
-      created,
-      ...change,
-    }));
-  };
-  await backUp(37, 'before-upgrade', { pin: true });
-  await backUp(9, 'release-4.2');
-  for (const days of [4, 3, 2, 1]) await backUp(days);
+/** The sample clusters of `npm start`. */
+async function overview(shoot: TakeScreenshot): Promise<void> {
+  const work = await temporaryFolder('pictures');
+  const stops = [work.remove];
+  const { folder, env } = await startClusters(work.path, noLog, (stop) => stops.unshift(stop));
+  const configuration = await readFile(join(folder, CONFIG), 'utf8');
+  const files = { [CONFIG]: configuration.replaceAll('"./', `"${folder}/`) };
+  const window = await openWorkbench({ files, env });
+  const page = window.customEditorFrame();
+  try {
+    await window.openView('Cluster Backup');
+    await window.expand(VIEW, /^consul/);
+    await window.runCommand('Cluster Backup: Show Status Overview');
+    await page.getByRole('heading', { name: /^5 of 5/ }).waitFor();
+    await page.locator('.amounts[d^="M"]').nth(1).waitFor();
+    await shoot(window, 'overview');
+
+    await window.runCommand('Cluster Backup: Show History of an Object…');
+    await window.pick(/^consul/);
+    await window.quickPickItem('kv/').waitFor();
+    await window.page.keyboard.type('production/web/limits\n');
+    const openDiff = page.getByRole('button', { name: /^Open Diff/ }).first();
+    await openDiff.waitFor();
+    await shoot(window, 'history');
+
+    await openDiff.click();
+    await window.page.locator('.editor.modified .line-insert').first().waitFor();
+    await window.page.getByRole('button', { name: 'Restore This…' }).waitFor();
+    await shoot(window, 'diff');
+  } finally {
+    await window.close();
+    for (const stop of stops) await stop();
+  }
 }
 
 async function consul(shoot: TakeScreenshot): Promise<void> {
-  const [running, place] = await Promise.all([startConsul(), createTestFolders()]);
-  process.env['CLUSTER_BACKUP_HOME'] = place.folder;
+  const [running, place] = await Promise.all([startConsul(), temporaryFolder('pictures')]);
+  const backupFolder = place.path;
   const { address } = running;
   await seed(async (path, body) => {
     await running.request('PUT', path, { body });
   });
-  await createEarlierBackups(place, address);
+  await addConsulHistory({ name: 'production', address, backupFolder, days: 10 });
   const schedules = [
     { interval: '1d', count: 7 },
     { interval: '1w', count: 4 },
     { interval: '1M', count: 12 },
   ];
-  const clusters = { production: { system: 'consul', address, policy: { schedules } } };
+  const clusters = {
+    production: { system: 'consul', address, policy: { ...DAILY_POLICY, schedules } },
+  };
   const window = await openWorkbench({
-    files: { [CONFIG]: JSON.stringify({ backupFolder: place.backupFolder, clusters }) },
-    settings: { 'clusterBackup.schedules.run': true },
+    files: { [CONFIG]: JSON.stringify({ backupFolder, clusters }) },
   });
   const page = window.customEditorFrame();
   try {
     await window.openView('Cluster Backup');
-    await window.row('Activity', /Back up production.*done/);
     await window.inlineAction(VIEW, /^production/, 'Back Up', window.quickPickItem('Back Up Now'));
     await window.pick('Label');
     await window.answer('release-4.3', { expect: 'Label' });
@@ -77,7 +86,6 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     await window.hideNotifications();
     await (await window.row(VIEW, 'release-4.3')).click();
     await page.getByRole('heading', { name: 'Verified' }).waitFor();
-    await shoot(window, 'tree');
 
     const contents = page.getByRole('treegrid', { name: 'Contents' });
     await page.getByRole('button', { name: 'Browse Backup' }).click();
@@ -105,7 +113,7 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     await shoot(window, 'policy');
 
     await window.runCommand('View: Close All Editors');
-    const folder = join(place.backupFolder, 'production');
+    const folder = join(backupFolder, 'production');
     const damaged =
       (await readdir(folder)).find((name) => /release-4\.2.*\.snap$/.test(name)) ?? '';
     const file = await open(join(folder, damaged), 'r+');
@@ -216,7 +224,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     const added = page.getByRole('group', { name: 'Schedule 2' });
     await added.getByLabel('Unit').selectOption('M');
     await added.getByLabel('keep the newest').fill('12');
-    await page.getByText('Every month, the newest 12 kept').first().waitFor();
+    await page.getByText('With the change', { exact: true }).scrollIntoViewIfNeeded();
     await shoot(window, 'upsun');
 
     await window.runCommand('View: Close All Editors');
@@ -233,6 +241,7 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
 }
 
 export const tours: Readonly<Record<string, (shoot: TakeScreenshot) => Promise<void>>> = {
+  overview,
   consul,
   swarm,
   ucp,
