@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { format } from 'node:util';
@@ -5,6 +6,7 @@ import { globSync } from 'glob';
 import Mocha from 'mocha';
 import { collectCounts, recordFailure, emptyCounts } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
+import { takeBreaches } from '../support/editor/textRules';
 
 /** Runs the suite's test files in the extension host, and writes the output and the counts to files. */
 export async function run(): Promise<void> {
@@ -34,6 +36,10 @@ export async function run(): Promise<void> {
       color: false,
       forbidOnly: process.env['CI'] !== undefined,
       ...(grep === undefined ? {} : { grep }),
+    });
+    // Reported at the end, because a hook that fails after a test would stop all other tests.
+    mocha.suite.afterAll('short notifications and dialogs', () => {
+      assert.equal(takeBreaches().join('\n'), '');
     });
     const folder = join(__dirname, suite);
     for (const file of globSync('**/*.test.js', { cwd: folder }).sort()) {

@@ -1,8 +1,13 @@
+import assert from 'node:assert/strict';
 import type { Locator, Page } from 'playwright-core';
 import { waitFor } from '../../programs/wait';
+import { dialogBreach, notificationBreach } from './textRules';
 
 /** Drives a window's quick picks, input boxes, dialogs and notifications. */
 export class Questions {
+  /** Whether the dialog on screen was opened by Details, and so may be long. */
+  #showsDetails = false;
+
   constructor(readonly page: Page) {}
 
   protected quickInput(): Locator {
@@ -112,9 +117,11 @@ export class Questions {
     await waitFor(`what ${key} brings about`, press, { timeoutMs: 60_000 });
   }
 
-  /** Reads the modal dialog's text. */
+  /** Reads the modal dialog's text. Fails if it is too long. */
   async dialogText(): Promise<string> {
-    return (await this.dialog().locator('.dialog-message-container').innerText()).trim();
+    const text = (await this.dialog().locator('.dialog-message-container').innerText()).trim();
+    if (!this.#showsDetails) assert.equal(dialogBreach(text), undefined);
+    return text;
   }
 
   /** Selects Details in the modal dialog, and reads the whole text. */
@@ -125,6 +132,8 @@ export class Questions {
 
   /** Answers the modal dialog with one of its buttons. */
   async answerDialog(button: string | RegExp): Promise<void> {
+    await this.dialogText();
+    this.#showsDetails = button === 'Details';
     const shown = await this.dialog().elementHandle();
     await this.dialog().getByRole('button', { name: button }).click();
     // Waits for this very element, because another dialog may open immediately.
@@ -139,10 +148,14 @@ export class Questions {
       .first();
   }
 
-  /** Waits for a notification. */
+  /** Waits for a notification. Fails if one of ours on screen has more than one sentence, or a code. */
   async notification(text: string | RegExp, timeoutMs?: number): Promise<Locator> {
     const found = this.notificationToast(text);
     await found.waitFor(timeoutMs === undefined ? {} : { timeout: timeoutMs });
+    const ours = this.page
+      .locator('.notifications-toasts .notification-toast', { hasText: 'Source: Cluster Backup' })
+      .locator('.notification-list-item-message');
+    for (const shown of await ours.allInnerTexts()) assert.equal(notificationBreach(shown), undefined);
     return found;
   }
 
@@ -155,7 +168,7 @@ export class Questions {
 
   /** Presses a button of a notification. */
   async answerNotification(text: string | RegExp, button: string): Promise<void> {
-    await this.notificationToast(text).getByRole('button', { name: button }).first().click();
+    await (await this.notification(text)).getByRole('button', { name: button }).first().click();
   }
 
   /** Hides the notifications by pressing Escape. */
