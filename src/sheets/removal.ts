@@ -31,7 +31,7 @@ export function removalSheet(
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
   const effects = applicableEntries([
     stored.length > 0 &&
-      `${size} will be moved to the trash. If there is no trash, deletion is permanent.`,
+      `${size} goes to the trash. Without one, this is permanent.`,
     hostedCount > 0 &&
       `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,
   ]);

@@ -10,7 +10,7 @@ import { hostedLabel } from '../../sheets/hosted';
 import { removalSheet } from '../../sheets/removal';
 import { counted } from '../../text/figures';
 import { rm } from '../../backupFolder/fs/retryingFs';
-import { fullTimeText } from '../../text/localTime';
+import { timeText } from '../../text/localTime';
 import { planLineText } from './backup/backupPlanText';
 import { editorErrors } from '../editorErrors';
 import { dialogText } from '../ui/renderSheet';
@@ -129,7 +129,7 @@ async function planDeletion(
 
 function backupLabel(entry: ClusterEntry, backup: BackupFile | HostedBackup): string {
   return isInBackupFolder(backup)
-    ? backupDisplayName(backup.manifest, fullTimeText)
+    ? backupDisplayName(backup.manifest, timeText)
     : hostedLabel({ entry, hosted: backup });
 }
 

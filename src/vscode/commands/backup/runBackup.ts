@@ -51,7 +51,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     const answer = await services.ui.decide({
       message: 'The passphrase does not open the newest encrypted backup.',
       detail:
-        'If it is mistyped, select Cancel and correct it.\nWith a new passphrase, existing backups still need the previous one.',
+        'If it is mistyped, select Cancel and correct it.\nExisting backups will still need the previous passphrase.',
       more: message,
       buttons: [USE_AS_NEW],
     });
