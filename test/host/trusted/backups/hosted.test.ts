@@ -523,7 +523,7 @@ describe('Backups on a platform, in the editor', function () {
       );
       assert.match(
         ui.asked.join(),
-        /Delete backup "\d{4}-\d\d-\d\d \d\d:\d\d" of cluster "shop"\?/,
+        /Delete backup "\d+ \w{3} .*\d\d:\d\d" of cluster "shop"\?/,
       );
       assert.equal(ran('remove').length, 1);
       assert.deepEqual(ui.told, []);
