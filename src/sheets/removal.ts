@@ -30,8 +30,7 @@ export function removalSheet(
   const size = bytesText(files.reduce((sum, { manifest }) => sum + manifest.bytes, 0));
   const lines = new Map(plans.flatMap(({ items }) => items).map((l) => [JSON.stringify(l), l]));
   const effects = applicableEntries([
-    stored.length > 0 &&
-      `${size} goes to the trash. Without one, this is permanent.`,
+    stored.length > 0 && `${size} goes to the trash. Without one, this is permanent.`,
     hostedCount > 0 &&
       `The platform deletes ${singlePlan ? 'it' : `${hostedCount} of them`} permanently.`,
   ]);

@@ -155,7 +155,8 @@ export class Questions {
     const ours = this.page
       .locator('.notifications-toasts .notification-toast', { hasText: 'Source: Cluster Backup' })
       .locator('.notification-list-item-message');
-    for (const shown of await ours.allInnerTexts()) assert.equal(notificationBreach(shown), undefined);
+    for (const shown of await ours.allInnerTexts())
+      assert.equal(notificationBreach(shown), undefined);
     return found;
   }
 

@@ -59,7 +59,7 @@ const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
     /^config\.secretMissing$|\.(tokenUnknown|tokenExpired|badToken|badLogin|apiLogin)$/,
     ['Enter Secrets…', commands.enterSecrets],
   ],
-  [/^(consul|swarm)\.noLeader$/, ['Recover Cluster…', commands.recoverCluster]],
+  [/\.noLeader$/, ['Recover Cluster…', commands.recoverCluster]],
   [
     /^config\.(invalid|badSecret)$|^core\.(needsKey|unknownCluster|unknownSystem)$|\.bad(Connection|Address|CaFile)$/,
     ['Open Configuration', commands.openConfig],

@@ -521,10 +521,7 @@ describe('Backups on a platform, in the editor', function () {
         { decisions: [], confirm: true },
         { entry: entry(), hosted: newest },
       );
-      assert.match(
-        ui.asked.join(),
-        /Delete backup "\d+ \w{3} .*\d\d:\d\d" of cluster "shop"\?/,
-      );
+      assert.match(ui.asked.join(), /Delete backup "\d+ \w{3} .*\d\d:\d\d" of cluster "shop"\?/);
       assert.equal(ran('remove').length, 1);
       assert.deepEqual(ui.told, []);
       await until('the list anew', () => ran('listHosted').length > 0);
