@@ -137,7 +137,7 @@ export default tseslint.config(
   },
   {
     files: ['src/vscode/**/*.ts', 'src/extension.ts'],
-    ignores: ['src/vscode/ui/{ui,progress,tooltip,messages/showMessage}.ts'],
+    ignores: ['src/vscode/ui/{ui,typedPick,progress,tooltip,messages/showMessage}.ts'],
     rules: {
       'no-restricted-syntax': [
         'error',

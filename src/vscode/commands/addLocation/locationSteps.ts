@@ -33,7 +33,7 @@ const INPUTS = {
   folder: { prompt: 'Enter the path of the folder.', placeHolder: '/mnt/nas/backups' },
   bucket: {
     prompt: 'Enter the bucket, and optionally a folder in it.',
-    placeHolder: 'backups/consul',
+    placeHolder: 'backups/clusters',
   },
   endpoint: {
     prompt: 'Enter the address of the service, or nothing for Amazon S3.',
@@ -44,7 +44,7 @@ const INPUTS = {
     prompt: 'Enter the AWS profile that has the keys, or nothing for the default credentials.',
     placeHolder: 'The name in ~/.aws/credentials',
   },
-  path: { prompt: 'Enter the folder on the remote.', placeHolder: 'backups/consul' },
+  path: { prompt: 'Enter the folder on the remote.', placeHolder: 'backups/clusters' },
 };
 
 /** An access key or a secret key of AWS, or an assignment. */

@@ -182,6 +182,15 @@ export const outputSchemas = {
     hosted: z
       .array(hostedOutputSchemas.list.omit({ hosted: true }).extend({ backups: z.array(hosted) }))
       .optional(),
+    periods: z
+      .array(
+        z.strictObject({
+          timeZone: z.string(),
+          since: z.string().optional(),
+          at: z.string().optional(),
+        }),
+      )
+      .optional(),
   }),
   delete: z.strictObject({ deleted: backup, keptCopies: z.array(z.string()) }),
   export: z.strictObject({ backup, exported: z.string() }),
