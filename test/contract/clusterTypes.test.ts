@@ -42,6 +42,8 @@ const EXCEPTIONS: Record<string, string[]> = {
   'core/ports/inspect.ts': ['compose'],
   'app/messages/fileMessages.ts': ['compose'],
   'vscode/editors/': ['compose'],
+  // A released view type.
+  'ids.ts': ['raft'],
   // The stack of an `Error`.
   'core/errors.ts': ['stack'],
   // The AWS client's `middlewareStack`.
