@@ -79,6 +79,7 @@ export class HistoryPanel {
       open = undefined;
       this.#isClosed = true;
       this.#reader.cancel();
+      clearTimeout(this.#timer);
       subscriptions.dispose();
     });
   }
