@@ -9,7 +9,7 @@ import type {
 } from '../../app/messages/historyMessages';
 import type { Excerpt, Line, VersionLines } from '../../core/contents/changeLines';
 import { applicableEntries } from '../../core/sheet';
-import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/history';
+import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/history/versions';
 import { counted } from '../../text/figures';
 import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon } from '../components/controls';

@@ -7,7 +7,7 @@ import type {
 } from '../../../core/search/searchResults';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
-import { CHANGE_ICONS, splitPath, versionTexts } from '../../../sheets/history';
+import { CHANGE_ICONS, splitPath, versionTexts } from '../../../sheets/history/versions';
 import type { RowSheet } from '../../../sheets/row';
 import {
   newestText,

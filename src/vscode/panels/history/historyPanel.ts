@@ -6,7 +6,7 @@ import { changeTexts } from '../../../core/contents/changeTexts';
 import type { ShownVersion } from '../../../core/contents/changeTexts';
 import { parseSelector } from '../../../core/model';
 import { commands } from '../../../ids';
-import { splitPath } from '../../../sheets/history';
+import { splitPath } from '../../../sheets/history/versions';
 import { timeText } from '../../../text/localTime';
 import {
   formOf,

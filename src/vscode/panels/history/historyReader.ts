@@ -17,7 +17,7 @@ import { notSearchedIn } from '../../../core/search/notSearched';
 import { unreadParts } from '../../../core/search/searchResults';
 import { applicableEntries, errorNotice } from '../../../core/sheet';
 import type { Notice } from '../../../core/sheet';
-import { leftOutNotice } from '../../../sheets/history';
+import { leftOutNotice } from '../../../sheets/history/versions';
 import { timeText } from '../../../text/localTime';
 import { progressText } from '../../ui/progressText';
 

@@ -1,8 +1,8 @@
-import type { ObjectVersion } from '../core/contents/history';
-import type { NotSearched } from '../core/search/searchResults';
-import type { Notice } from '../core/sheet';
-import { timeText } from '../text/localTime';
-import { notSearchedHint, notSearchedNames, notSearchedText } from './search';
+import type { ObjectVersion } from '../../core/contents/history';
+import type { NotSearched } from '../../core/search/searchResults';
+import type { Notice } from '../../core/sheet';
+import { timeText } from '../../text/localTime';
+import { notSearchedHint, notSearchedNames, notSearchedText } from '../search';
 
 export const CHANGE_WORDS = { added: 'Added', changed: 'Changed', removed: 'Deleted' } as const;
 
