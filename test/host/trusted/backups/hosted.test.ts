@@ -247,7 +247,7 @@ describe('Backups on a platform, in the editor', function () {
       );
       assert.equal(backups[1]?.command?.command, commands.openBackup);
       const { value } = backups[0]?.tooltip as vscode.MarkdownString;
-      assert.match(value, /It is being deleted/);
+      assert.match(value, /This backup is being deleted/);
       assert.match(backups[0]?.label as string, /^Being deleted: \d+ \w+ /);
     });
 
