@@ -100,7 +100,7 @@ describe('The cluster types', () => {
       const walker = (await format?.load())?.walker;
       assert.equal(capabilities.inside !== undefined, walker !== undefined);
       assert.equal(offersRestore(definition), restoresFromBackupFolder(adapter));
-      assert.equal(capabilities.inside?.restores === true, isItemised(adapter, { only: [] }));
+      assert.equal(capabilities.inside?.restores !== undefined, isItemised(adapter, { only: [] }));
     });
   }
 

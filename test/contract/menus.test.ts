@@ -103,7 +103,9 @@ describe('The menus of the Clusters view', () => {
     const verdict = sampleVerdict('atRisk', 0);
     const backup = verdict.backup ?? assert.fail();
     const buttons = [{ ...backup, missing: true }, backup].map((one) => {
-      const row = remedyFor('onlyCopy', { ...verdict, backup: one })?.menu ?? '';
+      const row =
+        remedyFor('onlyCopy', { ...verdict, backup: one }, { backups: [], vanished: [] })?.menu ??
+        '';
       return entriesOf(row).map(({ command }) => lastPart(command));
     });
     assert.deepEqual(buttons, [['refill'], ['create']]);

@@ -75,7 +75,7 @@ describe('A person who opens the overview', function () {
     await activeTab('↔').waitFor();
   });
 
-  it('opens it from the view’s title, and sees a lost file without a refresh', async () => {
+  it('opens it from the view’s title, sees a lost file without a refresh, and gets it back', async () => {
     const view = workbench.page.locator('.pane', { hasText: 'Clusters' }).first();
     await view.hover();
     await view.getByRole('button', { name: /Overview/ }).click();
@@ -85,5 +85,8 @@ describe('A person who opens the overview', function () {
     await track()
       .getByRole('option', { name: /file missing, intact copy/ })
       .waitFor();
+    await lane('prod').getByRole('button', { name: 'Refill from Copies…' }).click();
+    await workbench.answerDialog('Download');
+    await page().getByText('2 restorable', { exact: true }).first().waitFor();
   });
 });

@@ -39,7 +39,7 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
     await shoot(window, 'overview');
 
     await window.runCommand('Cluster Backup: Show History of an Object…');
-    await window.pick(/^consul/);
+    await window.pick('consul');
     await window.quickPickItem('kv/').waitFor();
     await window.page.keyboard.type('production/web/limits\n');
     const openDiff = page.getByRole('button', { name: /^Open Diff/ }).first();

@@ -68,7 +68,8 @@ export interface Capabilities {
      * only in backups. A slow part is read only on request.
      */
     liveScope?(path: string): { scope: BackupScope; isSlow: boolean } | undefined;
-    restores?: boolean;
+    /** Whether the object or the folder at a path can be restored without the others. */
+    restores?: (path: string) => boolean;
     /** Answers `covers` for a backup that lacks something. Without it, such a backup covers no path. */
     covers?(backup: PartialBackup, path: string): boolean;
   };

@@ -2,7 +2,10 @@ import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 
 export const consulCapabilities: Capabilities = {
-  inside: { live: 'consistent', restores: true },
+  inside: {
+    live: 'consistent',
+    restores: (path) => /^(kv|config|intention|acl\/policy)\//.test(path),
+  },
   undo: {
     kinds: ['key', 'config', 'intention'],
     changeKinds: ['kv', 'config', 'intention'],

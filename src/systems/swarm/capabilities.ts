@@ -11,7 +11,7 @@ export const swarmCapabilities: Capabilities = {
     initSwarm: 'Address of the new swarm',
     pinPorts: 'The same ports are published',
   },
-  inside: { live: 'live', liveScope: liveScopeOf, restores: true, covers: coversPath },
+  inside: { live: 'live', liveScope: liveScopeOf, restores: () => true, covers: coversPath },
   undo: {
     kinds: ['service', 'config'],
     scope: { parts: ['definitions'] },

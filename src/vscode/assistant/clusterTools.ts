@@ -61,7 +61,7 @@ async function verdictResult(entry: ClusterEntry, context: ToolContext) {
       code,
       summary: label,
       text: PLAIN_REASONS.has(code) ? shownText(text) : undefined,
-      button: remedyFor(code, verdict)?.title,
+      button: remedyFor(code, verdict, entry)?.title,
     })),
     moreReasons: reasons.length > 10 ? reasons.length - 10 : undefined,
     notRead: notListed(list, context),

@@ -39,7 +39,8 @@ export const restorePlanTool = defineTool(
       context,
       isOfCluster,
     );
-    const isItemised = isStored(backup) && entry.definition.capabilities.inside?.restores === true;
+    const isItemised =
+      isStored(backup) && entry.definition.capabilities.inside?.restores !== undefined;
     if (only !== undefined && !isItemised) {
       throw inputError('This backup can only be restored as a whole.', 'Leave out "only".');
     }

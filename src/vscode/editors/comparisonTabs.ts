@@ -96,7 +96,7 @@ export function restorableObjects({ store }: Services): RestorableObject[] {
     if (file === undefined || selector === undefined) return [];
     if (!owners.has(file)) owners.set(file, findBackupByPath(store, file));
     const owner = owners.get(file);
-    if (owner?.entry.definition.capabilities.inside?.restores !== true) return [];
+    if (owner?.entry.definition.capabilities.inside?.restores?.(path) !== true) return [];
     return { ...document, ...owner, path, selector };
   });
 }

@@ -107,7 +107,7 @@ function remedyOf(
         argument: { entry, backup },
       }
     );
-  const remedy = remedyFor(code, state.verdict);
+  const remedy = remedyFor(code, state.verdict, entry);
   return remedy && { title: remedy.title, command: remedy.command, argument: { entry, backup } };
 }
 

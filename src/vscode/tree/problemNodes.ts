@@ -92,7 +92,7 @@ function remedyNodes(
   const rows = new Map<string, SheetNode>();
   for (const problem of problems) {
     const { code, label, severity, text, next, id } = problem;
-    const remedy = remedyFor(code, verdict);
+    const remedy = remedyFor(code, verdict, entry);
     if (remedy === undefined || rows.has(code) || !needsRow(entry, problem)) continue;
     const { command, hint, menu } = remedy;
     const backup = entry.backups.find((one) => one.id === id);

@@ -1,3 +1,6 @@
+import type { ClusterEntry } from '../../app/clusterEntry';
+import type { StoredBackup } from '../../core/backups/backup';
+import { isMissingFromFolder } from '../../core/backups/verdict';
 import type { Verdict } from '../../core/backups/verdict';
 import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
@@ -20,6 +23,7 @@ function remedy(command: CommandId, title: string, verb: string): Remedy {
 export const BACK_UP = remedy(commands.createBackup, 'Back Up Now…', 'back up');
 const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
 const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
+const REFILL = remedy(commands.refillFolder, 'Refill from Copies…', 'refill');
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
@@ -29,7 +33,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   damaged: BACK_UP,
   missing: ACKNOWLEDGE,
   unverified: VERIFY,
-  onlyCopy: remedy(commands.refillFolder, 'Refill from Copies…', 'refill'),
+  onlyCopy: REFILL,
   rehearsalFailed: BACK_UP,
   incomplete: BACK_UP,
   partial: BACK_UP,
@@ -47,7 +51,18 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
 };
 
 /** Returns the command that solves a problem, if one does. */
-export function remedyFor(code: string, verdict: Verdict | undefined): Remedy | undefined {
+export function remedyFor(
+  code: string,
+  verdict: Verdict | undefined,
+  { backups, vanished }: Pick<ClusterEntry, 'backups' | 'vanished'>,
+): Remedy | undefined {
+  if (code === 'missing' || code === 'vanished') {
+    // Accepting a loss is the last resort.
+    const lostIds = new Set(vanished.map(({ id }) => id));
+    const isLost = (one: StoredBackup) =>
+      code === 'missing' ? isMissingFromFolder(one) : one.ids.some((id) => lostIds.has(id));
+    if (backups.some((one) => one.intactCopy !== undefined && isLost(one))) return REFILL;
+  }
   const { missing, copyOnly } = verdict?.backup ?? {};
   // A refill downloads what is lost, but does not replace a damaged file.
   return code === 'onlyCopy' && !missing && !copyOnly ? BACK_UP : REMEDIES[code];

@@ -113,7 +113,7 @@ export class ProblemNotifier extends Observable {
         return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
       }
       const show: Action = ['Show Overview', commands.showOverview, { entry }];
-      const remedy = remedyFor(code, verdict);
+      const remedy = remedyFor(code, verdict, entry);
       if (!line.isReason || verdict === undefined || remedy === undefined) {
         return { key, severity, message, actions: [show] };
       }

@@ -38,7 +38,7 @@ export async function showObjectActions(
   const owner =
     contents.file === undefined ? undefined : findBackupByPath(services.store, contents.file);
   const { live, restores } = owner?.entry.definition.capabilities.inside ?? {};
-  const selector = restores === true ? parseSelector(path) : undefined;
+  const selector = restores?.(path) === true ? parseSelector(path) : undefined;
   const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
   const items = [];
   if (owner && !isFolder) {

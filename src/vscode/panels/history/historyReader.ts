@@ -99,7 +99,7 @@ export class HistoryReader {
       current: this.#current,
       // The selector of such a path would restore everything below it.
       canRestore:
-        entry.definition.capabilities.inside?.restores === true &&
+        entry.definition.capabilities.inside?.restores?.(path) === true &&
         parseSelector(path) !== undefined &&
         !path.endsWith('/'),
       notices: applicableEntries([

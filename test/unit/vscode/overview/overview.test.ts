@@ -133,6 +133,15 @@ describe('a cluster in the overview', () => {
     ]);
   });
 
+  it('offers to get a lost file back if it has a copy, and else to accept the loss', () => {
+    const buttonFor = (facts: Partial<StoredBackup>) =>
+      summaryOf([backup(), backup({ id: 'old', created: 1, missing: true, ...facts })]).buttons;
+    assert.deepEqual(buttonFor({ intactCopy: '/a' }), [
+      ['Refill from Copies…', commands.refillFolder],
+    ]);
+    assert.deepEqual(buttonFor({}), [['Acknowledge…', commands.acknowledgeLoss]]);
+  });
+
   it('offers the cause instead of a backup if its folder can’t be read', () => {
     const error = {
       code: 'vault.notMounted',

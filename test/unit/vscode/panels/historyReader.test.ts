@@ -163,10 +163,11 @@ describe('reading the history of an object', () => {
       await historyOf('kv/a'),
       await historyOf('kv/a/'),
       await historyOf('kv/a', 'ucp'),
+      await historyOf('node/a'),
     ];
     assert.deepEqual(
       shown.map(({ canRestore }) => canRestore),
-      [true, false, false],
+      [true, false, false, false],
     );
   });
 });
