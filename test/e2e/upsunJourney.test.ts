@@ -160,7 +160,7 @@ describe('A person with a project on Upsun', function () {
     const page = workbench.customEditorFrame();
     const policy = page.getByText('Every day × 7; 2 made by hand; 20 in total');
     await workbench.contextMenu(VIEW, /^shop/, 'Edit Retention on the Platform…', policy);
-    await page.getByText('Every day, the newest 7 kept').first().waitFor();
+    await page.locator('.rules', { hasText: /^every day: 7\b/ }).waitFor();
     await page.getByRole('tab', { name: /^Staging/ }).click();
     await page.getByText('Default policy of the platform').waitFor();
     await page.getByRole('tab', { name: /^Production/ }).click();
@@ -175,7 +175,8 @@ describe('A person with a project on Upsun', function () {
     await added.getByLabel('keep the newest').fill('12');
     await page.getByLabel('Made by hand: keep the newest').fill('4');
     await page.getByLabel('In total: keep at most').fill('30');
-    await page.getByText('Every month, the newest 12 kept').first().waitFor();
+    await page.getByRole('listbox', { name: /^With the change/ }).waitFor();
+    await page.locator('.rules', { hasText: /every month: 12\b/ }).waitFor();
     await page.getByRole('button', { name: 'Review the Change…' }).click();
     await page.getByRole('heading', { name: 'Review: Production' }).waitFor();
     await workbench.page.locator('.tab', { hasText: 'Retention of Production on shop' }).waitFor();
