@@ -156,14 +156,10 @@ async function swarm(shoot: TakeScreenshot): Promise<void> {
 
     await engine.docker('service', 'rm', 'shop_queue');
     await engine.docker('service', 'update', '--detach', '--env-add', 'COLOUR=blue', 'shop_web');
-    const plan = page.getByRole('heading', { name: 'What happens to each object' });
+    const plan = page.getByRole('heading', { name: 'What changes' });
     await window.contextMenu(VIEW, 'before-change', 'Restore…', plan);
     await page.getByLabel('If an object already exists').selectOption('replace');
-    await page
-      .getByText(/1 update/)
-      .first()
-      .waitFor();
-    await page.getByRole('heading', { name: 'How to restore' }).evaluate((e) => e.scrollIntoView());
+    await page.getByRole('row', { name: /shop_web.*Update/s }).waitFor();
     await shoot(window, 'swarm-restore-plan');
   } finally {
     await window.close();
