@@ -17,8 +17,8 @@ type Facts = RestoreFacts;
 
 /** Describes the effects of uninstalling, for the restore plan and the recovery. */
 export const UNINSTALL_EFFECTS =
-  'uninstall-ucp removes the containers and volumes of UCP on every node of the swarm: users, teams, grants, ' +
-  'settings, certificates and Kubernetes with everything in it. Swarm services and other workloads are kept.';
+  'Uninstalling deletes users, teams, grants, settings, certificates and all of Kubernetes, on every node. ' +
+  'Swarm services and other workloads are kept.';
 
 /** Returns the version of the image that uninstalls: the installed version, or else the one to be restored. */
 export function uninstallVersion(facts: Facts): string | undefined {
@@ -81,8 +81,7 @@ export function installedLine(facts: Facts): PlanLine {
     return warning(
       'ucp.uninstall',
       `${name} is uninstalled before the restore`,
-      `${UNINSTALL_EFFECTS} If this takes more than ${uninstallLimit} seconds, it stops, and nothing is restored. The safety ` +
-        'backup is made before that, if possible.',
+      `${UNINSTALL_EFFECTS} If this takes over ${uninstallLimit} seconds, nothing is restored.`,
       { destructive: true, questions: [...questions, ...networkPluginQuestion(version, facts)] },
     );
   }
