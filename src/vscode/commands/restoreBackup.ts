@@ -10,6 +10,7 @@ import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
+import { hostedLabel } from '../../sheets/hosted';
 import { staysLine } from '../../sheets/restoreOutcome';
 import type { PlanSession } from '../panels/planSession';
 import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
@@ -171,7 +172,9 @@ async function restoreFrom(
   const { dryRun, replaces, reverts } = options;
   const opened = { ...source, configured: target.decryption };
   const chooseOther = reverts ? undefined : otherTargetChooser(services, entry, opened);
-  const name = shortNameOf(services, source);
+  const name = isHostedPlan(plan)
+    ? hostedLabel({ entry, hosted: plan.backup })
+    : shortNameOf(services, source);
   const planRevert = (revert: Revert) =>
     runInBackground(services, () =>
       showRevertPlan(services, entry, page.shown.plan, revert, target.decryption),
@@ -211,8 +214,7 @@ async function restoreFrom(
 
 function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
   const listed = ref.kind === 'backup' ? store.findBackup(ref.id) : undefined;
-  if (listed !== undefined) return backupName(listed.backup);
-  return ref.kind === 'hosted' ? name : basename(name);
+  return listed === undefined ? basename(name) : backupName(listed.backup);
 }
 
 /** Returns a function that opens the diff or the history of an object, if this plan names objects. */

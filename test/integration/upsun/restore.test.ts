@@ -56,7 +56,7 @@ describe('Upsun: a restore', function () {
     assert.equal(planned.possible, true);
     const replaces = planned.items.find(({ code }) => code === 'upsun.replaces');
     assert.equal(replaces?.destructive, true);
-    assert.ok(replaces.title.includes('main (production)') && replaces.title.includes(backup.id));
+    assert.ok(replaces.title.includes('main (production)') && replaces.detail?.includes(backup.id));
     const code = planned.items.find((line) => line.code === 'upsun.code');
     assert.match(code?.title ?? '', /Git does not change/);
     const run = site.context();
@@ -74,7 +74,7 @@ describe('Upsun: a restore', function () {
     const answers = { target: 'staging', code: 'no', resources: 'minimum' };
     const planned = await plan(manual('main'), answers);
     const replaces = planned.items.find(({ code }) => code === 'upsun.replaces');
-    assert.match(replaces?.title ?? '', /All data of staging .*which was made on main/);
+    assert.match(replaces?.title ?? '', /All data of staging .*by a backup of main/);
     await carryOut(planned);
     assert.deepEqual(restores(), [
       { environment_name: 'staging', restore_code: false, resources: { init: 'minimum' } },

@@ -92,11 +92,11 @@ function replacedLine(
   withCode: boolean,
 ): PlanLine {
   const replaced = withCode ? 'data and deployed code' : 'data';
-  const other = id === sourceId ? '' : `, which was made on ${sourceId}`;
+  const other = id === sourceId ? '' : ` by a backup of ${sourceId}`;
   return warning(
     'upsun.replaces',
-    `All ${replaced} of ${id} (${type ?? 'type unknown'}) are replaced by those of ${backupLabel(backup)}${other}`,
-    'Data written since the backup is lost. The environment is deployed again, and its site does not respond until that is done.',
+    `All ${replaced} of ${id} (${type ?? 'type unknown'}) are replaced${other}`,
+    `Data written since ${backupLabel(backup)} is lost. The site does not respond until it is deployed again.`,
     { destructive: true },
   );
 }

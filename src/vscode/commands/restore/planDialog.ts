@@ -42,8 +42,9 @@ function lossText(items: readonly PlanLine[], paths: string[], subject: string):
 
 /** The effect is left to the details if there is no room for it. */
 function dialog(message: string, effect: string, loss: string, plan: AnyPlan | UndoPlan) {
-  const { length } = plan.items.filter((line) => line.severity === 'warning' && !line.destructive);
-  const warnings = length === 0 ? '' : ` The plan has ${counted(length, 'warning')}.`;
+  const all = plan.items.filter(({ severity }) => severity === 'warning');
+  const areAllShown = all.every(({ destructive }) => destructive);
+  const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
   const mustRead = [loss !== '' && loss, safetyBackupText(plan) + warnings];
   const whole = fitDialog(message, [effect !== '' && effect, ...mustRead]);
   return whole.unabridged === undefined ? whole : fitDialog(message, mustRead, [effect]);

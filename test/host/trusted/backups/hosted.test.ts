@@ -417,12 +417,13 @@ describe('Backups on a platform, in the editor', function () {
       handlePlanRequest('shop', { type: 'restore', edit: 1 });
       await done;
       const asked = ui.asked.join('\n');
-      assert.match(asked, /Restore newest .*platform .*"shop"\?/);
+      const name = timeText(newest.created ?? '');
+      assert.match(asked, new RegExp(`Restore ${name} .*platform .*"shop"\\?`));
       const [restored] = ran('restore');
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);
       assert.equal(page()?.outcome?.kind, 'done');
-      assert.match(ui.told.join(), /Restored "shop" from newest\. \[Revert Restore…\]/);
+      assert.ok(ui.told.join().includes(`Restored "shop" from ${name}. [Revert Restore…]`));
       await until('another look at the list', () => ran('listHosted').length > 0);
     });
 

@@ -19,6 +19,15 @@ describe('the dialog before a restore', () => {
     assert.equal(more, undefined);
   });
 
+  it('counts the warnings as the page does, unless it shows all of them', () => {
+    const old = { severity: 'warning', code: 'x.old', title: 'The backup is old' } as const;
+    const loss = { ...old, code: 'x.loss', title: 'Tasks are killed', destructive: true };
+    const detailOf = (...items: (typeof old | typeof loss)[]) =>
+      restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly').detail ?? '';
+    assert.match(detailOf(old, loss), /The plan has 2 warnings\.$/);
+    assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
+  });
+
   it('keeps the loss and the missing safety backup in view if the names are long', () => {
     const id = `kv/${'long/'.repeat(20)}end`;
     const plan = itemisedPlan([replaced(id)], { safetyBackup: false });
