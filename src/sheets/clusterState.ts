@@ -84,7 +84,10 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     idle && idleSchedulesProblem(idle),
-    ...(policyStatus?.lines ?? []).map((line) => policyProblem(line, reasons)),
+    ...(policyStatus?.lines ?? [])
+      // Schedules that are off have made no backup since then, so it would be said twice.
+      .filter(({ code }) => code !== 'missed' || idle?.since === undefined)
+      .map((line) => policyProblem(line, reasons)),
     error && problemFromError('warning', 'unreachable', label, error),
     status?.health === 'noLeader' &&
       problemFromError('warning', 'noLeader', 'no leader', {

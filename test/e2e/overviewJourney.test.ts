@@ -48,7 +48,7 @@ describe('A person who opens the overview', function () {
     await page().getByRole('heading', { name: '1 of 2 clusters can be restored' }).waitFor();
     assert.match(
       await lane('prod').innerText(),
-      /Restorable.*Next \d.*1 copy.*Not rehearsed.*7 backups/s,
+      /Restorable.*Next due \d.*1 copy.*Not rehearsed.*7 backups/s,
     );
     await track()
       .getByRole('option', { name: /restorable · 2 added/ })

@@ -1,7 +1,7 @@
 import type { ObjectVersion } from '../../core/contents/history';
 import type { NotSearched } from '../../core/search/searchResults';
 import type { Notice } from '../../core/sheet';
-import { timeText } from '../../text/localTime';
+import { fullTimeText, timeText } from '../../text/localTime';
 import { notSearchedHint, notSearchedNames, notSearchedText } from '../search';
 
 export const CHANGE_WORDS = { added: 'Added', changed: 'Changed', removed: 'Deleted' } as const;
@@ -22,9 +22,9 @@ export function splitPath(path: string): { name: string; folder: string } {
 export function versionTexts({ change, after, created, undated }: ObjectVersion) {
   if (undated) return { title: 'Unknown time', when: `in a backup imported ${timeText(created)}` };
   if (!after) return { title: 'Oldest version', when: `in the backup of ${timeText(created)}` };
-  const [from, to] = [timeText(after.created), timeText(created)];
-  const when =
-    from === to ? `between two backups of ${to}` : `between the backups of ${from} and ${to}`;
+  // Around a restore, two backups are often made in the same minute.
+  const format = timeText(after.created) === timeText(created) ? fullTimeText : timeText;
+  const when = `between the backups of ${format(after.created)} and ${format(created)}`;
   return { title: CHANGE_WORDS[change], when };
 }
 

@@ -9,7 +9,6 @@ import { commands } from '../../ids';
 import type { CommandId } from '../../ids';
 import {
   SCHEDULES_NOT_RUNNING,
-  nextBackupText,
   otherProblemLabels,
   verdictDisplay,
 } from '../../sheets/clusterState';
@@ -141,7 +140,8 @@ function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fa
     action: { command: commands.editPolicy, argument: { entry } },
   });
   if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
-  if (state.next !== undefined) return fact(`Next ${nextBackupText(state.next, now)}`);
+  // Whether an agent on another machine still runs is not known until then.
+  if (state.next !== undefined) return fact(`Next due ${state.next > now.getTime() ? timeText(state.next, now) : 'now'}`);
   // There is a schedule, but its next time depends on backups that are not known.
   if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
   const isAutomated = backups.some((one) => !isStored(one) && one.onPlatform.automated);

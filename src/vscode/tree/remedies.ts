@@ -43,7 +43,6 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   notCopied: COPY,
   undelivered: remedy(commands.testNotification, 'Send Test Notification', 'test'),
   failed: BACK_UP,
-  missed: BACK_UP,
   checkOverdue: VERIFY,
   rehearsalOverdue: remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse'),
   pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),

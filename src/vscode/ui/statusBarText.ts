@@ -73,9 +73,10 @@ function headline(
     const others = sorted.filter(({ state }) => state.lines.length > 0).length - 1;
     const { verdict } = urgent.state;
     const withVerdict = verdict ? `${VERDICT_TITLES[verdict.state]} · ${line.label}` : line.label;
+    // Red means that a cluster can't be restored.
     const { label, tone, icon } = line.isReason
       ? verdictDisplay(urgent.state, now)
-      : { label: withVerdict, tone: line.severity, icon: TONE_ICONS[line.severity] };
+      : { label: withVerdict, tone: 'warning' as const, icon: TONE_ICONS.warning };
     return {
       tone,
       icon,

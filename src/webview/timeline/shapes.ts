@@ -65,15 +65,20 @@ export function barsPath(marks: readonly Mark[], scale: Scale, height: number): 
 export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) {
   const sized = marks.filter(({ size, time }) => size && time >= scale.from);
   const columns = columnsOf(sized, scale);
-  // The smallest of each column, because a backup that shrank is what needs attention.
-  const sizes = columns.map((column) => -largest(column.marks.map(({ size = 0 }) => -size)));
-  const most = largest(sizes);
-  const points = columns.map(
-    ({ x }, index) =>
-      `${rounded(x)} ${rounded(height - ((height - 1) * (sizes[index] ?? 0)) / most)}`,
+  // Each column keeps its extremes and its last size, so that no jump is lost.
+  const drawn = columns.flatMap(({ x, marks: inColumn }) => {
+    const sizes = inColumn.map(({ size = 0 }) => size);
+    const extremes = [smallest(sizes), largest(sizes)].sort((a, b) => sizes.indexOf(a) - sizes.indexOf(b));
+    return [...extremes, sizes.at(-1) ?? 0]
+      .filter((size, at, all) => size !== all[at - 1])
+      .map((size) => ({ x, size }));
+  });
+  const most = largest(drawn.map(({ size }) => size));
+  const points = drawn.map(
+    ({ x, size }) => `${rounded(x)} ${rounded(height - ((height - 1) * size) / most)}`,
   );
-  const [first, last] = [columns[0], columns.at(-1)];
-  if (first === undefined || last === undefined || first === last) return undefined;
+  const [first, second] = drawn;
+  if (first === undefined || second === undefined) return undefined;
   const line = `M${points.join('L')}`;
   return { most, line, area: `${line}V${height}H${rounded(first.x)}Z` };
 }
@@ -81,7 +86,7 @@ export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) 
 /** Returns the marks that a pointer at `x` can't tell apart, newest first. */
 export function marksAt(marks: readonly Mark[], scale: Scale, x: number): Mark[] {
   const distances = marks.map(({ time }) => Math.abs(scale.x(time) - x));
-  const least = -largest(distances.map((distance) => -distance));
+  const least = smallest(distances);
   const nearest = marks[distances.indexOf(least)];
   if (nearest === undefined || least > HIT_DISTANCE) return [];
   const centre = scale.x(nearest.time);
@@ -108,3 +113,4 @@ const clamp = (value: number, min: number, max: number) => Math.min(max, Math.ma
 
 /** `Math.max(...values)` overflows the stack for long lists. */
 const largest = (values: readonly number[]) => values.reduce((a, b) => Math.max(a, b), -Infinity);
+const smallest = (values: readonly number[]) => values.reduce((a, b) => Math.min(a, b), Infinity);

@@ -121,7 +121,7 @@ describe('The state of a cluster', () => {
   it('says that its schedules are not running, which is bad once a backup is missed', () => {
     assert.deepEqual(wordsOf(stateOf({ idle: {} })), ['warning: schedules off']);
     const since = stateOf({ policyStatus: { lines: [line('missed')] }, idle: { since: AT } });
-    assert.deepEqual(wordsOf(since), ['bad: schedules off', 'bad: backup missed']);
+    assert.deepEqual(wordsOf(since), ['bad: schedules off']);
     assert.match(since.lines[0]?.text ?? '', /no backup since \d May/);
   });
 

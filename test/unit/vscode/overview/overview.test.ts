@@ -102,7 +102,7 @@ describe('a cluster in the overview', () => {
     );
     assert.deepEqual(facts, [
       'Restore to 3 May 10:00',
-      'Next 4 May 02:00',
+      'Next due 4 May 02:00',
       '1 of 2 copies',
       'Rehearsed 2 hours ago, 14 s',
       '1 backup',

@@ -46,7 +46,7 @@ describe('The status bar item', () => {
       ['info', 'circle-large-outline', 'new: Not checked'],
       ['good', 'pass-filled', 'good: Restorable · 3 hours'],
       ['good', 'pass-filled', '2 clusters: Restorable'],
-      ['bad', 'error', 'failed: Restorable · last run failed'],
+      ['warning', 'warning', 'failed: Restorable · last run failed'],
       ['warning', 'warning', 'warned: At risk · backup overdue'],
       ['bad', 'error', 'prod: No backup'],
     ]);

@@ -61,6 +61,12 @@ describe('the shapes of a timeline', () => {
     assert.match(sizePaths(many, scale, 20)?.line ?? '', / 19\.8L/);
   });
 
+  it('show that the newest backup has grown, also within one pixel', () => {
+    const marks = [mark(now - DAY, { size: 10 }), mark(now - 9, { size: 10 }), mark(now, { size: 20 })];
+    const { most, line = '' } = sizePaths(marks, scale, 21) ?? {};
+    assert.deepEqual([most, line.match(/ \d+/g)], [20, [' 11', ' 11', ' 1']]);
+  });
+
   it('have a visible bar for a small change, and none for no change', () => {
     const marks = [1, 0, 10_000].map((amount, at) => mark(now - (3 - at) * DAY, { amount }));
     assert.deepEqual(barsPath(marks, scale, 20).match(/v-[\d.]+/g), ['v-2', 'v-20']);
