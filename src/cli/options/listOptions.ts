@@ -79,6 +79,6 @@ export function isAddress({ terminal }: Cli, text: string): boolean {
   if (isRemote(text) || /^[.~]/.test(text)) return true;
   // "nas:consul" is an address, "yesterday 14:00" is not.
   if (/^[^\d].*:/.test(text) && !/ \d\d?:\d\d/.test(text)) return true;
-  if (/[/\\]/.test(text) && !/^\d/.test(text)) return true;
+  if (/^\S*[/\\]/.test(text) && !/^\d/.test(text)) return true;
   return tryParse(() => existsSync(absolutePath(terminal, text))) === true;
 }

@@ -1,6 +1,7 @@
-import { parsePastTime } from '../../core/history/pastTime';
+import { NAMED_ZONE, parsePastTime } from '../../core/history/pastTime';
 import type { PastTime } from '../../core/history/pastTime';
 import { zonedTimeText } from '../../core/history/zonedTime';
+import { machineZone } from '../../core/retention/timeZone';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 
@@ -10,8 +11,6 @@ export interface Period {
   at: number | undefined;
 }
 
-/** The units of an age like `12h`. */
-const UNIT_MS = { m: 60_000, h: 3_600_000, d: 86_400_000, w: 604_800_000 } as const;
 const END_OF_TIME = new Date('9999-01-01');
 
 /**
@@ -42,25 +41,21 @@ export function parsePeriod(
 }
 
 function parseSince(cli: Cli, text: string, zone: string): number {
-  const [, count, unit] = /^(\d+)([mhdw])$/.exec(text) ?? [];
-  if (count !== undefined) {
-    const age = Number(count) * UNIT_MS[unit as keyof typeof UNIT_MS];
-    return Math.max(0, cli.services.clock.now().getTime() - age);
-  }
   return releasedMeaningOf(text) ?? parseOrThrow(cli, text, zone).start;
 }
 
 /** Scripts rely on how `--since` reads a date with its year: as JavaScript does, and also in the future. */
 function releasedMeaningOf(text: string): number | undefined {
   const time = Date.parse(text);
-  if (Number.isNaN(time) || !/\d{4}/.test(text)) return undefined;
+  if (Number.isNaN(time) || !/\d{4}/.test(text) || NAMED_ZONE.test(text)) return undefined;
   // JavaScript also reads "banana 2026".
   const isDate = /^\d{4}\b/.test(text) || 'time' in parsePastTime(text, 'UTC', END_OF_TIME);
   return isDate ? time : undefined;
 }
 
 function parseOrThrow(cli: Cli, text: string, zone: string): PastTime {
-  const parsed = parsePastTime(text, zone, cli.services.clock.now());
+  // "yesterday 14:00" is on the user's own clock.
+  const parsed = parsePastTime(text, zone, cli.services.clock.now(), machineZone());
   if ('problem' in parsed) throw cliErrors.usage(parsed.problem);
   if (parsed.warning !== undefined) cli.out.alert(parsed.warning);
   return parsed;

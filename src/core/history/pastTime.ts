@@ -1,4 +1,4 @@
-import { fromWallTime, toWallTime, zoneOffset } from '../retention/timeZone';
+import { fromWallTime, isTimeZone, toWallTime, zoneOffset } from '../retention/timeZone';
 import { defined } from '../util/defined';
 import { hasAmbiguousDate, readTimeWords } from './timeWords';
 import type { TimeWords } from './timeWords';
@@ -9,6 +9,17 @@ const MINUTE = 60_000;
 const DAY = 86_400_000;
 const TIME_PATTERN =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d)(:\d\d(?:\.\d{1,9})?)? ?(Z|[+-](?:[01]\d|2[0-3])(?::?[0-5]\d)?)?)?$/i;
+/** As our own output names a zone: `(Europe/Berlin)`. */
+export const NAMED_ZONE = / \(?([A-Za-z]+\/[\w/+-]+|(?<=\()UTC)\)?$/;
+/** As in the name of a backup's file. */
+const COMPACT_TIME = /^(\d{4})(\d\d)(\d\dT\d\d)(\d\d)(\d\dZ)$/;
+const AGE = /^(\d+)([mhdw])$/;
+const AGE_UNITS: Readonly<Record<string, number>> = {
+  m: MINUTE,
+  h: 60 * MINUTE,
+  d: DAY,
+  w: 7 * DAY,
+};
 
 /** A time that a person typed. */
 export interface PastTime {
@@ -29,7 +40,7 @@ export interface PastTime {
  *
  * This module loads a large library, so commands that can do without it use `await import()`.
  *
- * @param zone applies unless the text has `Z` or an offset
+ * @param zone applies unless the text has `Z`, an offset or the name of a zone
  * @param zoneOfWords applies instead to a text that is not in ISO 8601
  */
 export function parsePastTime(
@@ -38,20 +49,27 @@ export function parsePastTime(
   now: Date,
   zoneOfWords = zone,
 ): PastTime | TimeProblem {
-  const text = typed.trim().replace(/\s+/g, ' ');
+  const whole = typed.trim().replace(/\s+/g, ' ');
+  const [, named] = NAMED_ZONE.exec(whole) ?? [];
+  if (named !== undefined && !isTimeZone(named)) {
+    const next = 'Write it like Europe/Berlin or UTC+1.';
+    return { problem: { message: `"${named}" is not a time zone.`, next } };
+  }
+  const text = whole.replace(NAMED_ZONE, '').replace(COMPACT_TIME, '$1-$2-$3:$4:$5');
   const iso = TIME_PATTERN.exec(text);
-  const used = iso === null ? zoneOfWords : zone;
+  const used = named ?? (iso === null ? zoneOfWords : zone);
   if (hasAmbiguousDate(text)) {
     const message = `The day and the month in "${text}" can be read in either order.`;
     return { problem: { message, next: 'Write the date like "3 Apr 2026" or 2026-04-03.' } };
   }
   const wallNow = now.getTime() + zoneOffset(now.getTime(), used);
-  const words = iso === null ? readTimeWords(text, wallNow) : readIsoTime(iso);
+  const words =
+    iso === null ? (readAge(text, now) ?? readTimeWords(text, wallNow)) : readIsoTime(iso);
   if (words === undefined) {
     return {
       problem: {
         message: `"${text}" is not a valid time.`,
-        next: `Write it like "yesterday 14:00", "2 hours ago" or 2026-12-15T14:00 (${zone}).`,
+        next: `Write it like "yesterday 14:00", "2 hours ago" or "2026-12-15 14:00 (${zone})".`,
       },
     };
   }
@@ -63,6 +81,14 @@ export function parsePastTime(
       },
     }
   );
+}
+
+/** Reads an age like `12h`. It ends at 1970. */
+function readAge(text: string, now: Date): TimeWords | undefined {
+  const [, count, unit = ''] = AGE.exec(text) ?? [];
+  const length = AGE_UNITS[unit];
+  if (length === undefined) return undefined;
+  return { kind: 'elapsed', milliseconds: Math.min(Number(count) * length, now.getTime()) };
 }
 
 function readIsoTime([, date, minutes, seconds = ':00', offset]: RegExpExecArray):

@@ -138,3 +138,9 @@ function offsetAt({ format }: Zone, time: number): number {
   const length = ((Number(hours) * 60 + Number(minutes)) * 60 + Number(seconds)) * 1000;
   return sign === '-' ? -length : length;
 }
+
+/** Returns the name of this machine's zone, or UTC if `TZ` names none. */
+export function machineZone(): string {
+  const { timeZone = 'UTC' } = new Intl.DateTimeFormat().resolvedOptions() as { timeZone?: string };
+  return isTimeZone(timeZone) ? timeZone : 'UTC';
+}

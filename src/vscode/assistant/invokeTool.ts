@@ -1,5 +1,6 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
+import { machineZone } from '../../core/retention/timeZone';
 import type { ToolName } from '../../ids';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
@@ -55,6 +56,6 @@ function toolContext(services: Services, signal: AbortSignal): ToolContext {
     logProblem: ({ code, message, next }) => log.warn(`Assistant: ${code}: ${message} ${next}`),
     safetyBackup: isSafetyBackupEnabled(),
     now: new Date(),
-    zone: new Intl.DateTimeFormat().resolvedOptions().timeZone,
+    zone: machineZone(),
   };
 }

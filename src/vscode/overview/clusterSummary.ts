@@ -141,7 +141,8 @@ function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fa
   });
   if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
   // Whether an agent on another machine still runs is not known until then.
-  if (state.next !== undefined) return fact(`Next due ${state.next > now.getTime() ? timeText(state.next, now) : 'now'}`);
+  if (state.next !== undefined)
+    return fact(`Next due ${state.next > now.getTime() ? timeText(state.next, now) : 'now'}`);
   // There is a schedule, but its next time depends on backups that are not known.
   if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
   const isAutomated = backups.some((one) => !isStored(one) && one.onPlatform.automated);

@@ -68,7 +68,9 @@ export function sizePaths(marks: readonly Mark[], scale: Scale, height: number) 
   // Each column keeps its extremes and its last size, so that no jump is lost.
   const drawn = columns.flatMap(({ x, marks: inColumn }) => {
     const sizes = inColumn.map(({ size = 0 }) => size);
-    const extremes = [smallest(sizes), largest(sizes)].sort((a, b) => sizes.indexOf(a) - sizes.indexOf(b));
+    const extremes = [smallest(sizes), largest(sizes)].sort(
+      (a, b) => sizes.indexOf(a) - sizes.indexOf(b),
+    );
     return [...extremes, sizes.at(-1) ?? 0]
       .filter((size, at, all) => size !== all[at - 1])
       .map((size) => ({ x, size }));

@@ -3,7 +3,7 @@ import { chooseBackupAtTime, skipReasonOf } from '../../../core/history/backupAt
 import { parsePastTime } from '../../../core/history/pastTime';
 import type { PastTime } from '../../../core/history/pastTime';
 import { wallTimeText } from '../../../core/history/zonedTime';
-import { zoneOffset } from '../../../core/retention/timeZone';
+import { machineZone, zoneOffset } from '../../../core/retention/timeZone';
 import { applicableEntries } from '../../../core/sheet';
 import { counted, spanText } from '../../../text/figures';
 import { fullTimeText, timeText } from '../../../text/localTime';
@@ -29,7 +29,7 @@ export async function chooseBackupByTime(
   // Says why there is nothing to pick.
   if (backups.length === 0)
     return (await chooseBackup(services, { entry }, title, hasFile))?.backup;
-  const machineZone = new Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const ownZone = machineZone();
   return services.ui.pickOrType({
     title,
     placeHolder: 'Select a backup, or type a time like "yesterday 14:00" or "2 hours ago"',
@@ -40,9 +40,9 @@ export async function chooseBackupByTime(
         `${label} ${description}`.toLowerCase().includes(typed),
       );
       const zone = entry.config.policy?.timeZone ?? 'UTC';
-      const parsed = parsePastTime(text, zone, new Date(), machineZone);
+      const parsed = parsePastTime(text, zone, new Date(), ownZone);
       if ('time' in parsed)
-        return itemsAtTime(entry, withSecondsOfBackup(entry, parsed, text), machineZone);
+        return itemsAtTime(entry, withSecondsOfBackup(entry, parsed, text), ownZone);
       const { message, next } = parsed.problem;
       return matches.length > 0 ? matches : [{ icon: 'info', label: message, detail: next }];
     },
@@ -57,10 +57,10 @@ function withSecondsOfBackup({ backups }: ClusterEntry, parsed: PastTime, text: 
   return shown === undefined ? parsed : { ...parsed, time: shown.created };
 }
 
-function itemsAtTime(entry: ClusterEntry, parsed: PastTime, machineZone: string): Item[] {
+function itemsAtTime(entry: ClusterEntry, parsed: PastTime, ownZone: string): Item[] {
   const { config, backups, unknown } = entry;
   const { time, zone } = parsed;
-  const isLocal = zoneOffset(time, zone) === zoneOffset(time, machineZone);
+  const isLocal = zoneOffset(time, zone) === zoneOffset(time, ownZone);
   const resolved = {
     label: fullTimeText(time),
     description: isLocal ? '' : `${wallTimeText(time, zone).slice(11, 16)} in ${zone}`,

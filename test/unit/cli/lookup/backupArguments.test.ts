@@ -59,8 +59,20 @@ describe('--at', () => {
   });
 
   it('takes a time in words, and says which time that is', async () => {
-    const { err } = await run(['show', 'prod', '--at', 'yesterday 10:00'], { backups });
+    const { err } = await run(['show', 'prod', '--at', 'yesterday 10:00 (UTC)'], { backups });
     assert.match(err, /from 2026-11-18 12:00:00, .* before 2026-11-20 10:00:00 \(UTC\)/);
+  });
+
+  it('reads words on the machine’s clock, as the editor does', async () => {
+    const { TZ } = process.env;
+    process.env['TZ'] = 'Asia/Tokyo';
+    try {
+      const { err } = await run(['show', 'prod', '--at', '20 Nov 10:00'], { backups });
+      assert.match(err, /before 2026-11-20 01:00:00 \(UTC\)/);
+    } finally {
+      if (TZ === undefined) delete process.env['TZ'];
+      else process.env['TZ'] = TZ;
+    }
   });
 
   it('pairs clusters and times in order', async () => {
@@ -217,7 +229,7 @@ describe('list', () => {
 
   it('takes times in words, and says how it has read them', async () => {
     const list = (...options: string[]) => run(['list', 'prod', ...options], { backups });
-    const period = ['--since', 'yesterday', '--at', 'yesterday 14:00'];
+    const period = ['--since', 'yesterday (UTC)', '--at', 'yesterday 14:00 (UTC)'];
     const { out, err } = await list('-q', ...period);
     assert.equal(out, `${ID}\n`);
     assert.match(err, /since 2026-11-20 00:00:00 \(UTC\) until 2026-11-20 14:00:00 \(UTC\)/);

@@ -62,7 +62,11 @@ describe('the shapes of a timeline', () => {
   });
 
   it('show that the newest backup has grown, also within one pixel', () => {
-    const marks = [mark(now - DAY, { size: 10 }), mark(now - 9, { size: 10 }), mark(now, { size: 20 })];
+    const marks = [
+      mark(now - DAY, { size: 10 }),
+      mark(now - 9, { size: 10 }),
+      mark(now, { size: 20 }),
+    ];
     const { most, line = '' } = sizePaths(marks, scale, 21) ?? {};
     assert.deepEqual([most, line.match(/ \d+/g)], [20, [' 11', ' 11', ' 1']]);
   });
