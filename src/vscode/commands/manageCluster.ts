@@ -100,8 +100,8 @@ export async function acknowledgeLoss(
   const times = lost.map(({ created }) => timeText(created));
   const isConfirmed = await services.ui.confirm({
     message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
-    detail: `Vanished: ${truncatedListText(times, 3)}.\nThe loss is no longer reported, and nothing is deleted.\nIf you can put the files back, select Cancel.`,
-    more: `Backup folder: ${backupFolder}\nBackups: ${truncatedListText(times, 30)}`,
+    detail: `Vanished: ${truncatedListText(times, 2)}.\nThe loss is no longer reported, and nothing is deleted.`,
+    more: `If you can put the files back, select Cancel.\nBackup folder: ${backupFolder}\nBackups: ${truncatedListText(times, 30)}`,
     accept: 'Acknowledge',
   });
   if (!isConfirmed) return;

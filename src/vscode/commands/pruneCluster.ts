@@ -88,11 +88,8 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   const answer = await ui.decide({
     message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
     detail: applicableEntries([
-      onPlatform
-        ? 'The platform deletes them permanently.'
-        : 'The backups are deleted permanently, not moved to the trash.',
-      `This deletes ${pruneAmountText(chosenPlan)}.`,
-      !!plan.lastGood && `The newest restorable backup, of ${timeText(plan.lastGood)}, is kept.`,
+      `This permanently deletes ${pruneAmountText(chosenPlan)}.`,
+      !!plan.lastGood && `The newest restorable backup (${timeText(plan.lastGood)}) is kept.`,
     ]).join('\n'),
     buttons: [accept, SHOW_PLAN],
   });

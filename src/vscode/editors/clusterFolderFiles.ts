@@ -10,6 +10,7 @@ import { showCommandError } from '../commands/runCommand';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
+import { fitDialog } from '../ui/messages/dialog';
 import { readWithDecryption, withReadProgress } from './definitionContent';
 
 /** The number of entries that are requested at once. The shared process answers other calls between two pages. */
@@ -134,9 +135,11 @@ class BackupFolder {
     if (masked !== true) return bytes;
     // Files that are copied together share one dialog.
     this.#allowsSecrets ??= this.services.ui.confirm({
-      message: `${path} contains secrets. Show and copy secrets from this folder?`,
-      detail:
-        'The files of this folder are never masked. Your answer applies until you close the folder or reload the window.',
+      ...fitDialog(
+        'Show and copy secrets from this folder?',
+        [`${path} contains secrets.`, 'The files of this folder are never masked.'],
+        ['Your answer applies until you close the folder or reload the window.'],
+      ),
       accept: 'Allow Secrets',
     });
     if (await this.#allowsSecrets) return (await read(true)).bytes;

@@ -44,7 +44,7 @@ export async function refillFolder(services: Services, argument?: ClusterArgumen
     `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
     [
       notMounted
-        ? 'A new backup folder is created.\nIf its disk is only unmounted, select Cancel and mount it.'
+        ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
         : 'Nothing in the backup folder is replaced.',
       gaps.length > 0 && 'Some backups may stay lost: see Details.',
     ],

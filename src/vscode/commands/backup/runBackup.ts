@@ -51,7 +51,7 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
     const answer = await services.ui.decide({
       message: 'The passphrase does not open the newest encrypted backup.',
       detail:
-        'If it is mistyped, select Cancel and correct it.\nExisting backups will still need the previous passphrase.',
+        'If it is mistyped, select Cancel and correct it.\nExisting backups still need the previous passphrase.',
       more: message,
       buttons: [USE_AS_NEW],
     });
@@ -129,7 +129,7 @@ export async function confirmNewBackupFolder(
   const isConfirmed = await ui.confirm({
     message: `The backup folder of ${entry.config.name} may not be mounted.`,
     detail:
-      'Select Cancel, mount the disk or share, and back up again.\nA new backup folder would be hidden as soon as the disk or share is mounted.',
+      'Cancel, mount the disk or share, and back up again.\nMounting it later would hide a new backup folder.',
     more: backupFolderError.message,
     accept: 'Create New Backup Folder',
   });

@@ -133,7 +133,7 @@ async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig
       ...fitDialog(
         `Encrypt backups for the keys in ${listText([...paths].map((path) => basename(path)))}?`,
         [
-          'You need one of the private keys to view, verify or restore a backup.',
+          'You need one of the private keys to open a backup.',
           ...warnings.map(({ message }) => message),
         ],
         warnings.map(({ next }) => next),

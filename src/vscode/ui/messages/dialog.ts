@@ -1,9 +1,10 @@
 import { applicableEntries } from '../../../core/sheet';
 import type { List } from '../../../core/sheet';
+import { withLocalTimes } from '../../../text/localTime';
 
 export const MAX_DIALOG_LINES = 4;
-/** VS Code wraps the text of a dialog at about this width. */
-const LINE_CHARS = 80;
+/** Measured in VS Code's narrowest dialog, with a wide font. The message is bold. */
+const LINE_CHARS = { message: 50, detail: 58 };
 const READ_ON = 'Select Details to read the rest and to continue.';
 
 /** The text of a modal dialog. `message` and `detail` have up to four lines together. */
@@ -31,10 +32,18 @@ export interface Decision extends DialogText {
   leave?: string;
 }
 
-/** Counts the lines of texts as a dialog shows them. */
+/** Counts the lines of texts as a dialog shows them. The first line is the dialog's message. */
 export function dialogLines(...texts: readonly string[]): number {
-  const lines = texts.flatMap((text) => text.split('\n'));
-  return lines.reduce((sum, { length }) => sum + Math.ceil(length / LINE_CHARS), 0);
+  const [message = '', ...details] = texts.flatMap((text) => text.split('\n'));
+  return details.reduce(
+    (sum, detail) => sum + wrappedLines(withLocalTimes(detail), LINE_CHARS.detail),
+    wrappedLines(message, LINE_CHARS.message),
+  );
+}
+
+/** Wraps between words, and within a word only if it is longer than a line. */
+function wrappedLines(text: string, width: number): number {
+  return text.match(new RegExp(`\\S.{0,${width - 1}}(?!\\S)|\\S{${width}}`, 'g'))?.length ?? 0;
 }
 
 /**

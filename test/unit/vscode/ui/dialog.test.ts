@@ -11,6 +11,15 @@ describe('A dialog', () => {
     assert.equal(fitDialog('Delete?', ['A.']).more, undefined);
   });
 
+  it('wraps between words, as the screen does', () => {
+    const detailLines = (detail: string) => dialogLines('Encrypt?', detail) - 1;
+    assert.equal(detailLines('Each old file is deleted when its new file is complete.'), 1);
+    assert.equal(detailLines('Without the current passphrase, nobody can open the backups.'), 2);
+    assert.equal(detailLines(`${'x'.repeat(30)} `.repeat(3)), 3);
+    assert.equal(detailLines('x'.repeat(120)), 3);
+    assert.equal(dialogLines('Each old file is deleted when its new file is complete.'), 2);
+  });
+
   it('requires Details if what must be read does not fit', () => {
     const long = 'x'.repeat(200);
     const { message, detail = '', unabridged } = fitDialog('Allow?', ['A.', long, 'B.']);
