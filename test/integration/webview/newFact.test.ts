@@ -18,7 +18,7 @@ const EDITS = [
   [/core[\\/]manifest\.ts$/, 'label: z.string().optional(),', 'rack: z.string().optional(),'],
   [
     /sheets[\\/]backup\.ts$/,
-    "['Label', manifest.label],",
+    "['Cluster', manifest.cluster],",
     "['Rack', manifest.rack, { row: true }],",
   ],
 ] as const;
@@ -35,6 +35,7 @@ const withNewFact: Plugin = {
     for (const [filter, before, line] of EDITS) {
       bundler.onLoad({ filter }, async ({ path }) => {
         const source = await readFile(path, 'utf8');
+        assert.ok(source.includes(before), `${path} does not contain ${before}`);
         return { contents: source.replace(before, before + line), loader: 'ts' };
       });
     }

@@ -317,10 +317,11 @@ describe('The page of a platform’s retention in a browser', function () {
     };
     await screen.reply({ type: 'policy', shown: { cluster: 'shop', system: 'Upsun', problem } });
     await screen.page.getByRole('heading', { name: 'It is denied.' }).waitFor();
-    await screen.page
-      .locator('main')
-      .getByText(/Be an admin\.\s*upsun\.denied/)
-      .waitFor();
+    const main = screen.page.locator('main');
+    await main.getByText('Be an admin.').waitFor();
+    assert.ok(await main.getByText('upsun.denied').isHidden());
+    await main.getByLabel('Details: It is denied.').click();
+    await main.getByText('upsun.denied').waitFor();
     await button('Refresh').click();
     assert.deepEqual(await last(), { type: 'refresh' });
   });

@@ -133,9 +133,10 @@ async function confirmEncryption(
     .some(({ manifest }) => manifest.encryption.kind === 'none');
   if (!isRemote(address) || !(isOff(entry) || hasPlainFiles)) return true;
   const answer = await services.ui.decide({
-    ...fitDialog(`${isOff(entry) ? 'The' : 'Some'} backups of ${entry.config.name} are not encrypted.`, [
-      `Anyone who can read ${locationText(address)} can read the secrets in them.`,
-    ]),
+    ...fitDialog(
+      `${isOff(entry) ? 'The' : 'Some'} backups of ${entry.config.name} are not encrypted.`,
+      [`Anyone who can read ${locationText(address)} can read the secrets in them.`],
+    ),
     buttons: [ENCRYPT, UNENCRYPTED],
   });
   if (answer !== ENCRYPT) return answer === UNENCRYPTED;
