@@ -100,6 +100,9 @@ function BackupsOnDate(props: Props & { span: Span; group: string }) {
   const max = Math.floor((until.getTime() - from.getTime()) / span.step);
   // The end shows best how the backups thin out with age.
   const [position, setPosition] = useState(max);
+  const areKnown = (subject.existing ?? shown.backups) !== undefined;
+  if (areKnown && versions.every(({ backups }) => backups.length === 0))
+    return <p>There are no backups, and none will be made.</p>;
   const moveTo = (to: number) => setPosition(Math.min(max, Math.max(0, Math.round(to))));
   const onKeyDown = (event: KeyboardEvent) => {
     const steps = { PageUp: span.page, PageDown: -span.page }[event.key];
