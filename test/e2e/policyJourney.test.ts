@@ -83,7 +83,7 @@ describe('A person with a policy', function () {
     await page().getByRole('combobox', { name: 'Back up' }).focus();
     await key('ArrowDown');
     await key('ArrowDown');
-    await page().getByText('Every day, the newest 7 kept').first().waitFor();
+    await page().getByText('every day: 7 · every week: 4').waitFor();
     await workbench.screenshotsInThemes('policy-question');
     await key('Tab');
     await key('Tab');
@@ -96,7 +96,7 @@ describe('A person with a policy', function () {
     await key('Home');
     await key('Shift+End');
     await workbench.page.keyboard.type('10');
-    await page().getByText('Every day, the newest 10 kept').first().waitFor();
+    await page().getByText('every day: 10 · every week: 4').waitFor();
     await page().getByText('More settings').click();
     await page().getByLabel('Time zone').waitFor();
     await workbench.screenshotsInThemes('policy-expanded');
@@ -104,7 +104,7 @@ describe('A person with a policy', function () {
     await workbench.runCommand('View: Close Editor');
     const again = page().getByRole('heading', { name: 'Not saved yet' });
     await workbench.contextMenu(VIEW, /^prod/, 'Edit Policy (Schedule, Retention)…', again);
-    await page().getByText('Every day, the newest 10 kept').first().waitFor();
+    await page().getByText('every day: 10 · every week: 4').waitFor();
   });
 
   it('reviews the change to the configuration, and saves it with its comments', async () => {
