@@ -15,37 +15,39 @@ const MAX_NAMES = 2;
 
 export function restoreDialog(plan: AnyPlan, backup: string) {
   const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => id);
-  const message = restoreQuestion(isHostedPlan(plan) ? { ...plan, source: backup } : plan);
+  const message = isHostedPlan(plan)
+    ? `Restore "${plan.cluster}" from ${backup}?`
+    : restoreQuestion(plan);
   const counts = restoreEffectParts(plan).join(', ');
   const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
-  const loss = lossText(plan.items, overwritten, 'Existing data');
-  return { ...dialog(message, effect, loss, plan), accept: `Restore ${plan.cluster}` };
+  const losses = lossLines(plan.items, overwritten, 'Existing data');
+  return { ...dialog(message, effect, losses, plan), accept: `Restore ${plan.cluster}` };
 }
 
 export function undoDialog(plan: UndoPlan) {
   const overwritten = plan.changes.filter((one) => one.conflict && isWritten(one));
   const paths = overwritten.map(({ path }) => path);
   const message = `Undo the changes in cluster "${plan.cluster}"?`;
-  const loss = lossText(plan.items, paths, 'A later change');
+  const losses = lossLines(plan.items, paths, 'A later change');
   return {
-    ...dialog(message, undoEffectText(plan), loss, plan),
+    ...dialog(message, undoEffectText(plan), losses, plan),
     accept: `Undo in ${plan.cluster}`,
   };
 }
 
-function lossText(items: readonly PlanLine[], paths: string[], subject: string): string {
+function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {
   return applicableEntries([
     ...destructiveLines(items).map(({ title }) => `${withLocalTimes(title)}.`),
     paths.length > 0 && `${subject} is lost from ${truncatedListText(paths, MAX_NAMES)}.`,
-  ]).join(' ');
+  ]);
 }
 
 /** The effect is left to the details if there is no room for it. */
-function dialog(message: string, effect: string, loss: string, plan: AnyPlan | UndoPlan) {
+function dialog(message: string, effect: string, losses: string[], plan: AnyPlan | UndoPlan) {
   const all = plan.items.filter(({ severity }) => severity === 'warning');
   const areAllShown = all.every(({ destructive }) => destructive);
   const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
-  const mustRead = [loss !== '' && loss, safetyBackupText(plan) + warnings];
+  const mustRead = [...losses, safetyBackupText(plan) + warnings];
   const whole = fitDialog(message, [effect !== '' && effect, ...mustRead]);
   return whole.unabridged === undefined ? whole : fitDialog(message, mustRead, [effect]);
 }

@@ -418,7 +418,7 @@ describe('Backups on a platform, in the editor', function () {
       await done;
       const asked = ui.asked.join('\n');
       const name = timeText(newest.created ?? '');
-      assert.match(asked, new RegExp(`Restore ${name} .*platform .*"shop"\\?`));
+      assert.ok(asked.includes(`Restore "shop" from ${name}?`), asked);
       const [restored] = ran('restore');
       const plan = restored?.params['plan'] as HostedRestorePlan;
       assert.deepEqual([plan.choices, plan.safetyBackup], [choices, false]);

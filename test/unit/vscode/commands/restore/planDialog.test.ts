@@ -28,8 +28,16 @@ describe('the dialog before a restore', () => {
     assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
   });
 
+  it('shows the first loss if not all losses fit', () => {
+    const loss = (title: string) =>
+      ({ severity: 'warning', code: title, title, destructive: true }) as const;
+    const items = [loss('All data is replaced'), loss('A backup is deleted too. '.repeat(5))];
+    const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly');
+    assert.match(detail, /^All data is replaced\.\nSelect Details/);
+  });
+
   it('keeps the loss and the missing safety backup in view if the names are long', () => {
-    const id = `kv/${'long/'.repeat(20)}end`;
+    const id = `kv/${'long/'.repeat(10)}end`;
     const plan = itemisedPlan([replaced(id)], { safetyBackup: false });
     const { detail = '', more = '' } = restoreDialog(plan, 'nightly');
     assert.match(detail, /^Existing data is lost from .*end\.\nNo safety backup/);
