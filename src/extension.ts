@@ -159,7 +159,10 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
 const lastContextValues = new Map<string, string>();
 
 function updateContextKeys({ state, entries }: ClusterStore): void {
-  const values = { [contextKeys.state]: state, [contextKeys.can]: paletteCapabilitiesOf(entries) };
+  const values = {
+    [contextKeys.state]: state,
+    [contextKeys.can]: paletteCapabilitiesOf(entries, state === 'empty'),
+  };
   for (const [key, value] of Object.entries(values)) {
     if (lastContextValues.get(key) === value) continue;
     lastContextValues.set(key, value);

@@ -66,6 +66,9 @@ export const compareTool = defineTool(
       afterText === 'now'
         ? await liveSide(entry, context)
         : await storedSide(afterText, list, entry, context);
+    if (before.time > after.time) {
+      throw inputError('"before" is later than "after".', 'Swap them.');
+    }
     const sides = { before: before.side, after: after.side };
     const compared = await context.call('contentsDiff', sides, { own: true });
     const differences = compared.differences.filter(({ path }) =>
@@ -76,6 +79,10 @@ export const compareTool = defineTool(
       before: before.shown,
       after: after.shown,
       counts: countByKind(differences),
+      ...(differences.length === 0 &&
+        compared.differences.length > 0 && {
+          note: `No difference is below "${below}", but there are others. A path starts with its kind, such as "${withoutDigest(compared.differences[0]?.path ?? '').split('/')[0] ?? ''}/".`,
+        }),
       differences: pageOf(differences, input, ({ change, path }) => ({
         change,
         path: shownPath(path),
@@ -99,6 +106,7 @@ function findBrowsableCluster(name: string | undefined, context: ToolContext): C
 interface Side {
   side: ComparedSide;
   shown: object;
+  time: number;
 }
 
 async function storedSide(
@@ -115,7 +123,11 @@ async function storedSide(
     );
   }
   const source = backupSourceOf(entry, backup.id);
-  return { side: { source, decryption: await context.decryptionOf(entry) }, shown };
+  return {
+    side: { source, decryption: await context.decryptionOf(entry) },
+    shown,
+    time: backup.created,
+  };
 }
 
 /** Reads only what an undo would read, because a full backup can run commands in the cluster. */
@@ -131,5 +143,6 @@ async function liveSide(entry: ClusterEntry, context: ToolContext): Promise<Side
   return {
     side: { cluster: await context.resolve(entry), scope },
     shown: { time: 'now', onlyParts: scope?.parts },
+    time: Infinity,
   };
 }

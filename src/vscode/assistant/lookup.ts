@@ -143,7 +143,10 @@ export function findBackup(
   const named =
     backups.find((one) => (isStored(one) ? one.ids.includes(text) : one.id === text)) ??
     backups.find((one) => labelOf(one) === text);
-  if (named !== undefined) return chosen(named);
+  if (named !== undefined) {
+    const namesakes = backups.filter((one) => one !== named && labelOf(one) === text).length;
+    return chosen(named, { olderBackupsWithThisLabel: namesakes || undefined });
+  }
 
   const parsed = parsePastTime(text, zone, now);
   if ('problem' in parsed) {

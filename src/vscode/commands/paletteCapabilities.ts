@@ -37,7 +37,9 @@ export const PALETTE_CAPABILITIES = {
 } satisfies Record<string, (entry: ClusterInfo) => boolean>;
 
 /** Returns the keywords of all that the configured clusters support, so that the palette offers only those commands. */
-export function paletteCapabilitiesOf(entries: readonly ClusterInfo[]): string {
+export function paletteCapabilitiesOf(entries: readonly ClusterInfo[], isEmpty = false): string {
+  // A new user finds every feature, and each of them offers to add a cluster.
+  if (isEmpty) return Object.keys(PALETTE_CAPABILITIES).join(' ');
   return Object.entries(PALETTE_CAPABILITIES)
     .filter(([, can]) => entries.some(can))
     .map(([word]) => word)

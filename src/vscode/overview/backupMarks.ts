@@ -57,7 +57,7 @@ function stateOf(backup: Backup, requirement: Requirement): [MarkStyle, string] 
   if (backup.incomplete !== undefined) return ['warning', 'incomplete'];
   if (backup.rehearsed?.isGood === false) return ['warning', 'rehearsal failed'];
   if (!hasIntactFile(backup)) return ['open', hosted ? 'not finished' : 'not verified'];
-  return [copyOnly === 'vanished' ? 'warning' : 'good', 'restorable'];
+  return [copyOnly === undefined ? 'good' : 'info', 'restorable'];
 }
 
 /** Returns the label, and the environment on a platform. Names that were generated say nothing new. */

@@ -321,7 +321,7 @@ function changesTable({ plan, result, reverts }: UndoPageState): Table | undefin
   const others = plan.changes.length - chosen.length;
   return {
     id: 'undone',
-    title: result ? 'What changed' : 'What changes',
+    title: result ? 'Result' : 'What changes',
     first: true,
     noun: ['object', 'objects'],
     about:

@@ -55,7 +55,7 @@ export class UndoPanel {
     const { plan, backupNames, reverts } = planned;
     this.page = new StatefulPage<UndoPageState>(services, {
       screen: 'sheet',
-      title: `Undo: ${plan.cluster}`,
+      title: `${reverts ? 'Revert' : 'Undo'}: ${plan.cluster}`,
       logPrefix: `Undo in ${plan.cluster}`,
       shown: { plan, backupNames, reverts, choices: plan.choices },
       sheet: undoPageSheet,

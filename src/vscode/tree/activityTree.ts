@@ -147,6 +147,8 @@ export class ActivityTree extends Observable<undefined> {
     const interrupted = 'The run was interrupted: its process ended unexpectedly.';
     const sheet: RowSheet = {
       ...ICONS[state],
+      // The log does not record whether a restore has left objects out, so it is not green.
+      ...(state === 'done' && activity.kind === 'restore' && { tone: 'info' as const }),
       title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,
       facts: [
         [

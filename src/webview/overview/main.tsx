@@ -38,6 +38,7 @@ const STATE_WORDS: Record<ShownCluster['state'], string> = {
 
 const STYLE_NAMES: Partial<Record<MarkStyle, string>> = {
   good: 'Restorable',
+  info: 'Only a copy',
   open: 'Not verified',
   minor: 'Safety backup or part',
   warning: 'Has a problem',

@@ -214,6 +214,8 @@ describe('The assistant’s tools', function () {
     ]);
     const live = await ask(tools.compare, { ...of, before: 'newest' });
     assert.deepEqual(live('differences.items'), [{ change: 'added', path: 'kv/app/new' }]);
+    const mistyped = await ask(tools.compare, { ...of, before: 'newest', below: 'app/' });
+    assert.match(String(mistyped('note')), /there are others.*"kv\/"/);
   });
 
   it('plan the restore of a cluster, and of single keys', async () => {
@@ -251,6 +253,7 @@ describe('The assistant’s tools', function () {
         /exact path with clusterBackup_search/,
       ],
       [tools.compare, { cluster: 'prod', before: 'nothing' }, /No backup has the ID.*listBackups/],
+      [tools.compare, { cluster: 'prod', before: 'newest', after: '100 hours ago' }, /Swap/],
       [tools.compare, { cluster: 'shop', before: 'newest' }, /Upsun.* can’t be listed/],
       [tools.restorePlan, { cluster: 'locked' }, /Enter Secrets.*Never ask for the secret/],
     ] as const) {

@@ -1,3 +1,4 @@
+import { pathName } from '../../../core/contents/pathName';
 import { countText } from '../../../text/figures';
 import type { PickItem } from '../../ui/quickPickItems';
 
@@ -15,10 +16,12 @@ export function pathItems(
   text: string,
 ): PathItem[] {
   const words = text.toLowerCase().split(' ').filter(Boolean);
+  // A name like `a%2Fb` is escaped in its path.
+  const spellings = words.map((word) => [word, pathName(Buffer.from(word)).toLowerCase()]);
   const matching = (paths: readonly string[]) =>
     paths.filter((path) => {
       const lower = path.toLowerCase();
-      return words.every((word) => lower.includes(word));
+      return spellings.every((forms) => forms.some((word) => lower.includes(word)));
     });
   const [present, gone] = [matching(existing), matching(deleted)];
   const presentItem = (path: string): PathItem => ({ icon: 'file', label: path, value: { path } });

@@ -3,7 +3,7 @@ import { isWritten } from '../../../core/operations/undo/undoPlan';
 import type { UndoPlan } from '../../../core/operations/undo/undoPlan';
 import { isHostedPlan } from '../../../core/plan';
 import type { AnyPlan, PlanLine } from '../../../core/plan';
-import { destructiveChanges, destructiveLines } from '../../../core/restoreChoices';
+import { countActions, destructiveChanges, destructiveLines } from '../../../core/restoreChoices';
 import { applicableEntries } from '../../../core/sheet';
 import { restoreEffectParts, restoreQuestion, safetyBackupText } from '../../../sheets/restore';
 import { undoEffectText } from '../../../sheets/undo';
@@ -21,6 +21,9 @@ export function restoreDialog(plan: AnyPlan, backup: string) {
   const counts = restoreEffectParts(plan).join(', ');
   const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
   const losses = lossLines(plan.items, overwritten, 'Existing data');
+  const { conflict, cannot } = countActions(plan.changes ?? []);
+  if (conflict + cannot > 0)
+    losses.push(`${counted(conflict + cannot, 'object is', 'objects are')} not restored.`);
   return { ...dialog(message, effect, losses, plan), accept: `Restore ${plan.cluster}` };
 }
 

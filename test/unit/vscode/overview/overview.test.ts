@@ -64,6 +64,7 @@ describe('the marks of the overview', () => {
   it('are green only for a backup that the cluster could be restored from', () => {
     const cases: [Partial<StoredBackup>, string, string][] = [
       [{}, 'good', 'restorable'],
+      [{ copyOnly: 'deleted' }, 'info', 'restorable · only a copy'],
       [{ check: 'none' }, 'open', 'not verified'],
       [{ check: 'damaged' }, 'bad', 'damaged'],
       [{ missing: true }, 'bad', 'file missing'],

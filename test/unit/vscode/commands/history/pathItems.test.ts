@@ -13,6 +13,11 @@ describe('the paths that are offered for a history', () => {
     );
   });
 
+  it('are found by the real name of a key with a percent sign', () => {
+    const [item] = pathItems({ existing: ['kv/a%252Fb'], deleted: [] }, 'a%2Fb');
+    assert.equal(item?.value?.path, 'kv/a%252Fb');
+  });
+
   it('contain every typed word, in any case', () => {
     assert.deepEqual(
       pathItems(paths, '199999 app').map(({ label }) => label),

@@ -19,6 +19,12 @@ describe('the dialog before a restore', () => {
     assert.equal(more, undefined);
   });
 
+  it('says how many of the chosen objects are not restored', () => {
+    const skipped = [change('kv/a', { action: 'conflict' }), change('kv/b', { action: 'cannot' })];
+    const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new'), ...skipped]), 'nightly');
+    assert.match(detail, /\n2 objects are not restored\.\n/);
+  });
+
   it('counts the warnings as the page does, unless it shows all of them', () => {
     const old = { severity: 'warning', code: 'x.old', title: 'The backup is old' } as const;
     const loss = { ...old, code: 'x.loss', title: 'Tasks are killed', destructive: true };
