@@ -220,7 +220,8 @@ async function platforms(shoot: TakeScreenshot): Promise<void> {
     const added = page.getByRole('group', { name: 'Schedule 2' });
     await added.getByLabel('Unit').selectOption('M');
     await added.getByLabel('keep the newest').fill('12');
-    await page.getByText('With the change', { exact: true }).scrollIntoViewIfNeeded();
+    await page.getByLabel('In total: keep at most').fill('30');
+    await page.getByText('With the change', { exact: true }).waitFor();
     await shoot(window, 'upsun');
 
     await window.runCommand('View: Close All Editors');
@@ -256,6 +257,8 @@ async function main(names: readonly string[]): Promise<void> {
       await window.setTheme('dark');
       await page.setViewportSize({ width: 1360, height: 860 });
       await page.mouse.move(1000, 5);
+      // A change of the settings refreshes the views.
+      await page.locator('.activitybar .progress-badge').waitFor({ state: 'hidden' });
       await page.locator('.monaco-hover:visible').first().waitFor({ state: 'hidden' });
       await page.screenshot({ path: join(repositoryRoot, 'media', 'readme', `${picture}.png`) });
     });
