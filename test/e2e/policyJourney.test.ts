@@ -222,7 +222,7 @@ describe('A person with a policy', function () {
   });
 
   it('adds a folder for copies, and finds the copies there', async () => {
-    await workbench.runCommand('Cluster Backup: Add Location for Copies…');
+    await workbench.runCommand('Cluster Backup: Add Location for a Copy (Folder, S3, rclone)…');
     await workbench.pick('prod');
     await workbench.quickPickItem('S3 Bucket').waitFor();
     await workbench.screenshotsInThemes('location-type');

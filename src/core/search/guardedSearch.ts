@@ -3,9 +3,9 @@ import type { ContentsObject } from '../ports';
 import type { SearchOutcome } from './search';
 
 const SECRET_WORD =
-  /pass(?:w|phrase|(?![a-z]))|pwd|secret|token|credential|bearer|authorization|(?:api|access|private|signing|encryption|license|unlock)[-_. ]?key|[-_.]key(?![a-z])/i;
-/** `//user:password@host`. The limits keep the time linear. */
-const LOGIN_IN_ADDRESS = /\/\/[^\s/:@]{0,200}:[^\s@]{1,500}@/;
+  /pass(?:w|phrase|(?![a-z]))|pwd|(?<![a-z])pw(?![a-z])|hook|secret|token|credential|bearer|authorization|(?:api|access|private|signing|encryption|license|unlock)[-_. ]?key|[-_.]key(?![a-z])/i;
+/** `user:password@host`, also without a scheme. The limit keeps the time linear. */
+const LOGIN_IN_ADDRESS = /:[^\s@]{1,500}@/;
 
 /** Whether a text mentions a secret. It errs on the side of yes, much more than masking does. */
 export function suggestsSecret(text: string): boolean {

@@ -61,10 +61,9 @@ export function backupTreeRow(
   const shown = rowFacts(
     {
       words: [
-        // Safety backups share their name, so only the time tells them apart.
-        ...(backup.safety ? [time, signs] : [signs, time]),
+        // Safety backups share their name, and those of an undo also their minute.
+        ...(backup.safety ? [...words, time, signs] : [signs, time, ...words]),
         backup.undated && 'age not known',
-        ...words,
         ...rowFacts({ facts: special }, now),
         isNewestRestorable && NEWEST_RESTORABLE,
       ],

@@ -1,4 +1,5 @@
 import type { OverviewRequest, ShownCluster } from '../../app/messages/overviewMessages';
+import { capitalised } from '../../text/figures';
 import { Button, Icon } from '../components/controls';
 import { post } from '../components/page';
 import type { Mark } from '../timeline/shapes';
@@ -38,7 +39,11 @@ function Header({ cluster, name, type, verdict, state, problems, explanation, bu
         <p class="verdict">
           <Icon name={verdict.icon} class={verdict.tone} /> <span>{verdict.label}</span>
         </p>
-        {problems.length > 0 && <p class="problems">Also: {problems.join(', ')}</p>}
+        {problems.length > 0 && (
+          <p class="problems">
+            <Icon name="warning" class="warning" /> <span>{capitalised(problems.join(', '))}</span>
+          </p>
+        )}
         <span class="hidden">{explanation}</span>
       </div>
       {buttons.length > 0 && (

@@ -9,6 +9,7 @@ export const MARK_STYLES = ['minor', 'open', 'info', 'good', 'warning', 'bad'] a
 /** In pixels. */
 export const MARK_RADIUS = 4.5;
 const MIN_RADIUS = 1.5;
+const [MINOR_OFFSET, MINOR_RADIUS] = [7, 3.5];
 /** Marks that are closer than this are drawn as one, so that the drawing does not grow with their number. */
 const RESOLUTION = 2;
 /** A pointer hits the marks within this distance of the nearest one. */
@@ -44,6 +45,9 @@ export function marksPath(marks: readonly Mark[], style: MarkStyle, scale: Scale
   const isProblem = style === 'bad' || style === 'warning';
   const radiusAt = (index: number) =>
     isProblem ? MARK_RADIUS : clamp(gapAt(xs, index) / 2 - 0.5, MIN_RADIUS, MARK_RADIUS);
+  // A safety backup is often made right after another backup, which would cover it.
+  if (style === 'minor')
+    return xs.map((x) => shapePath(style, x, y + MINOR_OFFSET, MINOR_RADIUS)).join('');
   return xs.map((x, index) => shapePath(style, x, y, radiusAt(index))).join('');
 }
 

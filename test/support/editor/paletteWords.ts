@@ -11,6 +11,7 @@ export const PALETTE_WORDS = {
   policy: commands.editPolicy,
   prune: commands.pruneCluster,
   copy: commands.copyBackups,
+  s3: commands.addLocation,
   location: commands.addLocation,
   refill: commands.refillFolder,
   import: commands.importFile,

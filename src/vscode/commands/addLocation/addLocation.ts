@@ -29,7 +29,7 @@ const TRY_AGAIN = 'Try Again';
 
 const ON_PLATFORM = { text: "The platform stores all backups, so they can't be copied." };
 
-/** *Add Location for Copies…*: asks for the address, tests it, writes the configuration and offers to copy. */
+/** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and offers to copy. */
 export async function addLocation(services: Services, argument?: ClusterArgument): Promise<void> {
   const { ui, store } = services;
   const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);

@@ -48,7 +48,7 @@ describe('A safety backup', () => {
       stored.map((one) => backupDisplayName(sampleBackup({ origin, ...one }).files[0].manifest)),
       ['', ' (before undo)', ' (deleted data)', ' (mine)'].map((end) => `Safety backup${end}`),
     );
-    assert.equal(rowText({ origin, label: 'after-undo' }), `Safety backup | ${time} | after undo`);
+    assert.equal(rowText({ origin, label: 'after-undo' }), `Safety backup | after undo | ${time}`);
     assert.equal(rowText({ label: 'before-undo' }), `before-undo | ${time}`);
   });
 });
