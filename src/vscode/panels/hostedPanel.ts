@@ -15,9 +15,6 @@ import type { PageStatus, SheetRequest } from './statefulPage';
 
 type HostedPageState = PageStatus & ListingState & { entry: ClusterEntry; hosted: HostedBackup };
 
-/** The open pages, by the key of the cluster and the ID of the backup. */
-export const hostedPages = new Map<string, StatefulPage<HostedPageState>>();
-
 const COMMANDS = new Map([
   ['restore', commands.restoreBackup],
   ['plan', commands.planRestore],
@@ -66,8 +63,7 @@ export function showHostedBackup(
   services: Services,
   { entry, hosted }: HostedDocument,
   panel: vscode.WebviewPanel,
-): void {
-  const key = `${entry.key}#${hosted.id}`;
+): StatefulPage<HostedPageState> {
   // A split editor shows the same backup twice.
   const reader = randomUUID();
   const listings = services.hosted;
@@ -103,9 +99,8 @@ export function showHostedBackup(
     onClose() {
       subscription.dispose();
       listings.close(entry, reader);
-      hostedPages.delete(key);
     },
   });
-  hostedPages.set(key, page);
   listings.open(entry, reader);
+  return page;
 }

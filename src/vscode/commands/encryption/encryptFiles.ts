@@ -73,7 +73,7 @@ export async function encryptFiles(
           : notFinishedText(name, plan.left),
         [
           hasWork && 'Each old file is deleted when its new file is complete.',
-          hasWork && `Only ${secret} can open the backups.`,
+          hasWork && `You need ${secret} to open the backups.`,
           remarkOf(plan.left, plan.warnings.length + warnings.length),
         ],
         [

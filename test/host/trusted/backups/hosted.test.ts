@@ -13,7 +13,8 @@ import { commands } from '../../../../src/ids';
 import { timeText } from '../../../../src/text/localTime';
 import { openBackup } from '../../../../src/vscode/commands/openBackup';
 import { restoreBackup } from '../../../../src/vscode/commands/restoreBackup';
-import { hostedPages } from '../../../../src/vscode/panels/hostedPanel';
+import { pageTargetOf } from '../../../../src/vscode/editors/pageUri';
+import { openHostedDocument, showHostedBackup } from '../../../../src/vscode/panels/hostedPanel';
 import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
@@ -605,28 +606,30 @@ describe('Backups on a platform, in the editor', function () {
   describe('on the backup page', () => {
     it('show their current details, and a note when they no longer exist', async () => {
       await listed();
-      const { key } = entry();
-      const page = () => hostedPages.get(`${key}#newest`);
-      const shown = () => page()?.shown;
       await openBackup(services, { entry: entry(), hosted: newest });
-      await until('the page', page);
-      assert.deepEqual(shown()?.hosted.facts, newest.facts);
-      const opened = page();
-      const { actions, facts } = opened?.options.sheet?.(opened.shown) ?? {};
+      const input = vscode.window.tabGroups.activeTabGroup.activeTab?.input;
+      assert.ok(input instanceof vscode.TabInputCustom);
+      // The tab's page is in the extension's bundle, so the test shows the same document again.
+      const target = pageTargetOf(input.uri) ?? assert.fail('The tab is not a page.');
+      const document = await openHostedDocument(services, input.uri, target);
+      const panel = vscode.window.createWebviewPanel('test', 'Backup', vscode.ViewColumn.Active);
+      const page = showHostedBackup(services, document, panel);
+      assert.deepEqual(page.shown.hosted.facts, newest.facts);
+      const { actions, facts } = page.options.sheet?.(page.shown) ?? {};
       assert.deepEqual(
         actions?.flatMap((action) => (action ? action.id : [])),
         ['restore', 'plan', 'copyId', 'refresh', 'remove'],
       );
       assert.ok(facts?.some((fact) => fact && fact[0] === 'Environment'));
       fakes.listHosted = () => ({ backups: [{ ...newest, state: 'restoring' }], warnings: [] });
-      page()?.options.receive({ type: 'refresh' });
-      await until('the new state', () => shown()?.hosted.state === 'restoring');
+      page.options.receive({ type: 'refresh' });
+      await until('the new state', () => page.shown.hosted.state === 'restoring');
       fakes.listHosted = () => ({ backups: [feature], warnings: [] });
-      page()?.options.receive({ type: 'refresh' });
-      await until('that it is gone', () => shown()?.gone === true);
-      assert.equal(shown()?.hosted.id, 'newest');
+      page.options.receive({ type: 'refresh' });
+      await until('that it is gone', () => page.shown.gone === true);
+      assert.equal(page.shown.hosted.id, 'newest');
       services.ui = scriptedUi({});
-      page()?.options.receive({ type: 'copyId' });
+      page.options.receive({ type: 'copyId' });
       await until('the id', async () => (await vscode.env.clipboard.readText()) === 'newest');
     });
   });
