@@ -170,7 +170,7 @@ describe('A person who encrypts the backups of an existing cluster', function ()
   it('opens a result in its backup, and closes the results', async () => {
     const { page } = workbench;
     await (await workbench.row(RESULTS, /^1 Mar.* to 2 Mar/)).click();
-    await page.getByRole('tab', { name: /^kv.app.dsn \(.*2026-03-02/ }).waitFor();
+    await page.getByRole('tab', { name: /^kv.app.dsn \(2 Mar/ }).waitFor();
     await page.locator('.view-line', { hasText: 'me:hunter2@db' }).waitFor();
     await workbench.screenshotsInThemes('search-results');
     await (await workbench.row(RESULTS, /^Not searched/)).hover();
