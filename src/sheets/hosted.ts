@@ -69,7 +69,7 @@ export function hostedLabel({ entry, hosted }: HostedSubject): string {
   const isNameless = entry.definition.capabilities.modes.every(({ unlabelled }) => unlabelled);
   if (isNameless || parseScheduledLabel(hosted)) return timeText(created);
   const generated = GENERATED_NAME.exec(name);
-  return generated ? (generated?.groups?.['label'] ?? timeText(created)) : name;
+  return generated ? (generated.groups?.['label'] ?? timeText(created)) : name;
 }
 
 /**

@@ -62,7 +62,10 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
         this.#decryption = undefined;
         void this.start();
       },
-      onChanged: () => void (this.#isOutdated() ? this.start() : this.#update({})),
+      onChanged: () => {
+        if (this.#isOutdated()) void this.start();
+        else this.#update({});
+      },
     });
   }
 

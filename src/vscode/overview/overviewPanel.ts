@@ -78,7 +78,7 @@ class OverviewPanel {
         healthChecks.setVisible(this, panel.visible);
         update();
       }),
-      webview.onDidReceiveMessage((request) => this.#receive(request)),
+      webview.onDidReceiveMessage((request) => void this.#receive(request)),
     );
     panel.onDidDispose(() => {
       current = undefined;
@@ -142,11 +142,10 @@ class OverviewPanel {
   }
 
   /** Ignores a request for a cluster or a backup that has gone since the page was drawn. */
-  #receive(message: unknown): void {
+  async #receive(message: unknown): Promise<void> {
     const request = requestSchema.safeParse(message).data;
     const { store } = this.services;
-    const run = (command: string, ...args: unknown[]) =>
-      void vscode.commands.executeCommand(command, ...args);
+    const run = vscode.commands.executeCommand;
     const findingsOf = (key: string) => {
       const entry = store.entries.find((one) => one.key === key);
       return entry && this.#findingsOf(entry);
@@ -160,26 +159,32 @@ class OverviewPanel {
       case 'ready':
         this.#isReady = true;
         this.#drawn.clear();
-        return this.#post();
+        this.#post();
+        break;
       case 'addCluster':
-        return run(commands.addCluster);
+        await run(commands.addCluster);
+        break;
       case 'openConfiguration':
-        return run(commands.openConfig, { kind: 'problem', problem: store.problems[0] });
+        await run(commands.openConfig, { kind: 'problem', problem: store.problems[0] });
+        break;
       case 'run': {
         const findings = findingsOf(request.cluster);
         const action = findings && clusterSummary(findings, new Date()).actions.get(request.id);
-        return action && run(action.command, action.argument);
+        if (action) await run(action.command, action.argument);
+        break;
       }
       case 'open': {
         const argument = argumentOf(request.backup);
-        return argument && run(commands.openBackup, argument);
+        if (argument) await run(commands.openBackup, argument);
+        break;
       }
       case 'compare': {
         const both = request.backups.map(argumentOf);
-        return both.includes(undefined) ? undefined : run(commands.compareBackup, both[0], both);
+        if (!both.includes(undefined)) await run(commands.compareBackup, both[0], both);
+        break;
       }
       case undefined:
-        return;
+        break;
     }
   }
 }

@@ -35,7 +35,11 @@ export function registerVerdictBadges(): vscode.Disposable {
     provideFileDecoration({ scheme, path }) {
       if (scheme !== VERDICT_SCHEME || !Object.hasOwn(BADGES, path)) return undefined;
       const [badge, color] = BADGES[path as Verdict['state']];
-      return { badge, ...(color && { color: new vscode.ThemeColor(color) }) };
+      return new vscode.FileDecoration(
+        badge,
+        undefined,
+        color === undefined ? undefined : new vscode.ThemeColor(color),
+      );
     },
   });
 }
