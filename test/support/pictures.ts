@@ -19,7 +19,8 @@ import { type Workbench, openWorkbench } from './editor/workbench';
 const VIEW = 'Clusters';
 const CONFIG = 'cluster-backup.jsonc';
 
-type TakeScreenshot = (window: Workbench, name: string) => Promise<void>;
+/** @param height cuts off the bottom of the window */
+type TakeScreenshot = (window: Workbench, name: string, height?: number) => Promise<void>;
 
 /** The sample clusters of `npm start`. */
 async function overview(shoot: TakeScreenshot): Promise<void> {
@@ -49,7 +50,7 @@ async function overview(shoot: TakeScreenshot): Promise<void> {
     await openDiff.click();
     await window.page.locator('.editor.modified .line-insert').first().waitFor();
     await window.page.getByRole('button', { name: 'Restore This…' }).waitFor();
-    await shoot(window, 'diff');
+    await shoot(window, 'diff', 384);
   } finally {
     await window.close();
     for (const stop of stops) await stop();
@@ -115,17 +116,17 @@ async function consul(shoot: TakeScreenshot): Promise<void> {
     await window.runCommand('View: Close All Editors');
     const folder = join(backupFolder, 'production');
     const damaged =
-      (await readdir(folder)).find((name) => /release-4\.2.*\.snap$/.test(name)) ?? '';
+      (await readdir(folder)).find((name) => /release-4\.3.*\.snap$/.test(name)) ?? '';
     const file = await open(join(folder, damaged), 'r+');
     await file.write('damage', 2_000);
     await file.close();
     await window.contextMenu(
       VIEW,
-      'release-4.2',
+      'release-4.3',
       'Verify Backup',
       window.notificationToast(/is damaged/),
     );
-    await window.row(VIEW, /^Damaged: release-4.2/);
+    await window.row(VIEW, /^Damaged: release-4.3/);
     await window.row('Activity', /^Failed: Verify production/);
     await shoot(window, 'policy-state');
   } finally {
@@ -249,7 +250,7 @@ async function main(names: readonly string[]): Promise<void> {
   // Windows then have the editor's default appearance.
   process.env['CLUSTER_BACKUP_TEST_SCREENSHOTS'] = 'all';
   for (const name of names.length === 0 ? Object.keys(tours) : names) {
-    await tours[name]?.(async (window, picture) => {
+    await tours[name]?.(async (window, picture, height = 860) => {
       const { page } = window;
       const path = page.locator('.breadcrumbs-control');
       const isHidden = async () => (await path.count()) === 0;
@@ -260,7 +261,7 @@ async function main(names: readonly string[]): Promise<void> {
       // A change of the settings refreshes the views.
       await page.locator('.activitybar .progress-badge').waitFor({ state: 'hidden' });
       await page.locator('.monaco-hover:visible').first().waitFor({ state: 'hidden' });
-      await page.screenshot({ path: join(repositoryRoot, 'media', 'readme', `${picture}.png`) });
+      await page.screenshot({ path: join(repositoryRoot, 'media', 'readme', `${picture}.png`), clip: { x: 0, y: 0, width: 1360, height } });
     });
   }
   await closeBrowser();
