@@ -261,7 +261,10 @@ async function main(names: readonly string[]): Promise<void> {
       // A change of the settings refreshes the views.
       await page.locator('.activitybar .progress-badge').waitFor({ state: 'hidden' });
       await page.locator('.monaco-hover:visible').first().waitFor({ state: 'hidden' });
-      await page.screenshot({ path: join(repositoryRoot, 'media', 'readme', `${picture}.png`), clip: { x: 0, y: 0, width: 1360, height } });
+      await page.screenshot({
+        path: join(repositoryRoot, 'media', 'readme', `${picture}.png`),
+        clip: { x: 0, y: 0, width: 1360, height },
+      });
     });
   }
   await closeBrowser();

@@ -11,7 +11,9 @@ export interface Period {
   at: number | undefined;
 }
 
-const END_OF_TIME = new Date('9999-01-01');
+/** What JavaScript understands in a date. It skips other words, as in "banana 2026". */
+const DATE_WORD =
+  /^(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec|mon|tue|wed|thu|fri|sat|sun|([ap]m|t|z|utc?|gmt|[ecmp][sd]t)$)/i;
 
 /**
  * Reads the time of `--at`.
@@ -48,9 +50,8 @@ function parseSince(cli: Cli, text: string, zone: string): number {
 function releasedMeaningOf(text: string): number | undefined {
   const time = Date.parse(text);
   if (Number.isNaN(time) || !/\d{4}/.test(text) || NAMED_ZONE.test(text)) return undefined;
-  // JavaScript also reads "banana 2026".
-  const isDate = /^\d{4}\b/.test(text) || 'time' in parsePastTime(text, 'UTC', END_OF_TIME);
-  return isDate ? time : undefined;
+  const words = text.replace(/\(.*\)/, '').match(/[a-z]+/gi) ?? [];
+  return words.every((word) => DATE_WORD.test(word)) ? time : undefined;
 }
 
 function parseOrThrow(cli: Cli, text: string, zone: string): PastTime {

@@ -237,8 +237,11 @@ describe('list', () => {
     assert.deepEqual(periods, [
       { timeZone: 'UTC', since: '2026-11-20T00:00:00.000Z', at: '2026-11-20T14:00:00.000Z' },
     ]);
-    for (const text of ['banana 2026', '03/04/2026', 'tomorrow'])
+    for (const text of ['banana 2026', 'tomorrow'])
       assert.equal((await list('--since', text)).code, 2, text);
+    // Released versions accepted these.
+    for (const text of ['03/04/2026', 'Thu Nov 19 10:00:00 EST 2026', '2026-11-19T10:00:00Z'])
+      assert.equal((await list('--since', text)).code, 0, text);
   });
 
   it('reads a date of --since as JavaScript does, whatever the zone of the policy', async () => {
