@@ -60,7 +60,7 @@ describe('The list of a cluster’s backups in the editor', () => {
 
   it('rests the verdict on the newest complete backup, not on a later safety backup', async () => {
     await write(2, 'nightly');
-    await writeManifest({ ...(await write(0, 'safety')), origin: { kind: 'safety' } });
+    await writeManifest({ ...(await write(0, 'before-restore')), origin: { kind: 'safety' } });
     await configure(services, { clusters: { prod } });
     assert.match(String(clusterRow().description), /^Restorable · 2 hours · /);
     assert.match(rows(), /^Safety backup \| \d+ \w+ .*\nnightly \| .*newest restorable$/m);
