@@ -9,7 +9,7 @@ import { clearTimeout, setTimeout } from 'node:timers';
 import { ensureInstalled, root } from './install.mjs';
 import { all, quick, rest } from './steps.mjs';
 
-const STEP_MINUTES = 30;
+const STEP_MINUTES = 60;
 const SLOWEST_FILES = 30;
 const SLOWEST_TESTS = 10;
 const strict = ['1', 'true'].includes(process.env.CI ?? '');

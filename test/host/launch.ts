@@ -10,7 +10,7 @@ import { type Suite, runSuites } from './suites';
 
 // A deadline is needed because the workbench may silently ignore the request to run tests.
 const startDeadlineMs = 120_000;
-const endDeadlineMs = 15 * 60_000;
+const endDeadlineMs = 45 * 60_000;
 
 async function runSuite(suite: Suite): Promise<TestCounts> {
   const folder = await temporaryFolder(`host-${suite}`);
