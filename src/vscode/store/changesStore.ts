@@ -41,6 +41,8 @@ export class ChangesStore extends Observable<ClusterEntry> {
 
   /** Starts the missing comparisons when a cluster's backups are shown. */
   open(entry: ClusterEntry): void {
+    // Its result redraws the backups, which opens them again.
+    if ([...this.#requests].some(({ key }) => key === entry.key)) return;
     const pairs = [...this.#previousIds(entry)]
       .map(([after, before]) => ({ before, after }))
       .filter((pair) => !this.#changes.has(pairKey(pair)));
@@ -48,8 +50,9 @@ export class ChangesStore extends Observable<ClusterEntry> {
     for (const pair of pairs) this.#changes.set(pairKey(pair), undefined);
     const stop = new AbortController();
     const done = this.#queue.then(async () => {
-      await this.#compare(entry, pairs, stop.signal);
+      const hasResult = await this.#compare(entry, pairs, stop.signal);
       this.#requests.delete(request);
+      if (hasResult) this.changed.fire(entry);
     });
     const request = { key: entry.key, stop, done };
     this.#requests.add(request);
@@ -63,7 +66,11 @@ export class ChangesStore extends Observable<ClusterEntry> {
     await Promise.all(others.map(({ done }) => done));
   }
 
-  async #compare(entry: ClusterEntry, pairs: readonly Pair[], signal: AbortSignal): Promise<void> {
+  async #compare(
+    entry: ClusterEntry,
+    pairs: readonly Pair[],
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const { backupFolder, name: cluster } = entry.config;
     const read = entry.backups
       .slice(0, MAX_READ_BACKUPS)
@@ -80,10 +87,11 @@ export class ChangesStore extends Observable<ClusterEntry> {
       };
       const changes = await this.client.call('contentsChanges', request, { own: true, signal });
       pairs.forEach((pair, at) => this.#changes.set(pairKey(pair), changes[at]));
-      this.changed.fire(entry);
+      return true;
     } catch (error) {
       if (signal.aborted) for (const pair of pairs) this.#changes.delete(pairKey(pair));
       this.log.debug(`${cluster}: backups not compared: ${toErrorInfo(error).message}`);
+      return false;
     }
   }
 
