@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { machineZone } from '../../../../src/core/retention/timeZone';
 import type { HostedBackup } from '../../../../src/core/model';
 import { ID, OTHER_ID, backup, cluster, paramsOfCall, run } from '../mocks';
 import type { CliScenario } from '../mocks';
@@ -64,14 +65,14 @@ describe('--at', () => {
   });
 
   it('reads words on the machine’s clock, as the editor does', async () => {
-    const { TZ } = process.env;
+    const zone = process.env['TZ'] ?? machineZone();
     process.env['TZ'] = 'Asia/Tokyo';
     try {
       const { err } = await run(['show', 'prod', '--at', '20 Nov 10:00'], { backups });
       assert.match(err, /before 2026-11-20 01:00:00 \(UTC\)/);
     } finally {
-      if (TZ === undefined) delete process.env['TZ'];
-      else process.env['TZ'] = TZ;
+      // On Windows, deleting the variable does not bring the zone back.
+      process.env['TZ'] = zone;
     }
   });
 
