@@ -49,7 +49,7 @@ export function findClusters(name: string | undefined, context: ToolContext) {
   return name === undefined ? context.entries : [findCluster(name, context)];
 }
 
-/** Lists the backups anew, also those on a platform that does not count for the verdict. */
+/** Lists the backups again, also those on a platform that does not count for the verdict. */
 export async function listBackups(
   entry: ClusterEntry,
   locations: LocationsToList,
