@@ -35,7 +35,7 @@ const heavy = {
 };
 const nothing = { regex: String.raw`^(?!\./)`, message: 'What all others use rests on nobody.' };
 const otherSystems = {
-  regex: String.raw`^(\.\./)+(consul|nomad|vault|swarm|kubernetes|etcd|ucp|dcos|upsun)/`,
+  regex: String.raw`^(\.\./)+(consul|nomad|vault|kubernetes|etcd|ucp|dcos|upsun)/`,
   message: 'A system imports no other one: what several use lies in src/systems/shared.',
 };
 const callers = {
@@ -106,7 +106,7 @@ export default tseslint.config(
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {
-    files: ['src/backupFolder/fs/retryingFs.ts', 'src/systems/shared/docker/engine/dockerode.ts'],
+    files: ['src/backupFolder/fs/retryingFs.ts', 'src/systems/docker/engine/dockerode.ts'],
     rules: { '@typescript-eslint/no-restricted-imports': 'off' },
   },
   {

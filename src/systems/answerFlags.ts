@@ -1,4 +1,4 @@
-import { swarmAnswerFlags } from './swarm/answerFlags';
+import { swarmAnswerFlags } from './docker/swarm/answerFlags';
 
 /**
  * The flags that cluster types add to `restore`. A new type needs none, because `--answer` answers any question. They

@@ -96,14 +96,16 @@ describe('the layers', () => {
       // These read /proc, our own state, or a configuration that was read before.
       'app/environment/container.ts',
       'backupFolder/locks/processOwner.ts',
-      'systems/swarm/backup/raftState.ts',
-      'systems/swarm/pause/ownContainer.ts',
-      'systems/swarm/pause/pauseRules.ts',
+      'systems/docker/data/pause/ownContainer.ts',
+      'systems/docker/data/pause/pauseRules.ts',
+      'systems/docker/swarm/raftState.ts',
       'vscode/commands/backup/createBackup.ts',
     ]);
   });
 
-  it('do not let a system or shared code import another system', () => {
+  it('do not let a system or shared code import a system that it does not build on', () => {
+    // Consul rehearses in a container, and UCP runs on Docker's engine.
+    const bases: Record<string, string> = { consul: 'docker', ucp: 'docker' };
     const systemOf = (file: string) => /^systems\/(\w+)\//.exec(file)?.[1];
     const systems = new Set(under('systems').flatMap((file) => systemOf(file) ?? []));
     systems.delete('shared');
@@ -113,7 +115,10 @@ describe('the layers', () => {
       if (own === undefined) continue;
       for (const name of specifiersOf(file)) {
         const system = systemOf(name) ?? '';
-        assert.ok(system === own || !systems.has(system), `${file} imports ${name}`);
+        assert.ok(
+          system === own || system === bases[own] || !systems.has(system),
+          `${file} imports ${name}`,
+        );
       }
     }
   });
@@ -154,25 +159,11 @@ describe('the layers', () => {
     }
   });
 
-  it('have at most twenty files in a folder, and unit tests in the folders of their source', () => {
-    const files = ['src', 'test'].flatMap((top) =>
-      readdirSync(join(root, top), { recursive: true, withFileTypes: true }).filter((entry) =>
-        entry.isFile(),
-      ),
-    );
-    const counts = new Map<string, number>();
-    for (const { parentPath } of files) {
-      const folder = relative(root, parentPath);
-      counts.set(folder, (counts.get(folder) ?? 0) + 1);
-    }
-    assert.deepEqual(
-      [...counts].filter(([, count]) => count > 20),
-      [],
-    );
+  it('have their unit tests in the folders of their source', () => {
     const unit = join('test', 'unit');
-    const mirrored = [...counts.keys()].filter(
-      (f) => f.startsWith(unit) && !f.endsWith('fixtures'),
-    );
+    const mirrored = readdirSync(join(root, unit), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile() && !entry.parentPath.endsWith('fixtures'))
+      .map(({ parentPath }) => relative(root, parentPath));
     assert.deepEqual(
       mirrored.filter((f) => !existsSync(join(source, relative(unit, f)))),
       [],

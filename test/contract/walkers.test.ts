@@ -10,7 +10,7 @@ import { exportText } from '../../src/systems/dcos/marathon/tree';
 import { autoDetectingFormat } from '../../src/systems/formatDetection';
 import { formatById } from '../../src/systems/formats';
 import { systems } from '../../src/systems/registry';
-import { createSwarmArchive } from '../../src/systems/swarm/archive/archiveWriter';
+import { createSwarmArchive } from '../../src/systems/docker/archive/archiveWriter';
 import { kubernetesArchive, objectOf } from '../support/kubernetes/archives';
 import { notebookFormat } from '../support/notebook/format';
 import { snapOf } from '../support/snapshots/archives';

@@ -1,15 +1,15 @@
 import * as z from 'zod';
 import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { removeEngineObject, RUN_LABEL } from '../shared/docker/cluster/helperContainers';
-import { createdSchema, imagesSchema } from '../shared/docker/cluster/apiSchemas';
-import { openEngine } from '../shared/docker/engine/client';
-import { Demultiplexer } from '../shared/docker/engine/demultiplex';
-import type { DockerEngine } from '../shared/docker/engine/engine';
-import { isFound, isStatus } from '../shared/docker/engine/errors';
-import { parseDockerConnection } from '../shared/docker/engine/connectionFields';
-import { resolveEngineTarget } from '../shared/docker/engine/target';
-import type { Environment } from '../shared/docker/engine/target';
+import { removeEngineObject, RUN_LABEL } from '../docker/cluster/helperContainers';
+import { createdSchema, imagesSchema } from '../docker/cluster/apiSchemas';
+import { openEngine } from '../docker/engine/client';
+import { Demultiplexer } from '../docker/engine/demultiplex';
+import type { DockerEngine } from '../docker/engine/engine';
+import { isFound, isStatus } from '../docker/engine/errors';
+import { parseDockerConnection } from '../docker/engine/connectionFields';
+import { resolveEngineTarget } from '../docker/engine/target';
+import type { Environment } from '../docker/engine/target';
 import {
   lastOutputLine,
   waitOrExplainFailure,

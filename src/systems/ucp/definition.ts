@@ -18,8 +18,8 @@ import {
   enginesField,
   dockerConnectionWarnings,
   dockerVariables,
-} from '../shared/docker/engine/connectionFields';
-import { swarmSetup } from '../shared/docker/setup';
+} from '../docker/engine/connectionFields';
+import { swarmSetup } from '../docker/setup';
 import { nonEmptyText, seconds } from '../shared/http/fields';
 import { loginQuestions } from '../shared/http/questions';
 import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';

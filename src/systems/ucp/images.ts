@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
-import type { DockerEngine } from '../shared/docker/engine/engine';
+import type { DockerEngine } from '../docker/engine/engine';
 
 /** The parts of a UCP version. */
 interface VersionParts {

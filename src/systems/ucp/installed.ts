@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../core/util/defined';
 import type { RunContext } from '../../core/ports';
-import type { DockerEngine } from '../shared/docker/engine/engine';
+import type { DockerEngine } from '../docker/engine/engine';
 import { UCP_VOLUMES } from './archive/layout';
 
 /* The parts of the engine's responses about containers that we read (moby api/swagger.yaml). */

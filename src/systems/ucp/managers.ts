@@ -1,11 +1,11 @@
 import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
-import type { NodeEngine, ReachedEngines } from '../shared/docker/cluster/engines';
-import { nodeNames, isLeaderlessError } from '../shared/docker/cluster/nodes';
-import type { SwarmNode } from '../shared/docker/cluster/apiSchemas';
-import { isOlderApiVersion } from '../shared/docker/engine/apiText';
-import type { DockerEngine } from '../shared/docker/engine/engine';
-import { listNodes } from '../shared/docker/recovery/survey';
+import type { NodeEngine, ReachedEngines } from '../docker/cluster/engines';
+import { nodeNames, isLeaderlessError } from '../docker/cluster/nodes';
+import type { SwarmNode } from '../docker/cluster/apiSchemas';
+import { isOlderApiVersion } from '../docker/engine/apiText';
+import type { DockerEngine } from '../docker/engine/engine';
+import { listNodes } from '../docker/swarm/recovery/survey';
 import type { UcpConnections } from './api/connections';
 import { ucpErrors } from './errors';
 import {

@@ -1,8 +1,8 @@
 import type { RunContext } from '../../core/ports';
 import type { Recovery } from '../../core/recovery/quorumRecovery';
-import { readRecovery, runRecoveryStep } from '../shared/docker/recovery/recovery';
-import { recoveryErrors } from '../shared/docker/recovery/run';
-import { listNodes } from '../shared/docker/recovery/survey';
+import { readRecovery, runRecoveryStep } from '../docker/swarm/recovery/recovery';
+import { recoveryErrors } from '../docker/swarm/recovery/run';
+import { listNodes } from '../docker/swarm/recovery/survey';
 import { waitUntilHealthy } from './restore/checkRestored';
 import type { UcpConnections } from './api/connections';
 import { checkManagersHealth, reachManagers, type ReachedManagers } from './health/managerHealth';

@@ -1,8 +1,8 @@
 import { tmpdir } from 'node:os';
-import { planBackup } from '../../../src/systems/swarm/backup/backupPlan';
+import { planBackup } from '../../../src/systems/docker/backup/backupPlan';
 import { startMockEngine } from '../../mocks/dockerEngine';
 import type { BenchRow } from '../measure';
-import { SwarmConnections } from '../../../src/systems/swarm/connections';
+import { DockerConnections } from '../../../src/systems/docker/connections';
 
 const MANY = 300;
 const FEW = 3;
@@ -36,7 +36,7 @@ async function measurePlanMs(services: number): Promise<number> {
     connection: { host: engine.host },
     secrets: {},
   };
-  const connections = new SwarmConnections(cluster, {}, tmpdir());
+  const connections = new DockerConnections(cluster, {}, tmpdir());
   const nothing = (): void => undefined;
   const log = { debug: nothing, info: nothing, warn: nothing, error: nothing };
   const context = { signal: new AbortController().signal, progress: nothing, log };

@@ -11,7 +11,7 @@ import { startShop } from '../../support/swarm/shopWindow';
 import { outputSchemas } from './support/outputSchemas';
 import { CliWorkspace } from './support/cliWorkspace';
 import { followDisasterRecovery } from './support/docsCommands';
-import { pauseRecordLabel } from '../../../src/systems/swarm/pause/pauseRecords';
+import { pauseRecordLabel } from '../../../src/systems/docker/data/pause/pauseRecords';
 import { runSuggestedFix, assertReported } from '../agent/support/doctorChecks';
 import { startAgent } from '../agent/support/runningAgent';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { HelperContainers } from '../../../src/systems/shared/docker/cluster/helperContainers';
-import { openEngine } from '../../../src/systems/shared/docker/engine/client';
-import { parseDockerConnection } from '../../../src/systems/shared/docker/engine/connectionFields';
-import type { DockerEngine } from '../../../src/systems/shared/docker/engine/engine';
-import { resolveEngineTarget } from '../../../src/systems/shared/docker/engine/target';
-import { createParents } from '../../../src/systems/swarm/restore/folders/createParents';
-import { emptyInPlace } from '../../../src/systems/swarm/restore/folders/deleteEntries';
+import { HelperContainers } from '../../../src/systems/docker/cluster/helperContainers';
+import { openEngine } from '../../../src/systems/docker/engine/client';
+import { parseDockerConnection } from '../../../src/systems/docker/engine/connectionFields';
+import type { DockerEngine } from '../../../src/systems/docker/engine/engine';
+import { resolveEngineTarget } from '../../../src/systems/docker/engine/target';
+import { createParents } from '../../../src/systems/docker/restore/folders/createParents';
+import { emptyInPlace } from '../../../src/systems/docker/restore/folders/deleteEntries';
 import { run } from '../../programs/processes';
 import { context } from '../swarm/support/adapterFixture';
 import { ComposeMachine } from './support/composeMachine';

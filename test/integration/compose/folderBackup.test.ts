@@ -10,8 +10,8 @@ import type { BackupScope, Manifest } from '../../../src/core/model';
 import { backUp, planBackup } from '../../../src/core/operations/backup/backup';
 import type { ClusterDependencies } from '../../../src/core/operations/clusterDependencies';
 import type { Contents } from '../../../src/core/ports';
-import { readClusterTree } from '../../../src/systems/swarm/clusterTree';
-import type { SwarmConnections } from '../../../src/systems/swarm/connections';
+import { readClusterTree } from '../../../src/systems/docker/clusterTree';
+import type { DockerConnections } from '../../../src/systems/docker/connections';
 import { waitFor } from '../../programs/wait';
 import { expectStored } from '../../support/expectResult';
 import { contentsOf, memoryTempFile } from '../../support/snapshots/reading';
@@ -161,7 +161,7 @@ describe('Backing up mounted folders', () => {
     ]);
 
     const tree = await withDeps(({ adapter }) =>
-      readClusterTree(adapter.connections as SwarmConnections, context()),
+      readClusterTree(adapter.connections as DockerConnections, context()),
     );
     const shop = tree.flatMap((group) => group.items).find((item) => item.id === 'stack/shop');
     assert.ok(shop?.children?.some((item) => item.id === id('shop/data')));

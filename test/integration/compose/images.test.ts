@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../src/app/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
-import { readSwarmHead } from '../../../src/systems/swarm/archive/walkArchive';
+import { readSwarmHead } from '../../../src/systems/docker/archive/walkArchive';
 import { startEngine, type RunningEngine } from '../../programs/docker/engine';
 import { startRegistry, type RunningRegistry } from '../../programs/docker/registry';
 import { actions, changeOf } from '../swarm/support/swarmFixture';

@@ -2,18 +2,18 @@ import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import type { RunContext } from '../../../src/core/ports';
-import type { NodeEngine } from '../../../src/systems/shared/docker/cluster/engines';
-import { Demultiplexer } from '../../../src/systems/shared/docker/engine/demultiplex';
-import { runInContainer } from '../../../src/systems/shared/docker/engine/exec';
-import { readFirstTarFile } from '../../../src/systems/shared/docker/engine/readFirstFile';
+import type { NodeEngine } from '../../../src/systems/docker/cluster/engines';
+import { Demultiplexer } from '../../../src/systems/docker/engine/demultiplex';
+import { runInContainer } from '../../../src/systems/docker/engine/exec';
+import { readFirstTarFile } from '../../../src/systems/docker/engine/readFirstFile';
 import { extractSingleFile } from '../../../src/systems/shared/tar/singleFile';
-import type { Definition } from '../../../src/systems/swarm/archive/layout';
-import { pullImage } from '../../../src/systems/swarm/images/engineImages';
-import { EngineEvents } from '../../../src/systems/swarm/pause/engineEvents';
+import type { Definition } from '../../../src/systems/docker/archive/layout';
+import { pullImage } from '../../../src/systems/docker/images/engineImages';
+import { EngineEvents } from '../../../src/systems/docker/data/pause/engineEvents';
 import {
   MAX_SECRET_BYTES,
   readMountedSecrets,
-} from '../../../src/systems/swarm/backup/readMountedSecrets';
+} from '../../../src/systems/docker/backup/readMountedSecrets';
 import { UcpCommandLog, IdleWatch } from '../../../src/systems/ucp/container/output';
 import { UcpCommandContainer } from '../../../src/systems/ucp/container/commandContainer';
 import { resolveUcpVersion } from '../../../src/systems/ucp/versions';

@@ -22,10 +22,7 @@ import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api
 import { systems } from '../../../src/systems/registry';
 import { readTls } from '../../../src/systems/shared/http/tlsFiles';
 import { readInterruptedJournals } from '../../../src/systems/shared/journal';
-import {
-  readCurrentContext,
-  readBundleHost,
-} from '../../../src/systems/shared/docker/engine/dockerFiles';
+import { readCurrentContext, readBundleHost } from '../../../src/systems/docker/engine/dockerFiles';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { readIndexFile } from '../../../src/backupFolder/indexFile';
 import { enforceMinimumRate } from '../../../src/backupFolder/reader';

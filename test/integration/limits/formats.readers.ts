@@ -11,7 +11,7 @@ import { exportText } from '../../../src/systems/dcos/marathon/tree';
 import { KubernetesChecker } from '../../../src/systems/kubernetes/archive/checker';
 import { writeHeaderChecksum } from '../../../src/systems/shared/tar/tarHeaders';
 import { TarReader } from '../../../src/systems/shared/tar/tarReader';
-import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
+import { SwarmChecker } from '../../../src/systems/docker/archive/checker';
 import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
 import { EtcdChecker } from '../../../src/systems/etcd/snapshot/checker';
 import { nomadFormat } from '../../../src/systems/nomad/snapshot/format';

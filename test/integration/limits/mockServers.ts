@@ -5,7 +5,7 @@ import type { AddressInfo, Server } from 'node:net';
 import { join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
-import { openEngine } from '../../../src/systems/shared/docker/engine/client';
+import { openEngine } from '../../../src/systems/docker/engine/client';
 import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
 import type { Trial } from './reader';
 
@@ -89,7 +89,7 @@ export async function mockEngine(
   respond: RequestListener,
   short?: 'headers' | 'idle',
 ) {
-  await import('../../../src/systems/shared/docker/engine/dockerode');
+  await import('../../../src/systems/docker/engine/dockerode');
   const server = createServer((asked, response) => {
     if (asked.url === '/_ping') response.writeHead(200, { 'api-version': '1.41' }).end('OK');
     else respond(asked, response);

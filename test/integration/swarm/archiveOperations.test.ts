@@ -7,7 +7,7 @@ import type { Operations } from '../../../src/app/operations';
 import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { Verification } from '../../../src/core/model';
-import type { ArchiveFindings } from '../../../src/systems/swarm/sheet';
+import type { ArchiveFindings } from '../../../src/systems/docker/sheet';
 import type { RunContext } from '../../../src/core/ports';
 import { CREATED, smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { membersOf } from '../../support/snapshots/swarmDamage';

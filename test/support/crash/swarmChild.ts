@@ -1,8 +1,8 @@
 import { createServer, request } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
-import { createSwarmAdapter } from '../../../src/systems/swarm/adapter';
-import { swarmConnectionSchema } from '../../../src/systems/swarm/definition';
+import { createDockerAdapter } from '../../../src/systems/docker/adapter';
+import { swarmConnectionSchema } from '../../../src/systems/docker/swarm/definition';
 
 // Backs up one volume consistently, and kills itself at its Nth change of the engine. Arguments: the engine's socket, a
 // folder, the volume, N (0 for never), and `before` or `after` the change. Prints each change, such as `POST
@@ -56,7 +56,7 @@ async function main(): Promise<void> {
     timeouts: { pause: 2 },
   });
   const cluster = { name: 'prod', system: 'swarm', connection, secrets: {} };
-  const adapter = createSwarmAdapter(cluster, {}, { state: folder });
+  const adapter = createDockerAdapter(cluster, {}, { state: folder });
   const noop = () => undefined;
   const source = await adapter.backup(
     { mode: 'consistent', scope: { only: [{ kind: 'volume', name: volume }] } },

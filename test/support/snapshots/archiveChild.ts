@@ -2,9 +2,9 @@ import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
 import { pack } from 'tar-stream';
-import { createSwarmArchive } from '../../../src/systems/swarm/archive/archiveWriter';
-import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
-import { walkSwarmArchive } from '../../../src/systems/swarm/archive/walkArchive';
+import { createSwarmArchive } from '../../../src/systems/docker/archive/archiveWriter';
+import { SwarmChecker } from '../../../src/systems/docker/archive/checker';
+import { walkSwarmArchive } from '../../../src/systems/docker/archive/walkArchive';
 import { manifestOf } from './swarm';
 
 // A child process that writes, verifies and reads a large archive, and reports its time and memory. Arguments: file,

@@ -3,7 +3,7 @@ import { buffer } from 'node:stream/consumers';
 import { pack } from 'tar-stream';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type { SnapshotReport } from '../../../src/core/ports';
-import { SwarmChecker } from '../../../src/systems/swarm/archive/checker';
+import { SwarmChecker } from '../../../src/systems/docker/archive/checker';
 
 export interface OuterMember {
   name: string;

@@ -1,7 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { extract } from 'tar-stream';
-import { HOLE, HOLE_MAP, MANIFEST_MEMBER } from '../../../src/systems/swarm/archive/layout';
+import { HOLE, HOLE_MAP, MANIFEST_MEMBER } from '../../../src/systems/docker/archive/layout';
 import { packMembers, type OuterMember } from './swarmDamage';
 
 /** Returns a backup as version 1 stored it: pieces are not compressed, and those of zeros are sparse members. */

@@ -2,9 +2,9 @@ import {
   definitionId,
   stackFromLabels,
   type Definition,
-} from '../../../src/systems/swarm/archive/layout';
-import { nameMapOf } from '../../../src/systems/swarm/archive/portable';
-import type { RestoreSource, RestoreTarget } from '../../../src/systems/swarm/restore/model';
+} from '../../../src/systems/docker/archive/layout';
+import { nameMapOf } from '../../../src/systems/docker/archive/portable';
+import type { RestoreSource, RestoreTarget } from '../../../src/systems/docker/restore/model';
 import { manifestOf } from '../snapshots/swarm';
 
 type Value = Record<string, unknown>;

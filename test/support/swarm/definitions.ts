@@ -1,5 +1,5 @@
-import { definitionId, STACK_LABEL } from '../../../src/systems/swarm/archive/layout';
-import type { Definition, DefinitionKind } from '../../../src/systems/swarm/archive/layout';
+import { definitionId, STACK_LABEL } from '../../../src/systems/docker/archive/layout';
+import type { Definition, DefinitionKind } from '../../../src/systems/docker/archive/layout';
 
 type Value = Record<string, unknown>;
 /** The unmodified results of the engine's list calls. */

@@ -1,6 +1,6 @@
 import { request } from 'node:http';
 import { fromJson, toJson } from '../../../src/systems/shared/jsonValues';
-import type { Definition } from '../../../src/systems/swarm/archive/layout';
+import type { Definition } from '../../../src/systems/docker/archive/layout';
 import { definitionsOf } from './definitions';
 
 type Value = Record<string, unknown>;

@@ -1,15 +1,15 @@
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StoppedService } from '../../../src/systems/shared/docker/cluster/runJournal';
-import { stopService } from '../../../src/systems/shared/docker/cluster/stoppedServices';
-import type { SwarmConnections } from '../../../src/systems/swarm/connections';
+import type { StoppedService } from '../../../src/systems/docker/cluster/runJournal';
+import { stopService } from '../../../src/systems/docker/cluster/stoppedServices';
+import type { DockerConnections } from '../../../src/systems/docker/connections';
 
 const RUN = '01maddya8f3fa485mrj7fdhcqm';
 const SINCE = '2026-11-22T12:00:00.000Z';
 
 /** Leaves services scaled to zero and a journal, as a backup of an earlier release did when it was killed. */
 export async function leaveScaledToZero(
-  swarm: SwarmConnections,
+  swarm: DockerConnections,
   services: readonly string[],
 ): Promise<void> {
   const { signal } = new AbortController();

@@ -4,11 +4,11 @@ import type {
   PlanInput,
   RestoreSource,
   RestoreTarget,
-} from '../../../src/systems/swarm/restore/model';
-import { planObjects } from '../../../src/systems/swarm/restore/plan/planner';
-import { subnetsOf } from '../../../src/systems/swarm/restore/plan/decideNetwork';
-import { volumeFolder, type Definition } from '../../../src/systems/swarm/archive/layout';
-import { nameMapOf } from '../../../src/systems/swarm/archive/portable';
+} from '../../../src/systems/docker/restore/model';
+import { planObjects } from '../../../src/systems/docker/restore/plan/planner';
+import { subnetsOf } from '../../../src/systems/docker/restore/plan/decideNetwork';
+import { volumeFolder, type Definition } from '../../../src/systems/docker/archive/layout';
+import { nameMapOf } from '../../../src/systems/docker/archive/portable';
 import { manifestOf } from '../snapshots/swarm';
 import { definitionsOf, type EngineLists } from './definitions';
 

@@ -1,6 +1,6 @@
 import { basename, join } from 'node:path';
 import type { ConnectedCluster } from '../../../core/ports';
-import { ClusterEngines, type Environment } from '../../shared/docker/cluster/engines';
+import { ClusterEngines, type Environment } from '../../docker/cluster/engines';
 import { ucpConnectionSchema, type UcpConnection } from '../definition';
 
 /** The connections to the managers' engines of one cluster, and its configuration. */

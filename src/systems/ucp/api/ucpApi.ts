@@ -1,10 +1,6 @@
 import { errorTable } from '../../../core/errors';
 import { GO_PROXY_RULES } from '../../../network/proxy';
-import {
-  readBundleHost,
-  readEngineTls,
-  findTlsFiles,
-} from '../../shared/docker/engine/dockerFiles';
+import { readBundleHost, readEngineTls, findTlsFiles } from '../../docker/engine/dockerFiles';
 import { JsonApi, ifNotFound, postLogin } from '../../shared/http/jsonApi';
 import { httpSettings } from '../../shared/http/settings';
 import type { HttpSettings } from '../../shared/http/settings';

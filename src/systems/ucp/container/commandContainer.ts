@@ -1,11 +1,11 @@
 import type { Duplex } from 'node:stream';
 import type { Readable } from 'node:stream';
-import { isOlderApiVersion } from '../../shared/docker/engine/apiText';
-import { dockerErrors, isStatus } from '../../shared/docker/engine/errors';
-import { readEngineResponse } from '../../shared/docker/engine/responseText';
-import type { NodeEngine } from '../../shared/docker/cluster/engines';
-import { RUN_LABEL, removeEngineObject } from '../../shared/docker/cluster/helperContainers';
-import { createdSchema } from '../../shared/docker/cluster/apiSchemas';
+import { isOlderApiVersion } from '../../docker/engine/apiText';
+import { dockerErrors, isStatus } from '../../docker/engine/errors';
+import { readEngineResponse } from '../../docker/engine/responseText';
+import type { NodeEngine } from '../../docker/cluster/engines';
+import { RUN_LABEL, removeEngineObject } from '../../docker/cluster/helperContainers';
+import { createdSchema } from '../../docker/cluster/apiSchemas';
 import { ucpErrors } from '../errors';
 import { containerSchema, exitSchema, securitySchema, type InspectedContainer } from '../installed';
 import type { UcpVersion } from '../versions';

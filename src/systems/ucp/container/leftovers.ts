@@ -2,8 +2,8 @@ import * as z from 'zod';
 import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
-import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
-import { removeEngineObject, removeLeftovers } from '../../shared/docker/cluster/helperContainers';
+import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
+import { removeEngineObject, removeLeftovers } from '../../docker/cluster/helperContainers';
 import {
   Journal,
   journalFields,
@@ -14,9 +14,9 @@ import {
 import {
   describeInterruptedRuns as helperRuns,
   resumeRuns as removeHelpers,
-} from '../../shared/docker/cluster/resume';
-import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { isStatus } from '../../shared/docker/engine/errors';
+} from '../../docker/cluster/resume';
+import type { DockerEngine } from '../../docker/engine/engine';
+import { isStatus } from '../../docker/engine/errors';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import { containerSchema, containerListSchema, containerNameOf } from '../installed';

@@ -1,8 +1,8 @@
 import { throwIfCancelled, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
-import type { NodeEngine } from '../../shared/docker/cluster/engines';
-import { removeLeftovers } from '../../shared/docker/cluster/helperContainers';
-import { EngineStatusError } from '../../shared/docker/engine/errors';
+import type { NodeEngine } from '../../docker/cluster/engines';
+import { removeLeftovers } from '../../docker/cluster/helperContainers';
+import { EngineStatusError } from '../../docker/engine/errors';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import type { InspectedContainer } from '../installed';

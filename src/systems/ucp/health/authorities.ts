@@ -2,9 +2,9 @@ import * as z from 'zod';
 import { decodeText } from '../../../core/config/textFile';
 import type { RunContext } from '../../../core/ports';
 import { readSmallFile, unreadableReasonText } from '../../../backupFolder/fs/smallFile';
-import type { NodeEngine } from '../../shared/docker/cluster/engines';
-import type { DockerEngine } from '../../shared/docker/engine/engine';
-import { readFirstTarFile } from '../../shared/docker/engine/readFirstFile';
+import type { NodeEngine } from '../../docker/cluster/engines';
+import type { DockerEngine } from '../../docker/engine/engine';
+import { readFirstTarFile } from '../../docker/engine/readFirstFile';
 import { ucpErrors } from '../errors';
 import { CONTROLLER } from '../installed';
 

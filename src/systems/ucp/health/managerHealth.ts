@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import type { RunContext } from '../../../core/ports';
-import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
-import { swarmSchema, type SwarmNode } from '../../shared/docker/cluster/apiSchemas';
-import { isStatus } from '../../shared/docker/engine/errors';
-import { hasQuorum, listNodes } from '../../shared/docker/recovery/survey';
+import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
+import { swarmSchema, type SwarmNode } from '../../docker/cluster/apiSchemas';
+import { isStatus } from '../../docker/engine/errors';
+import { hasQuorum, listNodes } from '../../docker/swarm/recovery/survey';
 import type { UcpConnections } from '../api/connections';
 import { isInstalled, readInstallation } from '../installed';
 import { pingController, type PingResult } from './ping';

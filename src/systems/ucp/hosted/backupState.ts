@@ -3,7 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { unlessCancelled } from '../../../core/errors';
 import type { HostedBackup } from '../../../core/model';
 import type { RunContext } from '../../../core/ports';
-import type { NodeEngine, ReachedEngines } from '../../shared/docker/cluster/engines';
+import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
 import type { ApiBackup } from '../api/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 

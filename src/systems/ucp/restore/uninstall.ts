@@ -2,7 +2,7 @@ import { coreErrors, isClusterBackupError } from '../../../core/errors';
 import type { PlanLine, PlanQuestion } from '../../../core/plan';
 import { info, blocker, warning } from '../../../core/planLines';
 import type { RunContext } from '../../../core/ports';
-import type { NodeEngine } from '../../shared/docker/cluster/engines';
+import type { NodeEngine } from '../../docker/cluster/engines';
 import { productName } from '../archive/layout';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
-import type { SwarmManifest } from '../../../../src/systems/swarm/archive/layout';
+import type { SwarmManifest } from '../../../../src/systems/docker/archive/layout';
 import {
   context,
   createService,

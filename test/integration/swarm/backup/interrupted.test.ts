@@ -4,8 +4,8 @@ import type { RunningEngine } from '../../../programs/docker/engine';
 import { startSwarm } from '../../../programs/docker/swarm';
 import type { RunningSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
-import { swarmConnectionSchema } from '../../../../src/systems/swarm/definition';
-import { SwarmConnections } from '../../../../src/systems/swarm/connections';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/swarm/definition';
+import { DockerConnections } from '../../../../src/systems/docker/connections';
 import { leaveScaledToZero } from '../../../support/swarm/heldService';
 import {
   context,
@@ -37,7 +37,7 @@ describe('Docker Swarm: services that an earlier release left scaled to zero', f
     original = await specs();
     const connection = swarmConnectionSchema.parse({ host: main.host });
     const cluster = { name: 'prod', system: 'swarm', connection, secrets: {} };
-    await leaveScaledToZero(new SwarmConnections(cluster, {}, station.state), names);
+    await leaveScaledToZero(new DockerConnections(cluster, {}, station.state), names);
     assert.notDeepEqual(await specs(), original);
   });
   after(async () => {

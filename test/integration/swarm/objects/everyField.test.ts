@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { openEngine } from '../../../../src/systems/shared/docker/engine/client';
-import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
-import { parseDockerConnection } from '../../../../src/systems/shared/docker/engine/connectionFields';
-import { resolveEngineTarget } from '../../../../src/systems/shared/docker/engine/target';
-import { isOlderApiVersion } from '../../../../src/systems/shared/docker/engine/apiText';
-import type { StoppedService } from '../../../../src/systems/shared/docker/cluster/runJournal';
+import { openEngine } from '../../../../src/systems/docker/engine/client';
+import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
+import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
+import { resolveEngineTarget } from '../../../../src/systems/docker/engine/target';
+import { isOlderApiVersion } from '../../../../src/systems/docker/engine/apiText';
+import type { StoppedService } from '../../../../src/systems/docker/cluster/runJournal';
 import {
   stopService,
   restartService,
-} from '../../../../src/systems/shared/docker/cluster/stoppedServices';
+} from '../../../../src/systems/docker/cluster/stoppedServices';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { engineRequest } from '../../../support/swarm/engineApi';

@@ -5,7 +5,7 @@ import {
   differingPaths,
   nameMapOf,
   portable,
-} from '../../../../src/systems/swarm/archive/portable';
+} from '../../../../src/systems/docker/archive/portable';
 import { readDefinitions } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture } from '../support/swarmFixture';
 import { createService, save, AdapterFixture, untilRunning } from '../support/adapterFixture';

@@ -9,7 +9,7 @@ import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
-import { gzipPiece } from '../../../../src/systems/swarm/archive/gzipPiece';
+import { gzipPiece } from '../../../../src/systems/docker/archive/gzipPiece';
 import { membersOf } from '../../../support/snapshots/swarmDamage';
 import { isClusterBackupError } from '../../../../src/core/errors';
 import { swarmArchive, tarWith } from '../../../support/snapshots/swarm';

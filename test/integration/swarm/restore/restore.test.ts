@@ -10,7 +10,7 @@ import {
   differingPaths,
   nameMapOf,
   portable,
-} from '../../../../src/systems/swarm/archive/portable';
+} from '../../../../src/systems/docker/archive/portable';
 import { readDefinitions } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
 import { createService, inVolume, expectError } from '../support/adapterFixture';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { openEngine } from '../../../../src/systems/shared/docker/engine/client';
-import type { DockerEngine } from '../../../../src/systems/shared/docker/engine/engine';
-import { parseDockerConnection } from '../../../../src/systems/shared/docker/engine/connectionFields';
-import { resolveEngineTarget } from '../../../../src/systems/shared/docker/engine/target';
-import { HelperContainers } from '../../../../src/systems/shared/docker/cluster/helperContainers';
+import { openEngine } from '../../../../src/systems/docker/engine/client';
+import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
+import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
+import { resolveEngineTarget } from '../../../../src/systems/docker/engine/target';
+import { HelperContainers } from '../../../../src/systems/docker/cluster/helperContainers';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';

@@ -1,8 +1,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createSwarmAdapter } from '../../../../src/systems/swarm/adapter';
-import { swarmConnectionSchema } from '../../../../src/systems/swarm/definition';
+import { createDockerAdapter } from '../../../../src/systems/docker/adapter';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/swarm/definition';
 import type {
   BackupRequest,
   ItemisedAdapter,
@@ -13,7 +13,7 @@ import type {
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { engineRequest } from '../../../support/swarm/engineApi';
 import { run } from '../../../programs/processes';
-import type { SwarmManifest } from '../../../../src/systems/swarm/archive/layout';
+import type { SwarmManifest } from '../../../../src/systems/docker/archive/layout';
 import { formatById } from '../../../../src/systems/formats';
 
 const silent = () => undefined;
@@ -55,7 +55,7 @@ export class AdapterFixture {
       secrets: {},
     };
     const places = { state: this.state, ...(openTempFile && { openTempFile }) };
-    const adapter = createSwarmAdapter(cluster, {}, places, RETRY_DELAYS_MS);
+    const adapter = createDockerAdapter(cluster, {}, places, RETRY_DELAYS_MS);
     this.#opened.push(adapter);
     return adapter;
   }

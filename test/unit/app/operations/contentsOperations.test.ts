@@ -11,7 +11,7 @@ import { FILE_BLOCK_BYTES } from '../../../../src/core/search/searchFiles';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { temporaryFolder } from '../../../programs/folders';
-import { PIECE_BYTES } from '../../../../src/systems/swarm/archive/layout';
+import { PIECE_BYTES } from '../../../../src/systems/docker/archive/layout';
 import { exportText } from '../../../../src/systems/dcos/marathon/tree';
 import { snapOf } from '../../../support/snapshots/archives';
 import { kv, stateBin } from '../../../support/snapshots/records';

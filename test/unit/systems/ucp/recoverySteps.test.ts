@@ -3,8 +3,8 @@ import type { PingedManager } from '../../../../src/systems/ucp/health/managerHe
 import type { PingResult } from '../../../../src/systems/ucp/health/ping';
 import type { UcpState } from '../../../../src/systems/ucp/recoverySteps';
 import { addUcpSteps } from '../../../../src/systems/ucp/recoverySteps';
-import { planRecovery } from '../../../../src/systems/shared/docker/recovery/steps';
-import type { SurveyedEngine, Survey } from '../../../../src/systems/shared/docker/recovery/survey';
+import { planRecovery } from '../../../../src/systems/docker/swarm/recovery/steps';
+import type { SurveyedEngine, Survey } from '../../../../src/systems/docker/swarm/recovery/survey';
 import type { Recovery } from '../../../../src/core/recovery/quorumRecovery';
 
 const orphan: SurveyedEngine = {

@@ -18,7 +18,7 @@ import type {
   WholeRestoreRequest,
 } from '../../../../../src/core/ports';
 import { consul } from '../../../../../src/systems/consul/definition';
-import { swarm } from '../../../../../src/systems/swarm/definition';
+import { swarm } from '../../../../../src/systems/docker/swarm/definition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { DockerEngine } from '../../../../../src/systems/shared/docker/engine/engine';
-import type { NodeEngine } from '../../../../../src/systems/shared/docker/cluster/engines';
+import type { DockerEngine } from '../../../../../src/systems/docker/engine/engine';
+import type { NodeEngine } from '../../../../../src/systems/docker/cluster/engines';
 import { UcpCommandContainer } from '../../../../../src/systems/ucp/container/commandContainer';
 import { resolveUcpVersion } from '../../../../../src/systems/ucp/versions';
 

@@ -1,0 +1,269 @@
+import { assertContentCount } from '../../../core/incremental/contentCount';
+import { defined } from '../../../core/util/defined';
+import type { Manifest } from '../../../core/model';
+import type { BackupRequest, RunContext } from '../../../core/ports';
+import { unknownDumps } from '../data/dumps/dumpCommands';
+import {
+  INCREMENTAL_VERSION,
+  type Definition,
+  type LeftOut,
+  type SwarmManifest,
+} from '../archive/layout';
+import {
+  incrementalPlanOf,
+  type IncrementalPlan,
+} from '../data/incremental/backup/incrementalPlan';
+import type { DockerEngine } from '../engine/engine';
+import type { NodeEngine, ReachedEngines } from '../cluster/engines';
+import {
+  newerManagerText,
+  engineNodeName,
+  readDefinitions,
+  sortDefinitions,
+  type ClusterDefinitions,
+} from '../readDefinitions';
+import { swarmErrors } from '../cluster/errors';
+import { stoppedServiceWarnings } from '../cluster/stoppedServices';
+import { leftOutNotes } from './leftOut';
+import { engineLookupOf, planContents, type ContentsPlan } from './planContents';
+import { isAutolocked, manifestHead, buildStackFiles } from './manifest';
+import { AUTOLOCK_NOTE, raftNote } from '../swarm/raftState';
+import { addProjectFiles } from '../compose/files/addProjectFiles';
+import { planProjectFiles } from '../compose/files/planFiles';
+import type { ContentSizes } from '../data/pause/pauseLimit';
+import { parseServices, type EngineOf } from '../data/volumes';
+import { resolveBackupScope, requestedParts, type BackupPart } from '../scope';
+import { planServiceParts, type ServiceParts } from './serviceParts';
+import { nodeSchema } from '../cluster/apiSchemas';
+import type { DockerConnections } from '../connections';
+import { checkClusterType } from '../swarm/withoutSwarm';
+import { isLeaderlessError, sharedHostNameNotes } from '../cluster/nodes';
+
+/** Everything that is determined before the archive is written. */
+export interface BackupPlan extends Pick<ContentsPlan, 'groups' | 'rules' | 'sizes'> {
+  manifest: SwarmManifest;
+  definitions: Definition[];
+  stacks: { name: string; yaml: string }[];
+  /** For the manifest of a whole backup: the included and the undecided folders. */
+  folders: Manifest['folders'];
+  /** The IDs of requested objects that can't be read. */
+  incomplete: string[];
+  /** Set if the volumes, folders and dumps go to repositories. */
+  incremental: IncrementalPlan | undefined;
+  engineOf: EngineOf;
+  /** By node name. */
+  engines: ReadonlyMap<string, DockerEngine>;
+  /** The parts that are read from running services. */
+  serviceParts: ServiceParts;
+  raft: { engine: DockerEngine; path: string } | undefined;
+  /** The Docker version. */
+  version: string | undefined;
+  /** Returns the estimated size in bytes, or undefined if the engines have not reported it. */
+  size(): number | undefined;
+}
+
+/** Queries the engines and plans the backup. Throws if the request is impossible. */
+export async function planBackup(
+  connections: DockerConnections,
+  request: BackupRequest & { mode: 'live' | 'consistent' },
+  context: RunContext,
+): Promise<BackupPlan> {
+  const { signal, log, clock } = context;
+  const { mode, scope } = request;
+  const incremental = incrementalPlanOf(connections, request);
+  await incremental?.repositories.assertReady(incremental.bucket, signal);
+  const reached = await connections.reach(signal, log);
+  const parts = requestedParts(scope);
+  const notes = await checkClusterType(connections, reached.main, signal);
+  const objects = await readCluster(reached, parts, notes, signal);
+  const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
+  const chosen = resolveBackupScope(cluster.definitions, scope);
+  notes.push(...chosen.notes);
+  const services = parseServices(cluster.definitions);
+  notes.push(...stoppedServiceWarnings(services), ...hostNameNotes(cluster.definitions));
+
+  const engines = new Map(
+    reached.all.map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
+  );
+  const from = { connections, reached, cluster };
+  const contents = await planContents(from, chosen, request, context);
+  const { groups, rules, sizes, folders } = contents;
+  const read = new Set(groups.flatMap((group) => group.volumes));
+  const newer = newerManagerText(reached.manager?.info.ServerVersion, cluster.definitions);
+  if (newer !== undefined) {
+    notes.push(`Settings that only a newer Docker knows may be missing: ${newer}.`);
+  }
+  const out: LeftOut[] = [contents];
+  notes.push(...contents.notes);
+  if (parts.includes('dumps') && chosen.only === undefined) {
+    const unknown = unknownDumps(cluster.definitions, connections.connection.dumps);
+    out.push(unknown);
+    notes.push(...leftOutNotes(unknown));
+  }
+  const scoped = {
+    parts,
+    definitions: chosen.definitions,
+    all: cluster.definitions,
+    reached,
+    engines,
+    connections,
+  };
+  const files = planProjectFiles(cluster.files, chosen.definitions, { ...request, connections });
+  const serviceParts = await planServiceParts({ ...scoped, fileValues: files.secrets }, context);
+  out.push(serviceParts.misnamed);
+  notes.push(...files.notes, ...serviceParts.notes, ...leftOutNotes(serviceParts.misnamed));
+  const raft = parts.includes('raft') ? planRaftCopy(reached, cluster) : undefined;
+  if (raft !== undefined) {
+    notes.push(
+      HOT_COPY_NOTE,
+      raftNote(raft.manifest),
+      ...(raft.manifest.autolock ? [AUTOLOCK_NOTE] : []),
+    );
+  }
+  const definitions = sortDefinitions([
+    ...chosen.definitions.filter((one) => parts.includes('definitions') || read.has(one)),
+    ...folders.folders,
+  ]);
+  const reason = contents.firstError;
+  if (reason !== undefined && isEmptyBackup(definitions, [...read], raft)) throw reason;
+  const { stacks, notes: stackNotes } = parts.includes('definitions')
+    ? buildStackFiles(cluster.definitions, chosen)
+    : { stacks: [], notes: [] };
+  let size: number | undefined;
+  if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
+  const { name } = connections.cluster;
+  const dataCount = read.size + serviceParts.dumps.length;
+  const isIncremental = incremental !== undefined && dataCount > 0;
+  if (isIncremental) assertContentCount(dataCount, 'excludeVolumes');
+  return {
+    manifest: {
+      ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
+      ...(isIncremental && { version: INCREMENTAL_VERSION }),
+      mode,
+      parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
+      ...defined({ only: chosen.only }),
+      definitions: countByKind(definitions),
+      ...contents.manifest,
+      ...serviceParts.manifest,
+      left: [...out.flatMap((one) => one.left), ...serviceParts.left],
+      ...defined({ raft: raft?.manifest }),
+      notes: [...notes, ...stackNotes],
+    },
+    definitions,
+    stacks,
+    groups,
+    rules,
+    sizes,
+    incomplete: [...out, files].flatMap((one) => one.incomplete),
+    folders: chosen.only === undefined ? folders.known : undefined,
+    incremental: isIncremental ? incremental : undefined,
+    engineOf: engineLookupOf(from),
+    engines,
+    serviceParts,
+    raft,
+    version: reached.main.info.ServerVersion,
+    size: () => size,
+  };
+}
+
+/** Empty parts are not listed in the manifest, so that released versions can read the backup. */
+function isEmptyPart(part: BackupPart, { dumps }: ServiceParts): boolean {
+  return part === 'dumps' && dumps.length === 0;
+}
+
+/** Whether the backup would contain only volume settings, and so nothing that was requested. */
+export function isEmptyBackup(
+  definitions: readonly Definition[],
+  volumes: readonly Definition[],
+  raft: BackupPlan['raft'],
+): boolean {
+  const isBare = definitions.every(({ kind }) => kind === 'volume' || kind === 'folder');
+  return isBare && volumes.length === 0 && raft === undefined;
+}
+
+const HOT_COPY_NOTE =
+  'The Raft state was copied while the engine was running: Docker does not promise that the copy can be read.';
+
+/** Reads the definitions. If the swarm can't respond and is not needed, reads only the volumes. */
+export async function readCluster(
+  reached: ReachedEngines,
+  parts: readonly string[],
+  notes: string[],
+  signal: AbortSignal,
+): Promise<ClusterDefinitions> {
+  const { main, manager } = reached;
+  const needsSwarm = parts.includes('definitions') || parts.includes('raft');
+  const needsManager = main.state === 'inactive' ? parts.includes('raft') : needsSwarm;
+  if (manager === undefined && needsManager) throw noManagerError(main);
+  try {
+    return await readDefinitions(reached, signal);
+  } catch (error) {
+    if (!isLeaderlessError(error)) throw error;
+    if (needsSwarm) {
+      throw swarmErrors.noLeader({
+        message: `${main.engine.where} has no leader of its swarm, so it can't be asked for its definitions.`,
+        next: 'Start enough managers, or back up only the volumes.',
+        cause: error,
+      });
+    }
+    notes.push('The swarm had no leader, so it is not known which services use the volumes.');
+    return readDefinitions({ ...reached, manager: undefined }, signal);
+  }
+}
+
+function noManagerError({ node, state, engine }: NodeEngine) {
+  if (state === 'locked') {
+    return swarmErrors.locked({
+      message: `The swarm on ${node} (${engine.where}) is locked: it was restarted while autolock is on.`,
+    });
+  }
+  const stateText = state === 'inactive' ? 'in no swarm' : state === 'active' ? 'a worker' : state;
+  return swarmErrors.noManager({
+    message: `The engine on ${node} (${engine.where}) is ${stateText}, and only a manager provides this.`,
+  });
+}
+
+function planRaftCopy(
+  { manager, main }: ReachedEngines,
+  { nodes, definitions }: ClusterDefinitions,
+) {
+  if (manager === undefined) throw noManagerError(main);
+  const { info } = manager;
+  const root = info.DockerRootDir;
+  if (root === undefined || root === '') {
+    throw swarmErrors.noRaftState({
+      message: `The engine on ${manager.node} does not report its data root.`,
+    });
+  }
+  const address = info.Swarm?.NodeAddr;
+  const entry = {
+    folder: 'raft' as const,
+    node: engineNodeName(manager, nodes),
+    ...(address !== undefined && address !== '' && { address }),
+    ...defined({ engineVersion: info.ServerVersion }),
+    taken: 'hot' as const,
+    autolock: isAutolocked(definitions),
+  };
+  return { engine: manager.engine, path: `${root.replace(/\/$/, '')}/swarm`, manifest: entry };
+}
+
+function hostNameNotes(all: readonly Definition[]): string[] {
+  const nodes = all.filter(({ kind }) => kind === 'node');
+  return sharedHostNameNotes(nodes.map(({ value }) => nodeSchema.parse(value)));
+}
+
+function countByKind(definitions: readonly Definition[]): SwarmManifest['definitions'] {
+  const counts: SwarmManifest['definitions'] = {};
+  for (const { kind } of definitions) counts[kind] = (counts[kind] ?? 0) + 1;
+  return counts;
+}
+
+function totalVolumeBytes(volumes: readonly Definition[], sizes: ContentSizes): number | undefined {
+  let sum = 0;
+  for (const { id } of volumes) {
+    const size = sizes.get(id);
+    if (size === undefined || size.isPartial === true) return undefined;
+    sum += size.bytes;
+  }
+  return sum === 0 ? undefined : sum;
+}

@@ -1,0 +1,264 @@
+import { type ClusterBackupError } from '../../../core/errors';
+import type { RunContext } from '../../../core/ports';
+import { retry, type RetryPolicy } from '../../../core/util/retry';
+import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter';
+import { RAFT_FOLDER, type Definition } from '../archive/layout';
+import { FolderFilter } from '../data/folders/backup/folderFilter';
+import { isPlannedFolder } from '../data/folders/backup/planFolders';
+import { contentFolderOf, contentsText } from './contents';
+import { JoinedTar } from '../../shared/tar/joinedTar';
+import type { DockerEngine } from '../engine/engine';
+import { swarmErrors } from '../cluster/errors';
+import { HelperContainers, type HelperMount } from '../cluster/helperContainers';
+import type { ContentSpool } from '../data/pause/contentSpool';
+import { isPermanentFailure, isVolumeFailure } from './retries';
+import type { EngineOf } from '../data/volumes';
+
+/** The maximum number of attempts to read a volume, even if each gets further than the last. */
+const MAX_ATTEMPTS = 20;
+
+/** A content that is being copied. */
+interface ContentCopy {
+  id: string;
+  /** For messages: "volume data on node1". */
+  subject: string;
+  content: ContentWriter;
+  /** Whether the content is buffered until the containers are resumed. */
+  isBuffered: boolean;
+  tar: JoinedTar;
+  /** For a mounted folder. */
+  filter?: FolderFilter;
+}
+
+/**
+ * Copies volumes and folders from engines into an archive, one at a time. If an engine is busy or does not respond, the
+ * copy is retried and continued. A content that still can't be read is marked in the archive, and the rest follow.
+ */
+export class ContentCopier {
+  /** The errors of the contents that could not be read, by ID. */
+  readonly failed = new Map<string, Error>();
+  /** The paths of the files in mounted folders that look like keys. */
+  readonly keyFiles: string[] = [];
+  readonly #helpers = new Map<DockerEngine, HelperContainers>();
+  /** Helper containers that were created in advance, by volume ID. */
+  readonly #prepared = new Map<string, string>();
+  readonly #removals = new Set<Promise<void>>();
+
+  /**
+   * @param retryDelaysMs the delays between attempts
+   * @param note adds a note to the backup
+   */
+  constructor(
+    private readonly archive: SwarmArchiveWriter,
+    private readonly run: string,
+    private readonly retryDelaysMs: readonly number[],
+    private readonly context: RunContext,
+    private readonly note: (text: string) => void,
+  ) {}
+
+  /**
+   * Copies volumes and mounted folders, one at a time.
+   *
+   * @param done called when the last byte has arrived from the engine
+   * @param buffer stores the contents until then
+   */
+  async copyVolumes(
+    volumes: readonly Definition[],
+    engineOf: EngineOf,
+    done?: () => Promise<void>,
+    buffer?: ContentSpool,
+  ): Promise<void> {
+    const ends: Promise<void>[] = [];
+    for (const volume of volumes) {
+      const reading = this.#begin(volume, buffer);
+      const end = await this.#read(engineOf(volume), mountOf(volume), reading);
+      if (volume === volumes.at(-1)) await done?.();
+      const ended = end();
+      // `release` reports the error.
+      ended.catch(() => undefined);
+      if (buffer?.isSpooling === true) ends.push(ended);
+      else await ended;
+    }
+    await buffer?.flush();
+    await Promise.all(ends);
+  }
+
+  /** Creates a volume's helper container in advance, so that no container is paused for that. */
+  async prepare(engine: DockerEngine, volume: Definition): Promise<void> {
+    try {
+      const container = await this.helpersOn(engine).create(mountOf(volume), this.context.signal);
+      this.#prepared.set(volume.id, container);
+    } catch (error) {
+      // The error is reported when the volume is read.
+      if (this.context.signal.aborted || !isVolumeFailure(error)) throw error;
+    }
+  }
+
+  /** Returns the helper containers of an engine. `close` deletes them. */
+  helpersOn(engine: DockerEngine): HelperContainers {
+    const helpers = this.#helpers.get(engine) ?? new HelperContainers(engine, this.run);
+    this.#helpers.set(engine, helpers);
+    return helpers;
+  }
+
+  /** Copies the Raft state from a folder on the engine's machine. */
+  async copyRaftFolder(engine: DockerEngine, folder: string): Promise<void> {
+    const reading = this.#open('raft', `the Raft state on ${engine.where}`, RAFT_FOLDER);
+    const end = await this.#read(engine, { folder }, reading);
+    await end();
+  }
+
+  /** Deletes all helper containers. @returns false if some may be left on an engine */
+  async close(): Promise<boolean> {
+    await Promise.all(this.#removals);
+    const helpers = [...this.#helpers.values()];
+    const closed = await Promise.allSettled(helpers.map((one) => one.close(this.context.log)));
+    return closed.every(({ status }) => status === 'fulfilled');
+  }
+
+  #begin(volume: Definition, buffer?: ContentSpool): ContentCopy {
+    const copy = this.#open(volume.id, contentsText([volume]), contentFolderOf(volume), buffer);
+    if (!isPlannedFolder(volume)) return copy;
+    return { ...copy, filter: new FolderFilter(volume.source.folder) };
+  }
+
+  #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
+    const content = (buffer ?? this.archive).content(folder);
+    const tar = new JoinedTar(`The tar of ${folder}`);
+    return { id, subject, content, isBuffered: buffer !== undefined, tar };
+  }
+
+  /** @returns a function that ends the content; call it once */
+  async #read(
+    engine: DockerEngine,
+    mount: HelperMount,
+    reading: ContentCopy,
+  ): Promise<() => Promise<void>> {
+    const { signal, progress, log } = this.context;
+    const { subject, content, tar } = reading;
+    const canContinue = (error: unknown): error is ClusterBackupError =>
+      !signal.aborted && isVolumeFailure(error);
+    let retries = 0;
+    const read = async () => {
+      signal.throwIfAborted();
+      progress({ phase: `Reading ${subject}` });
+      const before = tar.resumeKey;
+      try {
+        await this.#readOnce(engine, mount, reading);
+      } catch (error) {
+        if (!canContinue(error)) throw error;
+        for (const zeros of tar.abortAttempt()) await write(reading, zeros);
+        // Progress resets the retry count.
+        if (tar.resumeKey !== before) retries = 0;
+        throw error;
+      }
+    };
+    const policy: RetryPolicy = (error, failures) => {
+      if (!canContinue(error) || isPermanentFailure(error) || failures === MAX_ATTEMPTS)
+        return undefined;
+      const delayMs = this.retryDelaysMs[retries++];
+      if (delayMs === undefined) return undefined;
+      log.info(`Reading ${subject} again in ${delayMs / 1000} s: ${error.message}`);
+      progress({ phase: `Waiting to read ${subject} again` });
+      return delayMs;
+    };
+    try {
+      await retry(read, policy, signal);
+      await this.#completeFolder(engine, mount, reading);
+    } catch (error) {
+      if (!canContinue(error)) throw error;
+      const reason = error.code === 'snapshot.truncated' ? fileShrankError(subject, error) : error;
+      await this.#giveUp(reading, reason);
+      return async () => {
+        await content.end(reason.message);
+      };
+    }
+    for (const path of tar.truncatedFiles) {
+      this.note(
+        `In ${subject}, ${JSON.stringify(path)} became shorter while it was read, and was then deleted.`,
+      );
+    }
+    return async () => {
+      const { bytes, files } = await content.end();
+      log.info(`Read ${subject}: ${files} files, ${bytes} bytes of tar.`);
+    };
+  }
+
+  /** Makes one attempt to read the content. */
+  async #readOnce(engine: DockerEngine, mount: HelperMount, reading: ContentCopy) {
+    const { id, subject, isBuffered, tar } = reading;
+    const { signal, progress, log } = this.context;
+    const helpers = this.helpersOn(engine);
+    const container = this.#prepared.get(id) ?? (await helpers.create(mount, signal));
+    this.#prepared.delete(id);
+    try {
+      const body = await helpers.read(container, signal);
+      for await (const chunk of body as AsyncIterable<Buffer>) {
+        for (const part of tar.push(chunk)) await write(reading, part);
+        // While the content is buffered, nothing else reports progress.
+        if (isBuffered) progress({ phase: `Reading ${subject}` });
+      }
+      for (const part of tar.end()) await write(reading, part);
+    } finally {
+      // Not awaited. If this fails, the container is deleted at the end of this run or by the next one.
+      const removal = helpers
+        .remove(container)
+        .catch((error: unknown) => {
+          log.warn(
+            `The container that ${subject} was read through could not be removed: ${String(error)}`,
+          );
+        })
+        .finally(() => this.#removals.delete(removal));
+      this.#removals.add(removal);
+    }
+  }
+
+  /** Adds the files that a folder's filter has held back, and ends the tar. */
+  async #completeFolder(
+    engine: DockerEngine,
+    mount: HelperMount,
+    { content, filter }: ContentCopy,
+  ) {
+    if (filter === undefined) return;
+    const { signal } = this.context;
+    const helpers = this.helpersOn(engine);
+    if (filter.hasOrphans) {
+      await helpers.use(mount, signal, async (container) => {
+        const read = (name: string) => helpers.readEntry(container, name, signal);
+        for await (const bytes of filter.orphans(read)) await content.write(bytes);
+      });
+    }
+    await content.write(filter.end());
+    this.keyFiles.push(...filter.keyFiles);
+  }
+
+  async #giveUp(
+    { id, subject, content, tar }: ContentCopy,
+    reason: ClusterBackupError,
+  ): Promise<void> {
+    await content.write(await tar.giveUp());
+    this.failed.set(id, reason);
+    this.context.log.warn(`Left out: ${subject}. ${reason.message}`);
+    const advice =
+      reason.code === 'swarm.changedMeanwhile'
+        ? ' To pause its writers, back up with --mode consistent.'
+        : '';
+    this.note(`Left out: ${subject}. ${reason.message}${advice}`);
+  }
+}
+
+function mountOf(volume: Definition): HelperMount {
+  return isPlannedFolder(volume) ? volume.source.mount : { volume: volume.name };
+}
+
+async function write({ content, filter }: ContentCopy, bytes: Buffer): Promise<void> {
+  await content.write(filter?.push(bytes) ?? bytes);
+}
+
+/** The engine cuts off the tar without an error if a file shrinks while it is read. */
+function fileShrankError(subject: string, cause: unknown) {
+  return swarmErrors.changedMeanwhile({
+    message: `The engine stopped reading ${subject}, because a file became shorter while it was read.`,
+    cause,
+  });
+}

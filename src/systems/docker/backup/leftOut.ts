@@ -1,0 +1,159 @@
+import { defined } from '../../../core/util/defined';
+import { definitionId, type Definition, type SwarmManifest } from '../archive/layout';
+import type { ReachedEngines } from '../cluster/engines';
+import { engineNodeName, type ClusterDefinitions } from '../readDefinitions';
+import type { SwarmConnection } from '../swarm/definition';
+import { pathMountsOf } from '../data/folders/mounts';
+import { isSkippedPath, matchesPatterns } from '../data/folders/pathRules';
+import { objectText } from './contents';
+import type { BackupSelection } from '../scope';
+import {
+  mountedVolumes,
+  mountMatchesVolume,
+  parseServices,
+  unreachedNodes,
+  findUnreachedVolumes,
+} from '../data/volumes';
+import type { SwarmService } from '../cluster/apiSchemas';
+import type { LeftOutObject, LeftOut } from '../archive/layout';
+
+/** Lists the requested volumes that could not be read. */
+export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftOut {
+  return {
+    left: [...failed].map(([volume, { message }]) => leftOutVolume(volume, 'notKept', message)),
+    incomplete: [...failed.keys()].map(({ id }) => id),
+  };
+}
+
+/** Volumes that the configuration leaves out. */
+export function leftOutExcluded(volumes: readonly Definition[]): LeftOut {
+  const message = 'The configuration leaves it out (`excludeVolumes`).';
+  return { left: volumes.map((one) => leftOutVolume(one, 'notChosen', message)), incomplete: [] };
+}
+
+function leftOutVolume(
+  { name, node }: Definition,
+  reason: LeftOutObject['reason'],
+  message: string,
+): LeftOutObject {
+  return { kind: 'volume', name, ...defined({ node }), reason, message };
+}
+
+/** Whether `excludeVolumes` matches a volume, by its name or as `node/name`. `*` stands for any text. */
+export function isExcluded(patterns: readonly string[], name: string, node: string): boolean {
+  return patterns.some(
+    (pattern) => matchesName(pattern, name) || matchesName(pattern, `${node}/${name}`),
+  );
+}
+
+/** Whether a pattern from the configuration matches a name. `*` stands for any text without a slash. */
+export function matchesName(pattern: string, name: string): boolean {
+  const text = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '[^/]*');
+  return new RegExp(`^${text}$`).test(name);
+}
+
+/**
+ * Lists the chosen volumes, mounted folders and nodes whose engines were not reached. They make the backup incomplete only if the engine
+ * is configured and did not respond.
+ */
+export async function leftOutUnreachable(
+  reached: ReachedEngines,
+  cluster: ClusterDefinitions,
+  { only, definitions }: BackupSelection,
+  { excludeVolumes = [], folders = {} }: Pick<SwarmConnection, 'excludeVolumes' | 'folders'>,
+  signal: AbortSignal,
+): Promise<LeftOut> {
+  const chosen = new Set(parseServices(definitions).map(({ Spec }) => Spec.Name));
+  const isExcludedPath = matchesPatterns(folders.exclude ?? []);
+  const usual = { dockerData: undefined, backupFolder: undefined };
+  const paths = new Map(
+    cluster.definitions.map((one) => [
+      one.value['ID'],
+      pathMountsOf(one)
+        .filter(({ source }) => !isSkippedPath(source, usual) && !isExcludedPath(source, true))
+        .map(({ source }) => source.replace(/^\//, '')),
+    ]),
+  );
+  const unreachedFolders = [...paths.values()].some((names) => names.length > 0)
+    ? await findUnreachedVolumes(reached, cluster, signal, ({ ID }) => paths.get(ID) ?? [])
+    : [];
+  const volumes = [
+    ...(await findUnreachedVolumes(reached, cluster, signal))
+      .filter(({ name, node }) => !isExcluded(excludeVolumes, name, node))
+      .map((one) => ({ ...one, kind: 'volume' as const })),
+    ...unreachedFolders.map((one) => ({ ...one, kind: 'folder' as const })),
+  ].filter(({ services }) => only === undefined || services.some((one) => chosen.has(one)));
+  const known = new Set(reached.all.map((engine) => engineNodeName(engine, cluster.nodes)));
+  const unresponsive = reached.unreached.filter(
+    ({ node }) => node === undefined || !known.has(node),
+  );
+  /** Finds the configured engine of a node. An engine without a node name could belong to any node. */
+  const listedFor = (node: string) =>
+    unresponsive.find((one) => one.node === node) ??
+    unresponsive.find((one) => one.node === undefined);
+  const reasonFor = (node: string, unlisted: string): Pick<LeftOutObject, 'reason' | 'message'> => {
+    const engine = listedFor(node);
+    return engine === undefined
+      ? { reason: 'notReached', message: unlisted }
+      : { reason: 'notKept', message: `Its engine did not respond: ${engine.reason}` };
+  };
+  const nodes = only === undefined ? unreachedNodes(reached, cluster.nodes) : [];
+  const unknown = only === undefined && cluster.nodes.size === 0 ? unresponsive : [];
+  return {
+    left: [
+      ...volumes.map(({ kind, node, name, services }): LeftOutObject => ({
+        kind,
+        name,
+        node,
+        ...reasonFor(
+          node,
+          `No configured engine is on ${node}, where ${services.join(', ')} may use it.`,
+        ),
+      })),
+      ...[...nodes, ...unknown.map(({ where, node }) => node ?? where)].map(
+        (name): LeftOutObject => ({
+          kind: 'node',
+          name,
+          ...reasonFor(
+            name,
+            'No configured engine is on this node. Volumes that no service mounts are unknown.',
+          ),
+        }),
+      ),
+    ],
+    incomplete: [
+      ...volumes
+        .filter(({ node }) => listedFor(node) !== undefined)
+        .map(({ kind, name, node }) => definitionId(kind, name, node)),
+      ...(only === undefined ? unresponsive.map(({ where, node }) => `node/${node ?? where}`) : []),
+    ],
+  };
+}
+
+/** Returns one note for each object that was left out. */
+export function leftOutNotes({ left }: Pick<LeftOut, 'left'>): string[] {
+  return left.map((one) => `Left out: ${objectText(one)}. ${one.message}`);
+}
+
+/** Returns notes on volumes that a chosen service mounts but that do not exist yet. */
+export function missingVolumeNotes(
+  { definitions }: BackupSelection,
+  services: readonly SwarmService[],
+  left: SwarmManifest['left'],
+): string[] {
+  const chosen = new Set(parseServices(definitions).map(({ ID }) => ID));
+  const volumes = definitions.filter(({ kind }) => kind === 'volume').map(({ name }) => name);
+  const known = [...volumes, ...left.map(({ name }) => name)];
+  return services
+    .filter(({ ID }) => chosen.has(ID))
+    .flatMap((service) =>
+      mountedVolumes(service)
+        .filter(
+          (source) => !known.some((name) => name === source || mountMatchesVolume(source, name)),
+        )
+        .map(
+          (source) =>
+            `Volume ${source} of service ${service.Spec.Name} was not found on any connected engine.`,
+        ),
+    );
+}

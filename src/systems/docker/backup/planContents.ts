@@ -1,0 +1,154 @@
+import { defined } from '../../../core/util/defined';
+import type { BackupRequest, RunContext } from '../../../core/ports';
+import type { Definition, LeftOut, SwarmManifest } from '../archive/layout';
+import type { FolderCluster } from '../data/folders/backup/machines';
+import { NO_FOLDERS, planFolders, type FolderPlan } from '../data/folders/backup/planFolders';
+import { incrementalPlanOf } from '../data/incremental/backup/incrementalPlan';
+import { measurePausedFolders } from '../data/pause/folderSizes';
+import type { ContentSize, ContentSizes } from '../data/pause/pauseLimit';
+import { buildPauseRules, type PauseRules } from '../data/pause/pauseRules';
+import { groupVolumesForPause, unpausedGroups, type VolumeGroup } from '../data/pause/volumeGroups';
+import { engineNodeName } from '../readDefinitions';
+import type { BackupSelection } from '../scope';
+import { findUnnamedMounts } from '../data/unnamedVolumes';
+import {
+  findUnreadableVolumes,
+  parseServices,
+  readVolumeSizes,
+  type EngineOf,
+} from '../data/volumes';
+import { contentFolderOf } from './contents';
+import {
+  isExcluded,
+  leftOutExcluded,
+  leftOutNotes,
+  leftOutUnreachable,
+  leftOutUnreadable,
+  missingVolumeNotes,
+} from './leftOut';
+import { volumeEntry } from './manifest';
+
+/** The time limit for measuring volumes. The backup does not wait for the result. */
+const VOLUME_SIZES_TIMEOUT_SECONDS = 30;
+
+/** How a backup reads its volumes and mounted folders. */
+export interface ContentsPlan extends LeftOut {
+  manifest: Pick<SwarmManifest, 'volumes' | 'folders' | 'excludedPaths' | 'order'>;
+  /** The volumes and folders to be read, in the archive's order. */
+  groups: VolumeGroup[];
+  /** Which containers may be paused. Undefined for a live backup. */
+  rules: PauseRules | undefined;
+  /** Without the sizes that are not known in time. */
+  sizes: Promise<ContentSizes>;
+  folders: FolderPlan;
+  /** Why the first volume that can't be read fails. */
+  firstError: Error | undefined;
+  notes: string[];
+}
+
+/** Plans the part `volumes`. */
+export async function planContents(
+  from: FolderCluster,
+  chosen: BackupSelection,
+  request: BackupRequest,
+  context: RunContext,
+): Promise<ContentsPlan> {
+  const { connections, reached, cluster } = from;
+  const { signal } = context;
+  const { connection } = connections;
+  const engineOf = engineLookupOf(from);
+  const isWanted = chosen.parts.includes('volumes');
+  const { wanted, out } = isWanted
+    ? selectVolumes(chosen, connection.excludeVolumes)
+    : { wanted: [], out: [] };
+  const failed = await findUnreadableVolumes(wanted, engineOf, connections, context);
+  const volumes = wanted.filter((volume) => !failed.has(volume));
+  const folders = isWanted ? await planFolders(from, chosen, request, context) : NO_FOLDERS;
+  const contents = [...volumes, ...folders.folders];
+  const rules = request.mode === 'consistent' ? await readPauseRules(from) : undefined;
+  const groups =
+    rules === undefined
+      ? unpausedGroups(contents)
+      : await groupVolumesForPause(contents, cluster, reached, rules, signal);
+  const lacking = [leftOutUnreadable(failed), leftOutExcluded(out), folders];
+  if (isWanted)
+    lacking.push(await leftOutUnreachable(reached, cluster, chosen, connection, signal));
+  const left = lacking.flatMap((one) => one.left);
+  // The manifest of a whole backup lists its undecided folders.
+  const noted = left.filter((one) => one.undecided === undefined || chosen.only !== undefined);
+  const services = parseServices(cluster.definitions);
+  const unnamed = await findUnnamedMounts(volumes, engineOf, signal);
+  // restic measures what it reads.
+  const isMeasured = incrementalPlanOf(connections, request) === undefined;
+  const folderSizes = await measurePausedFolders(
+    isMeasured ? groups : [],
+    engineOf,
+    connections,
+    context,
+  );
+  // Engines measure volumes file by file, which can take minutes.
+  const volumeSizes =
+    volumes.length === 0 || !isMeasured
+      ? Promise.resolve([])
+      : readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal).catch(
+          () => [],
+        );
+  const inOrder = groups.flatMap((group) => group.volumes);
+  return {
+    manifest: {
+      volumes: inOrder
+        .filter(({ kind }) => kind === 'volume')
+        .map((volume) => ({ ...volumeEntry(volume, services), ...unnamed.get(volume.id) })),
+      ...(isWanted && { folders: folders.folders.map(folderEntry) }),
+      ...defined({ excludedPaths: connection.folders?.exclude }),
+      ...(folders.folders.length > 0 && { order: inOrder.map(contentFolderOf) }),
+    },
+    groups,
+    rules,
+    sizes: volumeSizes.then((known) => new Map<string, ContentSize>([...known, ...folderSizes])),
+    folders,
+    firstError: [...failed.values()][0],
+    left,
+    incomplete: lacking.flatMap((one) => one.incomplete),
+    notes: [
+      ...leftOutNotes({ left: noted }),
+      ...folders.notes,
+      ...(isWanted ? missingVolumeNotes(chosen, services, left) : []),
+    ],
+  };
+}
+
+function folderEntry(folder: Definition): NonNullable<SwarmManifest['folders']>[number] {
+  const { id, node = '', name, stack } = folder;
+  return { id, node, name, folder: contentFolderOf(folder), ...defined({ stack }) };
+}
+
+/** Returns the lookup for the engine of a volume or folder. */
+export function engineLookupOf({ reached, cluster }: FolderCluster): EngineOf {
+  return ({ node }) =>
+    (reached.all.find((one) => engineNodeName(one, cluster.nodes) === node) ?? reached.main).engine;
+}
+
+/** The volumes to be read, and those that the configuration leaves out. */
+export function selectVolumes(
+  { definitions, only = [] }: BackupSelection,
+  exclude: readonly string[] = [],
+): { wanted: Definition[]; out: Definition[] } {
+  const volumes = definitions.filter(({ kind }) => kind === 'volume');
+  const asked = only.filter(({ kind }) => kind === 'volume');
+  const isLeftOut = ({ name, node = '' }: Definition) =>
+    isExcluded(exclude, name, node) &&
+    !asked.some((one) => one.name === name || one.name === `${node}/${name}`);
+  return { wanted: volumes.filter((one) => !isLeftOut(one)), out: volumes.filter(isLeftOut) };
+}
+
+/** Determines which containers must never be paused, from how the engines and the backup folder are reached. */
+export function readPauseRules({
+  connections,
+  reached,
+  cluster,
+}: FolderCluster): Promise<PauseRules> {
+  const targets = reached.all.flatMap(({ engine }) => connections.targetOf(engine) ?? []);
+  const { neverPause = [] } = connections.connection;
+  return buildPauseRules(targets, connections.backupFolder, cluster.definitions, neverPause);
+}

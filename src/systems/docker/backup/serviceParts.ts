@@ -1,0 +1,194 @@
+import { defined } from '../../../core/util/defined';
+import type { RunContext } from '../../../core/ports';
+import type { ReachedEngines } from '../cluster/engines';
+import type { DockerEngine } from '../engine/engine';
+import type { SwarmArchiveWriter, ContentWriter } from '../archive/archiveWriter';
+import { dumpFolder, imageFolder, type Definition, type SwarmManifest } from '../archive/layout';
+import {
+  dumpCommands,
+  misnamedDumps,
+  withProjectNames,
+  type DumpCommand,
+} from '../data/dumps/dumpCommands';
+import { findLocalImages, localImageNotes, type LocalImage } from '../images/localImages';
+import { containerTasks, listRunningTasks, type RunningTask } from '../runningTasks';
+import type { LeftOut } from '../archive/layout';
+import type { BackupPart } from '../scope';
+import { readMountedSecrets } from './readMountedSecrets';
+import { isMountedFile } from '../compose/files/mountedFiles';
+import type { DockerConnections } from '../connections';
+import { messageOf } from '../../../core/errors';
+import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
+import { JoinedTar } from '../../shared/tar/joinedTar';
+
+/** What a backup reads from running services, in addition to their definitions and volumes. */
+export interface ServiceParts {
+  /** Values of secrets, by the secret's ID. */
+  secrets: ReadonlyMap<string, Buffer>;
+  dumps: readonly DumpCommand[];
+  images: readonly LocalImage[];
+  manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'images'>;
+  left: SwarmManifest['left'];
+  /** Requested dumps that are configured incorrectly. */
+  misnamed: LeftOut;
+  notes: string[];
+  tasks: readonly RunningTask[];
+}
+
+interface Scope {
+  parts: readonly BackupPart[];
+  /** The definitions that are backed up. */
+  definitions: readonly Definition[];
+  /** All definitions of the cluster. */
+  all: readonly Definition[];
+  reached: ReachedEngines;
+  /** By node name. */
+  engines: ReadonlyMap<string, DockerEngine>;
+  connections: DockerConnections;
+  /** The values of projects' secrets, by their IDs. */
+  fileValues: ReadonlyMap<string, Buffer>;
+}
+
+/** Finds the secrets, dumps and images to back up. Secret values are small and are read now. The rest is read later. */
+export async function planServiceParts(
+  { parts, definitions, all, reached, engines, connections, fileValues }: Scope,
+  context: RunContext,
+): Promise<ServiceParts> {
+  const secrets = definitions.filter((one) => one.kind === 'secret' && !isMountedFile(one));
+  const labelled = parts.includes('dumps') ? definitions : [];
+  const dumps = dumpCommands(labelled, withProjectNames(all, connections.connection.dumps));
+  const wantsSecrets = parts.includes('secrets') && secrets.length > 0;
+  const tasks = containerTasks(definitions, engines);
+  if (wantsSecrets || dumps.length > 0) {
+    tasks.push(...(await listRunningTasks(reached, context.signal)));
+  }
+  const { values, missing } = wantsSecrets
+    ? await readMountedSecrets(secrets, tasks, context)
+    : { values: new Map<string, Buffer>(), missing: new Map<string, string>() };
+  for (const [id, value] of fileValues) values.set(id, value);
+  const nodes = reached.all.map(
+    (on) => [[...engines].find(([, one]) => one === on.engine)?.[0] ?? on.node, on] as const,
+  );
+  const found = parts.includes('definitions')
+    ? await findLocalImages(definitions, new Map(nodes), connections.state, context)
+    : { local: [], unseen: [] };
+  const images = parts.includes('images') ? found.local : [];
+  return {
+    secrets: values,
+    dumps,
+    images,
+    tasks,
+    misnamed: misnamedDumps(labelled),
+    manifest: {
+      ...(values.size > 0 && { secrets: [...values.keys()] }),
+      ...(dumps.length > 0 && { dumps: dumps.map(dumpEntry) }),
+      ...(images.length > 0 && {
+        images: images.map(imageEntry),
+      }),
+    },
+    left: [...missing].map(([id, message]) => ({
+      kind: 'secret',
+      name: id.slice(id.indexOf('/') + 1),
+      reason: 'notReached',
+      message,
+    })),
+    notes: [
+      ...(wantsSecrets ? [] : secretNote(secrets.length)),
+      ...[...missing].map(([id, reason]) => `Left out: the value of ${id}. ${reason}`),
+      ...localImageNotes(found, images.length > 0),
+    ],
+  };
+}
+
+/** Writes the dumps, then the images. @returns why each failed one could not be read, by ID */
+export async function writeServiceParts(
+  { dumps, images, tasks }: ServiceParts,
+  engines: ReadonlyMap<string, DockerEngine>,
+  archive: SwarmArchiveWriter,
+  context: RunContext,
+): Promise<Map<string, string>> {
+  const failed = new Map<string, string>();
+  for (const dump of dumps) {
+    const content = archive.content(dumpFolder(dump.service, dump.name));
+    const problem = await writeDump(dump, tasks, content, context);
+    if (problem !== undefined) failed.set(dump.id, problem);
+  }
+  for (const image of images) {
+    const { name, nodes } = image;
+    const engine = engines.get(nodes[0] ?? '');
+    if (engine === undefined) throw new Error(`No engine has the image ${name} any more.`);
+    const problem = await writeImage(image, engine, archive.content(imageFolder(name)), context);
+    if (problem !== undefined) failed.set(`image/${name}`, problem);
+  }
+  return failed;
+}
+
+function dumpEntry({ id, service, name, load }: DumpCommand) {
+  const folder = dumpFolder(service, name);
+  return { id, service, name, folder, ...defined({ load }) };
+}
+
+function secretNote(count: number): string[] {
+  if (count === 0) return [];
+  const subject = count === 1 ? 'The value of 1 secret is' : `The values of ${count} secrets are`;
+  return [
+    `${subject} not in the backup. A restore asks for them. To include them, add the part "secrets".`,
+  ];
+}
+
+function imageEntry({ name, id, nodes }: LocalImage) {
+  return { name, ...defined({ id }), folder: imageFolder(name), nodes };
+}
+
+/** Streams a dump into the archive. @returns why the dump is incomplete, or undefined if it is complete */
+async function writeDump(
+  dump: DumpCommand,
+  tasks: readonly RunningTask[],
+  content: ContentWriter,
+  context: RunContext,
+): Promise<string | undefined> {
+  let problem: string | undefined;
+  try {
+    for await (const chunk of dumpOutput(dump, dumpTaskOf(dump, tasks), context))
+      await content.write(chunk);
+  } catch (error) {
+    if (context.signal.aborted) throw error;
+    problem = messageOf(error);
+  }
+  const { bytes } = await content.end(problem);
+  if (problem === undefined) context.log.info(`Wrote ${dump.id}: ${bytes} bytes.`);
+  return problem;
+}
+
+/**
+ * Streams an image into the archive, in the format of `docker save`.
+ *
+ * @returns why the image is incomplete, or undefined if it is complete
+ */
+async function writeImage(
+  { name, id = name }: LocalImage,
+  engine: DockerEngine,
+  content: ContentWriter,
+  { signal, progress, log }: RunContext,
+): Promise<string | undefined> {
+  progress({ phase: `Reading image ${name}` });
+  const tar = new JoinedTar(`The tar of image ${name}`);
+  try {
+    const request = { query: { names: id }, purpose: `read image ${name}`, signal };
+    const { body } = await engine.stream('/images/get', request);
+    for await (const chunk of body as AsyncIterable<Buffer>) {
+      for (const part of tar.push(chunk)) await content.write(part);
+    }
+    for (const part of tar.end()) await content.write(part);
+    const { bytes } = await content.end();
+    log.info(`Read image ${name}: ${bytes} bytes.`);
+    return undefined;
+  } catch (error) {
+    if (signal.aborted) throw error;
+    const reason = messageOf(error);
+    for (const zeros of tar.abortAttempt()) await content.write(zeros);
+    await content.write(await tar.giveUp());
+    await content.end(reason);
+    return reason;
+  }
+}

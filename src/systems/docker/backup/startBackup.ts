@@ -1,0 +1,132 @@
+import { defined } from '../../../core/util/defined';
+import {
+  ClusterBackupError,
+  coreErrors,
+  isClusterBackupError,
+  rewordError,
+} from '../../../core/errors';
+import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
+import { truncatedListText } from '../../../text/figures';
+import { streamArchive } from '../archive/archiveWriter';
+import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
+import { startColdBackup } from '../swarm/raftState';
+import { requestedParts } from '../scope';
+import type { DockerConnections } from '../connections';
+import { writeContents } from './writeContents';
+
+/**
+ * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
+ * containers are resumed and nothing is left on an engine. `connections.close()` waits for that.
+ *
+ * @throws `core.unsupported`, `swarm.*`, `docker.*`
+ */
+export async function startBackup(
+  connections: DockerConnections,
+  request: BackupRequest,
+  context: RunContext,
+): Promise<BackupSource> {
+  const { mode, scope } = request;
+  if (mode !== 'live' && mode !== 'consistent') {
+    throw coreErrors.unsupported({ message: `Docker has no backup mode "${mode}".` });
+  }
+  const parts = requestedParts(scope);
+  if (parts.includes('raft')) {
+    const { swarmFolder } = connections.connection;
+    const connectError = await connections.main(context.signal).then(
+      () => undefined,
+      (error: unknown) => {
+        if (!isClusterBackupError(error) || error.category === 'cancelled') throw error;
+        return error;
+      },
+    );
+    if (connectError !== undefined) {
+      if (parts.length > 1 || swarmFolder === undefined) throw withColdBackupHint(connectError);
+      return startColdBackup(connections, swarmFolder, context);
+    }
+  }
+  context.progress({ phase: 'Reading the definitions' });
+  const plan = await planBackup(connections, { ...request, mode }, context);
+  return streamBackup(connections, plan, request, context);
+}
+
+/** Extends the error for an unreachable engine with how to back up the Raft state of a stopped engine. */
+function withColdBackupHint({
+  code,
+  category,
+  message,
+  next,
+}: ClusterBackupError): ClusterBackupError {
+  const cold =
+    'To copy the Raft state while the engine is stopped, back up only this part (`--part raft --no-part definitions ' +
+    '--no-part volumes`), with `swarmFolder` set in the cluster’s entry.';
+  return new ClusterBackupError({ code, category, message, next: `${next} ${cold}` });
+}
+
+function safetyBackupError(cause: Error): ClusterBackupError {
+  return rewordError(cause, ({ code, message, next }) => ({
+    message: `The safety backup failed, so nothing was changed. ${message}`,
+    next:
+      code === 'swarm.changedMeanwhile'
+        ? 'Stop the project or the services that write to it, then restore again.'
+        : `${next} Or restore without a safety backup.`,
+  }));
+}
+
+function streamBackup(
+  connections: DockerConnections,
+  plan: BackupPlan,
+  { encryption, purpose }: BackupRequest,
+  context: RunContext,
+): BackupSource {
+  const notes = [...plan.manifest.notes];
+  const incomplete = [...plan.incomplete];
+  const readLive: string[] = [];
+  const { stream, report, done, uncompressedBytes } = streamArchive(
+    context,
+    async (archive, run) => {
+      await archive.manifest(plan.manifest);
+      for (const definition of plan.definitions) await archive.definition(definition);
+      for (const [id, value] of plan.serviceParts.secrets) await archive.secret(id, value);
+      for (const { name, yaml } of plan.stacks) await archive.stack(name, yaml);
+      const { dumps, images } = plan.serviceParts;
+      if (plan.groups.length + dumps.length + images.length > 0 || plan.raft !== undefined) {
+        const { failed, live, keyFiles } = await writeContents(
+          connections,
+          plan,
+          archive,
+          run,
+          (text) => notes.push(text),
+        );
+        if (encryption?.kind === 'none' && keyFiles.length > 0) notes.push(keyFilesNote(keyFiles));
+        readLive.push(...live);
+        incomplete.push(...failed.keys());
+        const [reason] = failed.values();
+        const isLost =
+          failed.size ===
+          plan.groups.flatMap(({ volumes }) => volumes).length + (plan.raft === undefined ? 0 : 1);
+        if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
+          throw purpose === 'safety' ? safetyBackupError(reason) : reason;
+      }
+      await archive.finish(context.clock.now());
+    },
+  );
+  connections.keepOpenUntil(done);
+  return {
+    stream,
+    report,
+    ...defined({ systemVersion: plan.version, folders: plan.folders }),
+    get size() {
+      return plan.size();
+    },
+    get uncompressedBytes() {
+      return uncompressedBytes();
+    },
+    notes,
+    incomplete,
+    readLive,
+  };
+}
+
+function keyFilesNote(files: readonly string[]): string {
+  return `These files look like keys, and are stored without encryption: ${truncatedListText(files, 3)}. Encrypt the backups, or exclude the files.`;
+}

@@ -1,0 +1,130 @@
+import { isClusterBackupError } from '../../../core/errors';
+import type { RunContext } from '../../../core/ports';
+import { truncatedListText } from '../../../text/figures';
+import { beginRunJournal } from '../cluster/runJournal';
+import type { DockerEngine } from '../engine/engine';
+import type { SwarmArchiveWriter } from '../archive/archiveWriter';
+import { dataOf, type Definition } from '../archive/layout';
+import type { DockerConnections } from '../connections';
+import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
+import { saveData } from '../data/incremental/backup/saveData';
+import { ContentSpool } from '../data/pause/contentSpool';
+import { PausingReader } from '../data/pause/pausingReader';
+import type { BackupPlan } from './backupPlan';
+import { ContentCopier } from './contentCopier';
+import { contentFolderOf, contentsText } from './contents';
+import { writeServiceParts } from './serviceParts';
+
+interface Writing {
+  connections: DockerConnections;
+  plan: BackupPlan;
+  archive: SwarmArchiveWriter;
+  reader: ContentCopier;
+  /** Undefined for a live backup. */
+  quiet: PausingReader | undefined;
+  note: (text: string) => void;
+  /** Records that contents of a consistent backup may have been written to. */
+  markLive: (volumes: readonly Definition[], reason: string) => void;
+}
+
+/** Writes the contents of volumes, mounted folders, dumps, images and the Raft state. */
+export async function writeContents(
+  connections: DockerConnections,
+  plan: BackupPlan,
+  archive: SwarmArchiveWriter,
+  context: RunContext,
+  note: (text: string) => void,
+): Promise<{
+  /** The errors of the contents that could not be read, by ID. */
+  failed: ReadonlyMap<string, Error>;
+  /** The IDs of volumes in a consistent backup that may have been written to while they were read. */
+  live: string[];
+  /** The files in folders that look like keys. */
+  keyFiles: readonly string[];
+}> {
+  const { engineOf, rules, sizes, raft, incremental, serviceParts } = plan;
+  const limitSeconds = incremental?.pauseSeconds ?? connections.connection.timeouts.pause;
+  const journal = await beginRunJournal(connections.journals, 'backup', context.log);
+  const reader = new ContentCopier(archive, journal.run, connections.retryDelaysMs, context, note);
+  const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
+  const quiet =
+    rules === undefined
+      ? undefined
+      : new PausingReader(
+          { connections, rules, engineOf, helpers, sizes, limitSeconds, note },
+          context,
+        );
+  const live: string[] = [];
+  const markLive: Writing['markLive'] = (all, reason) => {
+    const volumes = all.filter(({ id }) => !reader.failed.has(id));
+    if (volumes.length === 0) return;
+    live.push(...volumes.map(({ id }) => id));
+    for (const volume of volumes) archive.readLive(contentFolderOf(volume), reason);
+    note(`Read live: ${contentsText(volumes)}. ${reason}`);
+  };
+  const writing = { connections, plan, archive, reader, quiet, note, markLive };
+  try {
+    if (incremental === undefined) await copyToArchive(writing, context);
+    else await saveToRepositories(writing, incremental, context);
+    const rest = incremental === undefined ? serviceParts : { ...serviceParts, dumps: [] };
+    const missing = await writeServiceParts(rest, plan.engines, archive, context);
+    for (const [id, reason] of missing) {
+      reader.failed.set(id, new Error(reason));
+      note(`Left out: ${id}. ${reason}`);
+    }
+    if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
+    await quiet?.waitUntilHealthy();
+  } finally {
+    await quiet?.close();
+    const clean = await reader.close();
+    if (clean) await journal.clear();
+    else journal.leaveForCleanup();
+  }
+  return { failed: reader.failed, live, keyFiles: reader.keyFiles };
+}
+
+async function copyToArchive(
+  { connections, plan: { groups, engineOf }, archive, reader, quiet, markLive }: Writing,
+  context: RunContext,
+): Promise<void> {
+  for await (const group of quiet?.split(groups) ?? groups) {
+    if (quiet === undefined) {
+      await reader.copyVolumes(group.volumes, engineOf);
+      continue;
+    }
+    // Prepare as much as possible before any container is paused.
+    for (const volume of group.volumes) await reader.prepare(engineOf(volume), volume);
+    const buffered = ContentSpool.open(archive, connections.openTempFile, context.log);
+    const liveReason = await quiet
+      .read(group, (done, isPaused) => {
+        // Without room in the spool, contents reach the archive during the pause.
+        archive.skipCompressionWhile(isPaused);
+        return reader.copyVolumes(group.volumes, engineOf, done, buffered?.whilePaused(isPaused));
+      })
+      .finally(() => buffered?.close());
+    if (liveReason !== undefined) markLive(group.volumes, liveReason);
+  }
+}
+
+async function saveToRepositories(
+  { connections, plan, archive, reader, quiet, note, markLive }: Writing,
+  incremental: IncrementalPlan,
+  context: RunContext,
+): Promise<void> {
+  const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
+  const { name: cluster } = connections.cluster;
+  const pausing = quiet && { reader: quiet, limitSeconds: incremental.pauseSeconds, cluster, note };
+  const { stored, failed, live } = await saveData({ plan, incremental, helpers, pausing }, context);
+  for (const [id, error] of failed) reader.failed.set(id, error);
+  for (const error of new Set(failed.values())) {
+    const ids = [...failed].flatMap(([id, one]) => (one === error ? id : []));
+    const next = isClusterBackupError(error) ? ` ${error.next}` : '';
+    note(`Left out: ${truncatedListText(ids)}. ${error.message}${next}`);
+  }
+  for (const { volumes, reason } of live) markLive(volumes, reason);
+  const incomplete = dataOf(plan.manifest).flatMap(({ id, folder }) => {
+    const message = failed.get(id)?.message;
+    return message === undefined ? [] : { folder, message };
+  });
+  archive.incremental(stored, incomplete);
+}

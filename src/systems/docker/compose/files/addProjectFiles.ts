@@ -1,0 +1,95 @@
+import type { BackupRequest, RunContext } from '../../../../core/ports';
+import type { ReachedEngines } from '../../cluster/engines';
+import { RunHelpers } from '../../cluster/helperContainers';
+import { containerLabels } from '../../containers/order';
+import type { DockerConnections } from '../../connections';
+import { findMachinePaths } from '../../data/folders/machine';
+import { PathReader } from '../../data/folders/pathReader';
+import { engineNodeName, sortDefinitions, type ClusterDefinitions } from '../../readDefinitions';
+import { composeCallOf } from './composeModel';
+import { MachineFiles } from './machineFiles';
+import { isPlainPath } from './mountedFiles';
+import { readProjectFiles, type ProjectFiles } from './readProjectFiles';
+import { includesProjectSecrets } from './secretRule';
+import type { WantedFile } from './wantedFiles';
+
+/** A backup of only these kinds contains no project file and no folder. */
+const KINDS_WITHOUT_FILES = ['volume', 'network', 'node'];
+
+/** A cluster's definitions, including the files of its Compose projects. */
+export interface ClusterWithFiles extends ClusterDefinitions {
+  files: Omit<ProjectFiles, 'definitions'>;
+}
+
+/** The engines to read from, and the backup that they are read for. */
+export interface FileRequest extends Pick<BackupRequest, 'scope' | 'encryption'> {
+  reached: ReachedEngines;
+  connections: DockerConnections;
+}
+
+/**
+ * Adds the files of Compose projects to a cluster's definitions. Changes nothing on the machines. All projects are
+ * read, because a secret of one may lie in a folder that another mounts.
+ */
+export async function addProjectFiles(
+  cluster: ClusterDefinitions,
+  request: FileRequest,
+  { signal, log }: Pick<RunContext, 'signal' | 'log'>,
+): Promise<ClusterWithFiles> {
+  const { reached, connections, scope } = request;
+  const only = scope?.only ?? [];
+  const needsFiles =
+    only.length === 0 || only.some(({ kind }) => !KINDS_WITHOUT_FILES.includes(kind));
+  const run = new RunHelpers(connections.journals, 'backup', log);
+  const found: ProjectFiles[] = [];
+  try {
+    for (const on of needsFiles ? reached.all : []) {
+      const node = engineNodeName(on, cluster.nodes);
+      const users = cluster.definitions.filter(
+        (one) => one.kind === 'service' || (one.kind === 'container' && one.node === node),
+      );
+      const selected = selectedFiles(only, node);
+      const known = (scope?.secretFiles ?? []).flatMap((name) => pathOn(node, name) ?? []);
+      const hasProject = users.some(({ value }) => composeCallOf(containerLabels(value)));
+      if (!hasProject && selected.length + known.length === 0) continue;
+      const helpers = await run.on(on.engine);
+      const machine = {
+        node,
+        engine: on.engine,
+        files: new MachineFiles(new PathReader(helpers, signal), helpers, signal),
+        own: await findMachinePaths(connections, on, signal),
+        exclude: connections.connection.folders?.exclude ?? [],
+        withValues: includesProjectSecrets(connections, request),
+      };
+      found.push(await readProjectFiles(machine, users, { selected, known }, signal));
+    }
+  } finally {
+    await run.close();
+  }
+  const all = [cluster, ...found].flatMap(({ definitions }) => definitions);
+  return {
+    ...cluster,
+    definitions: sortDefinitions([...new Map(all.map((one) => [one.id, one])).values()]),
+    files: {
+      values: new Map(found.flatMap(({ values }) => [...values])),
+      problems: found.flatMap(({ problems }) => problems),
+    },
+  };
+}
+
+/** `config:NODE/PATH` selects any file, so that a safety backup can contain one that no project has any more. */
+function selectedFiles(
+  only: readonly { kind: string; name: string }[],
+  node: string,
+): Pick<WantedFile, 'path' | 'kind'>[] {
+  return only.flatMap(({ kind, name }) => {
+    const path = pathOn(node, name);
+    return (kind === 'config' || kind === 'secret') && path !== undefined ? [{ path, kind }] : [];
+  });
+}
+
+/** Returns the path in `NODE/PATH`, if it is one of this node. */
+function pathOn(node: string, name: string): string | undefined {
+  const path = name.slice(node.length);
+  return name.startsWith(`${node}/`) && isPlainPath(path) ? path : undefined;
+}

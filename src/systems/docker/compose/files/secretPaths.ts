@@ -1,0 +1,15 @@
+import type { PlanInput } from '../../restore/model';
+import { targetNodeFor } from '../../restore/plan/planner';
+import { isMountedFile } from './mountedFiles';
+
+/**
+ * Lists a backup's secret files as `NODE/PATH` on the target. A safety backup can't find them itself after
+ * `docker compose down`, and would store them as the data of a folder.
+ */
+export function secretFilesOf(input: Pick<PlanInput, 'source' | 'target' | 'choices'>): string[] {
+  return input.source.definitions.flatMap((one) => {
+    if (one.kind !== 'secret' || !isMountedFile(one)) return [];
+    const node = targetNodeFor(one.node ?? '', input);
+    return node === undefined ? [] : `${node.name}/${one.name}`;
+  });
+}

@@ -1,0 +1,157 @@
+/** The pass over a plan's changes that decides which containers and services are stopped for them. */
+import type { PlannedChange } from '../../../../core/plan';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { listText } from '../../../../text/figures';
+import type { Definition } from '../../archive/layout';
+import { isContainerRunning } from '../../containers/createRequest';
+import { containerVolumes } from '../../containers/references';
+import { policyToStayStopped } from '../../containers/restartPolicy';
+import {
+  acceptsBlocker,
+  BLOCKER_CODES,
+  cannotRestore,
+  type Decision,
+  type Planning,
+} from '../../restore/model';
+import { shortListText } from '../../restore/plan/decideNetwork';
+import {
+  changesOnlyState,
+  displacesContainer,
+  NOT_IN_BACKUP,
+  recreatesVolume,
+  replacesContainer,
+  RUNNING,
+} from './changeKinds';
+import { isInReplacedProject, isSurplus, liveContainers, savedContainers } from './selection';
+import { attachedTo, canStop, usersOf } from './users';
+
+/** A chosen change to an object of one machine. */
+export interface LocalChange {
+  change: PlannedChange;
+  definition: Definition;
+  /** The machine on the target. */
+  node: string | undefined;
+}
+
+export function localChanges(changes: readonly PlannedChange[], planning: Planning): LocalChange[] {
+  const definitions = new Map(planning.source.definitions.map((one) => [one.id, one]));
+  return changes.filter(isActiveChange).flatMap((change) => {
+    const definition = definitions.get(change.id);
+    if (definition?.node === undefined) return [];
+    return { change, definition, node: planning.nodeFor(definition.node)?.name };
+  });
+}
+
+/** Returns the blockers of the changes whose users are in the way, by ID. */
+export function blockedByUsers(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+): Map<string, Decision> {
+  const blocked = new Map<string, Decision>();
+  for (const local of localChanges(changes, planning)) {
+    const reason = obstacleOf(local, planning);
+    const { id, kind, differences = [] } = local.change;
+    if (reason === undefined) continue;
+    if (kind === 'network') {
+      blocked.set(id, cannotRestore(BLOCKER_CODES.inUse, reason, { differences }));
+    } else if (!acceptsBlocker(planning.choices, BLOCKER_CODES.volumeInUse)) {
+      const accepted = `If you accept this, the content is restored while it is in use${kind === 'volume' ? ', and files that are not in the backup stay' : ''}.`;
+      const more = { acceptable: true, differences };
+      blocked.set(id, cannotRestore(BLOCKER_CODES.volumeInUse, `${reason} ${accepted}`, more));
+    }
+  }
+  return blocked;
+}
+
+function obstacleOf({ change, definition, node }: LocalChange, planning: Planning) {
+  const { containers, unstoppable } = usersOf(change, definition, planning);
+  if (unstoppable.length > 0) {
+    const them = unstoppable.length === 1 ? 'it' : 'them';
+    return `It is used by ${shortListText(unstoppable)}, which a restore can't stop and start again. Remove ${them} first.`;
+  }
+  if (!recreatesVolume(change)) return undefined;
+  const replaced = savedContainers(planning, node).flatMap(({ id, name }) => {
+    const other = planning.changeOf(id);
+    return other !== undefined && replacesContainer(other) ? name : [];
+  });
+  const kept = containers
+    .filter(({ value }) => containerVolumes(value).includes(definition.name))
+    .flatMap(({ name }) => (replaced.includes(name) ? [] : name));
+  if (kept.length === 0) return undefined;
+  return `Its settings differ, so it must be created again, and so must ${shortListText(kept)}. Restore these containers with "replace" too, or remove them.`;
+}
+
+/** Adds to each change what is stopped for it, and adds the changes that stop a project's surplus containers. */
+export function withStops(changes: readonly PlannedChange[], planning: Planning): PlannedChange[] {
+  const stopping = new Map(
+    localChanges(changes, planning).map((local) => [local.change, withOwnStops(local, planning)]),
+  );
+  return [...changes.map((one) => stopping.get(one) ?? one), ...surplusChanges(planning)];
+}
+
+function withOwnStops(local: LocalChange, planning: Planning): PlannedChange {
+  const { change, definition, node } = local;
+  const { containers, services } = usersOf(change, definition, planning);
+  const running = containers.filter(({ value }) => isContainerRunning(value));
+  const affected = new Set(
+    change.kind === 'container' ? affectedByContainer(local, planning) : running,
+  );
+  // The loop also visits what it adds.
+  for (const { name, stack } of affected) {
+    for (const one of attachedTo(name, node, planning)) affected.add(one);
+    if (change.kind === 'container' || stack === undefined) continue;
+    for (const one of liveContainers(planning, node)) if (one.stack === stack) affected.add(one);
+  }
+  const stopsContainers = [...affected]
+    .filter((one) => isContainerRunning(one.value) && canStop(one, planning))
+    .map(({ name }) => name)
+    .sort();
+  const [subject, are] = services.length === 1 ? ['The service', 'is'] : ['The services', 'are'];
+  const notes = [
+    containers.length > 0 && `It is used by ${listText(containers.map(({ name }) => name))}.`,
+    services.length > 0 && `${subject} ${listText(services)} ${are} stopped, and started again.`,
+  ].filter(Boolean);
+  return {
+    ...change,
+    ...(notes.length > 0 && { reason: [change.reason ?? '', ...notes].join(' ').trim() }),
+    ...(services.length > 0 && { stops: services }),
+    ...(stopsContainers.length > 0 && { stopsContainers }),
+  };
+}
+
+/** A replaced container keeps running until its successor exists, unless its whole project is replaced. */
+function affectedByContainer({ change, definition, node }: LocalChange, planning: Planning) {
+  if (changesOnlyState(change)) return [];
+  const isWhole = isInReplacedProject({ ...definition, node: node ?? '' }, planning);
+  return [
+    ...liveContainers(planning, node).filter(({ stack }) => isWhole && stack === definition.stack),
+    ...(displacesContainer(change, planning) ? attachedTo(change.name, node, planning) : []),
+  ];
+}
+
+function surplusChanges(planning: Planning): PlannedChange[] {
+  const isRestorable = ({ id }: Definition) => planning.changeOf(id)?.action !== 'cannot';
+  return planning.target.definitions
+    .filter((one) => one.kind === 'container' && isSurplus(one, planning) && canStop(one, planning))
+    .filter(({ node, stack }) =>
+      savedContainers(planning, node).every((one) => one.stack !== stack || isRestorable(one)),
+    )
+    .map(({ id, kind, name, value, stack = '' }) => ({
+      id,
+      kind,
+      name,
+      group: stack,
+      groupKind: 'stack',
+      action: 'update',
+      chosen: planning.choices.except?.includes(id) !== true,
+      code: NOT_IN_BACKUP,
+      differences: [RUNNING],
+      reason: surplusReason(policyToStayStopped(value)),
+    }));
+}
+
+function surplusReason(policy: string | undefined): string {
+  const reason = 'It is not in the backup. It is stopped, and not deleted.';
+  if (policy === undefined) return reason;
+  return `${reason} Its restart policy becomes "${policy}", so that it does not start with the engine.`;
+}

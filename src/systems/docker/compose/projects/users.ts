@@ -1,0 +1,94 @@
+import type { PlannedChange } from '../../../../core/plan';
+import { definitionId, type Definition } from '../../archive/layout';
+import { isTransient } from '../../containers/order';
+import { publishedPorts } from '../../containers/ports';
+import { containerNetworks, referencedContainers } from '../../containers/references';
+import { machinePathOf } from '../../data/folders/folder';
+import { BLOCKER_CODES, type Planning } from '../../restore/model';
+import { isJob } from '../../swarm/restore/decideService';
+import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from './mountedData';
+import { liveContainers } from './selection';
+import { isContainerRunning } from '../../containers/createRequest';
+
+/** What uses the volume, path or network that a change writes. */
+export interface Users {
+  /** Running or not. */
+  containers: Definition[];
+  services: string[];
+  /** Those that a restore can't stop, as text for messages. */
+  unstoppable: string[];
+}
+
+/** Finds the users of an object of one machine. A container has none: see `attachedTo`. */
+export function usersOf(change: PlannedChange, definition: Definition, planning: Planning): Users {
+  const { target } = planning;
+  const node = planning.nodeFor(definition.node ?? '')?.name;
+  const name = change.target ?? definition.name;
+  const uses = usageTest(change, definition, planning, node);
+  const containers = liveContainers(planning, node).filter(uses);
+  // The engine also lists containers that are no definitions, such as tasks.
+  const listed =
+    change.kind === 'volume' && change.action === 'update' && change.code === undefined
+      ? (target.volumeUsers.get(definitionId('volume', name, node)) ?? [])
+      : [];
+  const services = target.definitions.filter(
+    (one) => one.kind === 'service' && (listed.includes(`service ${one.name}`) || uses(one)),
+  );
+  const textOf = ({ kind, name }: Definition) => `${kind} ${name}`;
+  const known = [...containers, ...services].map(textOf);
+  return {
+    containers,
+    services: services.flatMap((one) => (isJob(one) ? [] : one.name)).sort(),
+    unstoppable: [
+      ...listed.filter((user) => !known.includes(user)),
+      ...services.filter((one) => isJob(one) && listed.includes(textOf(one))).map(textOf),
+      ...containers
+        .filter((one) => isContainerRunning(one.value) && !canStop(one, planning))
+        .map(textOf),
+    ],
+  };
+}
+
+function usageTest(
+  { kind, action, code, target }: PlannedChange,
+  definition: Definition,
+  planning: Planning,
+  node: string | undefined,
+): (user: Definition) => boolean {
+  const name = target ?? definition.name;
+  if (kind === 'network') {
+    return ({ value }) => action === 'update' && containerNetworks(value).includes(name);
+  }
+  if (kind === 'container' || code === BLOCKER_CODES.volumeInUse) return () => false;
+  const data: Data =
+    kind === 'volume'
+      ? volumeData(name, planning.findLive('volume', name, node) ?? definition)
+      : { path: machinePathOf({ name }) };
+  // A new path does not disturb the containers that mount a folder above it.
+  const affects = action === 'create' ? isPartOf : dataOverlaps;
+  return (user) =>
+    mountedDataOf(user, planning.target.definitions).some((one) => affects(one, data));
+}
+
+/** The engine would delete a `--rm` container, and the restore would cut off its own connection. */
+export function canStop({ value }: Definition, { facts }: Pick<Planning, 'facts'>): boolean {
+  const isNeeded = publishedPorts(value).some(({ port }) => facts.ownPorts?.has(port));
+  return !isTransient(value) && !isNeeded;
+}
+
+/** Lists the existing containers that share the namespaces or volumes of a container, or link to it. */
+export function attachedTo(
+  name: string,
+  node: string | undefined,
+  planning: Pick<Planning, 'source' | 'target'>,
+): Definition[] {
+  const names = knownContainerNames(planning);
+  return liveContainers(planning, node).filter(({ value }) =>
+    referencedContainers(value, names).includes(name),
+  );
+}
+
+/** An existing container can refer to one that is gone, whose ID the backup still has. */
+export function knownContainerNames({ source, target }: Pick<Planning, 'source' | 'target'>) {
+  return new Map([...(source.names.container ?? []), ...(target.names.container ?? [])]);
+}

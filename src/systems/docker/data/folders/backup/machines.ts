@@ -1,0 +1,76 @@
+import type { BackupRequest, RunContext } from '../../../../../core/ports';
+import type { ReachedEngines } from '../../../cluster/engines';
+import { RunHelpers } from '../../../cluster/helperContainers';
+import type { Definition } from '../../../archive/layout';
+import type { DockerConnections } from '../../../connections';
+import { engineNodeName, type ClusterDefinitions } from '../../../readDefinitions';
+import { listTasks } from '../../volumes';
+import { findMachinePaths } from '../machine';
+import { pathMountsOf } from '../mounts';
+import { PathReader } from '../pathReader';
+import type { FolderDecisions } from './decideFolders';
+import { findServiceUses, mountedPathsOf, type MountedPath } from './findMounts';
+import type { FolderMachine } from './folderSource';
+
+/** The cluster whose folders are looked at. */
+export interface FolderCluster {
+  connections: DockerConnections;
+  reached: ReachedEngines;
+  /** Including the files of projects. */
+  cluster: ClusterDefinitions;
+}
+
+/** A machine, with the paths that are mounted there. */
+export interface MachineMounts {
+  node: string;
+  mounted: MountedPath[];
+  decisions: FolderDecisions;
+  /** Prepares to look at paths. Without mounts, a backup needs neither requests nor a journal for that. */
+  open(): Promise<FolderMachine>;
+}
+
+/** Runs work for each reached machine, one at a time, and removes the helper containers afterwards. */
+export async function onEachMachine<T>(
+  { connections, reached, cluster }: FolderCluster,
+  knownFolders: BackupRequest['knownFolders'],
+  { signal, log }: Pick<RunContext, 'signal' | 'log'>,
+  work: (machine: MachineMounts) => Promise<T> | T,
+): Promise<T[]> {
+  const { include = [], exclude = [] } = connections.connection.folders ?? {};
+  const services = cluster.definitions.filter(
+    (one) => one.kind === 'service' && pathMountsOf(one).length > 0,
+  );
+  const tasks =
+    reached.manager === undefined || services.length === 0
+      ? []
+      : await listTasks(reached.manager.engine, signal);
+  const placed = new Set(tasks.flatMap(({ ServiceID, NodeID }) => (NodeID && ServiceID) || []));
+  const run = new RunHelpers(connections.journals, 'backup', log);
+  const results: T[] = [];
+  try {
+    for (const on of reached.all) {
+      const node = engineNodeName(on, cluster.nodes);
+      const ofKind = (...kinds: Definition['kind'][]) =>
+        cluster.definitions.filter((one) => one.node === node && kinds.includes(one.kind));
+      const serviceUses = await findServiceUses(on.engine, services, placed, signal);
+      const open = async (): Promise<FolderMachine> => {
+        const helpers = await run.on(on.engine);
+        return {
+          node,
+          helpers,
+          paths: new PathReader(helpers, signal),
+          own: await findMachinePaths(connections, on, signal),
+          exclude,
+          projectFiles: ofKind('config', 'secret'),
+        };
+      };
+      const known = (knownFolders ?? []).filter((one) => one.node === node);
+      const decisions = { include, known };
+      const mounted = mountedPathsOf(ofKind('container'), serviceUses);
+      results.push(await work({ node, mounted, decisions, open }));
+    }
+  } finally {
+    await run.close();
+  }
+  return results;
+}

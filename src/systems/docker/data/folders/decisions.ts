@@ -1,0 +1,78 @@
+import * as z from 'zod';
+import { configErrors } from '../../../../core/config/configErrors';
+import type { FolderDecisions, MountedFolders } from '../../../../core/ports';
+import { isWithin } from './folder';
+import { foldersField } from './folderFields';
+import { normalizedPath } from './mounts';
+import { isSkippedPath, matchesPatterns, patternFor } from './pathRules';
+
+function decidedIn(connection: unknown) {
+  const { folders } = z.object({ folders: foldersField }).parse(connection);
+  return { include: folders?.include ?? [], exclude: folders?.exclude ?? [] };
+}
+
+/** See `MountedFolders.decisions`. */
+export function folderDecisions(connection: unknown): FolderDecisions {
+  const { include, exclude } = decidedIn(connection);
+  const isExcluded = matchesPatterns(exclude);
+  return ({ path, isFile }) => {
+    // A path from a manifest may be anything, and the patterns accept only real ones.
+    if (!/^\/[^/]/.test(path)) return undefined;
+    if (isExcluded(path, isFile !== true)) return 'excluded';
+    return include.some((one) => isWithin(path, normalizedPath(one))) ? 'included' : undefined;
+  };
+}
+
+/** See `MountedFolders.edits`. */
+export const folderEdits: MountedFolders['edits'] = ({ connection, backupFolder }, choice) => {
+  const before = decidedIn(connection);
+  const paths = choice.include.map(includedPath);
+  choice.exclude.forEach(assertIsPattern);
+  for (const path of [...paths, ...choice.exclude.filter((one) => one.startsWith('/'))]) {
+    assertNotSkipped(normalizedPath(path), backupFolder);
+  }
+  const reversed = paths.map(patternFor).flatMap((pattern) => [pattern, `${pattern}/`]);
+  const exclude = [...before.exclude.filter((one) => !reversed.includes(one)), ...choice.exclude];
+  for (const path of paths) assertNotExcluded(path, exclude);
+  const isNewlyExcluded = matchesPatterns(choice.exclude);
+  const outdated = before.include.filter((path) => isNewlyExcluded(normalizedPath(path), true));
+  return [
+    { path: ['folders', 'include'], add: paths, remove: outdated },
+    { path: ['folders', 'exclude'], add: choice.exclude, remove: reversed },
+  ];
+};
+
+function includedPath(path: string): string {
+  if (path.startsWith('/')) return normalizedPath(path);
+  throw configErrors.badFolder({
+    message: `"${path}" is not an absolute path.`,
+    next: 'Enter the path on the engine’s machine, starting with "/".',
+  });
+}
+
+function assertIsPattern(pattern: string): void {
+  if (pattern.trim() !== '' && !pattern.startsWith('#')) return;
+  throw configErrors.badFolder({
+    message: `The pattern "${pattern}" matches nothing.`,
+    next: 'Enter a path, or a pattern such as "cache/" or "*.log". Write "\\#" for a leading "#".',
+  });
+}
+
+function assertNotSkipped(path: string, backupFolder: string): void {
+  if (!isSkippedPath(path, { backupFolder, dockerData: undefined })) return;
+  const reason = isWithin(path, backupFolder)
+    ? 'it belongs to the backup folder'
+    : path === '/'
+      ? 'it is the whole machine'
+      : 'it belongs to the operating system or to Docker';
+  throw configErrors.badFolder({ message: `${path} is never backed up, because ${reason}.` });
+}
+
+function assertNotExcluded(path: string, patterns: readonly string[]): void {
+  if (!matchesPatterns(patterns)(path, true)) return;
+  const pattern = patterns.findLast((one) => matchesPatterns([one])(path, true)) ?? '';
+  throw configErrors.badFolder({
+    message: `${path} can't be included, because the pattern "${pattern}" excludes it.`,
+    next: 'Remove or change that pattern under "folders" in the configuration.',
+  });
+}

@@ -1,0 +1,59 @@
+import { realpath } from 'node:fs/promises';
+import { hostname } from 'node:os';
+import { posix, resolve } from 'node:path';
+import { isLoopback } from '../../../../network/loopback';
+import { containerSchema } from '../../cluster/apiSchemas';
+import type { NodeEngine } from '../../cluster/engines';
+import { unlessNotFound } from '../../engine/errors';
+import type { DockerConnections } from '../../connections';
+import { findOwnContainerIds } from '../pause/ownContainer';
+import { isWithin } from './folder';
+import type { MachinePaths } from './pathRules';
+
+/** Finds Docker's data and the backup folder on an engine's machine. */
+export async function findMachinePaths(
+  connections: DockerConnections,
+  on: NodeEngine,
+  signal: AbortSignal,
+): Promise<MachinePaths> {
+  const root = on.info.DockerRootDir;
+  return {
+    dockerData: root?.startsWith('/') === true ? root : undefined,
+    backupFolder: await findBackupFolder(connections, on, signal),
+  };
+}
+
+/** Returns undefined for another machine, where the same path is an ordinary folder. */
+async function findBackupFolder(
+  connections: DockerConnections,
+  { engine, info }: NodeEngine,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { backupFolder } = connections;
+  if (backupFolder === undefined) return undefined;
+  const path = await realpath(backupFolder).catch(() => resolve(backupFolder));
+  for (const id of await findOwnContainerIds()) {
+    const request = { purpose: 'describe the container of Cluster Backup', signal };
+    const schema = containerSchema.pick({ Mounts: true });
+    const own = await unlessNotFound(engine.json(`/containers/${id}/json`, request, schema));
+    if (own !== undefined) return outsideOfContainer(path, own.Mounts ?? []);
+  }
+  const host = connections.targetOf(engine)?.host;
+  const isLocal =
+    host?.kind === 'socket' ||
+    (host?.kind === 'tcp' && isLoopback(host.host)) ||
+    info.Name === hostname();
+  return isLocal ? path : undefined;
+}
+
+/** Returns the machine's path for a path in a container, if it is mounted. */
+export function outsideOfContainer(
+  path: string,
+  mounts: readonly { Source?: string | undefined; Destination?: string | undefined }[],
+): string | undefined {
+  const [mount] = mounts
+    .map(({ Source = '', Destination = '' }) => ({ Source, Destination }))
+    .filter(({ Source, Destination }) => Source !== '' && isWithin(path, Destination))
+    .sort((a, b) => b.Destination.length - a.Destination.length);
+  return mount && posix.join(mount.Source, posix.relative(mount.Destination, path));
+}

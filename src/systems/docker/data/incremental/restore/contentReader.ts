@@ -1,0 +1,180 @@
+import { posix } from 'node:path';
+import type { DataContent } from '../../../../../core/incremental/incrementalData';
+import type { DataChild, DataEntry, DataPath, DataReader } from '../../../../../core/ports';
+import { decodeRawName, type TarEntry } from '../../../../shared/tar/tarHeaders';
+import { TarReader } from '../../../../shared/tar/tarReader';
+import { joinNames, legiblePart, mismatchError, rawNameOf } from './dataItem';
+import type { DataItem, DataItems } from './dataItem';
+
+/** A folder above the current entry. */
+interface OpenFolder {
+  name: string;
+  /** Its pipes and devices that are still to come, last one first. */
+  special?: DataChild[];
+}
+
+const isSpecial = ({ type }: Pick<DataEntry, 'type'>): boolean =>
+  type === 'fifo' || type === 'character' || type === 'block';
+
+const COUNTS = ['files', 'directories', 'links', 'special', 'bytes'] as const;
+
+/** Reads one content from its snapshot. Names are as in `DataItem`, and must be UTF-8 unless noted. */
+export class ContentReader {
+  constructor(
+    private readonly reader: DataReader,
+    readonly content: DataContent,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Reads all of a volume or folder, and compares it with the recorded counts. */
+  async *whole(): DataItems {
+    const found = { files: 0, directories: 0, links: 0, special: 0, bytes: 0 };
+    for await (const item of this.folder('')) {
+      if (Buffer.isBuffer(item)) found.bytes += item.length;
+      else if (item.type === 'file') found.files++;
+      else if (item.type === 'directory') found.directories++;
+      else found[isSpecial(item) ? 'special' : 'links']++;
+      yield item;
+    }
+    const wrong = COUNTS.find((key) => found[key] !== this.content[key]);
+    if (wrong !== undefined)
+      throw this.mismatch(`${found[wrong]} instead of ${this.content[wrong]} ${wrong}`);
+  }
+
+  /** Reads a content that is a mounted file. */
+  async *singleFile(): DataItems {
+    const { path, bytes } = this.content;
+    const item = await this.child('..', rawNameOf(posix.basename(path)));
+    if (item?.type !== 'file' || item.size !== bytes) throw this.mismatch('the file is missing');
+    yield item;
+    yield* this.bytes('', bytes);
+  }
+
+  async *bytes(name: string, size: number): AsyncGenerator<Buffer> {
+    let read = 0;
+    for await (const chunk of this.reader.dump(this.at(name), this.signal)) {
+      read += chunk.length;
+      if (read > size) break;
+      yield chunk;
+    }
+    if (read !== size) throw this.mismatch(`${read} instead of ${size} bytes`);
+  }
+
+  /** Lists a path and everything below it. The names are not exact if they are not UTF-8. */
+  async *list(name: string): AsyncGenerator<DataItem> {
+    for await (const entry of this.reader.entries(this.at(name), this.signal))
+      yield { ...entry, name: this.nameOf(entry.path) };
+  }
+
+  /** Lists the folders below the root down to this one, as far as they exist. */
+  async foldersDownTo(name: string): Promise<DataItem[]> {
+    if (name === '') return [];
+    const rest = { type: 'directory', size: 0, inode: '', links: 0, link: '' } as const;
+    return (await this.reader.foldersDownTo(this.at(name), this.signal))
+      .map((one) => ({ ...one, ...rest, name: this.nameOf(one.path) }))
+      .filter((one) => one.name !== '');
+  }
+
+  async child(folder: string, name: string): Promise<DataChild | undefined> {
+    for await (const child of this.reader.children(this.content, folder, this.signal))
+      if (child.name === name) return child;
+    return undefined;
+  }
+
+  /** Lists the pipes and devices in a folder of any name. */
+  async specialIn(folder: string): Promise<DataChild[]> {
+    const found: DataChild[] = [];
+    for await (const child of this.reader.children(this.content, folder, this.signal))
+      if (isSpecial(child)) found.push(child);
+    return found;
+  }
+
+  /**
+   * Reads a folder by joining two outputs of restic. Only its tar has the bytes, exact names and attributes. Only its
+   * listing has the folder itself, hard links, pipes and devices.
+   */
+  async *folder(root: string): DataItems {
+    const stop = new AbortController();
+    const signal = AbortSignal.any([this.signal, stop.signal]);
+    const parts = tarParts(this.reader.dump(this.at(root), signal), this.content.id);
+    const prefixLength = rawNameOf(this.content.path).length;
+    const nameIn = ({ rawPath }: TarEntry) => rawPath.slice(prefixLength).replace(/\/$/, '');
+    const open: OpenFolder[] = [];
+    let next = parts.next();
+    // Both programs start at once. An error is thrown when the part is needed.
+    next.catch(() => undefined);
+    const advance = async () => (await (next = parts.next())).value;
+    try {
+      for await (const listed of this.list(root)) {
+        const depth = listed.name === '' ? 0 : listed.name.split('/').length;
+        const header = (await next).value as TarEntry | undefined;
+        if (listed.name === root) {
+          open[depth] = { name: root };
+          yield listed;
+        } else if (isSpecial(listed)) {
+          const item = await this.nextSpecial(open[depth - 1]);
+          if (header?.size === 0 && nameIn(header) === item.name) await advance();
+          yield item;
+        } else {
+          if (header === undefined || !isSameEntry(listed, header, nameIn(header)))
+            throw this.mismatch(`${JSON.stringify(decodeRawName(listed.name))} is missing`);
+          const name = nameIn(header);
+          if (listed.type === 'directory') open[depth] = { name };
+          yield { ...listed, name, link: header.rawLink, xattrs: header.xattrs };
+          for (let part = await advance(); Buffer.isBuffer(part); part = await advance())
+            yield part;
+        }
+      }
+      if ((await next).done !== true) throw this.mismatch('its listing is incomplete');
+    } finally {
+      stop.abort();
+      await parts.return(undefined);
+    }
+  }
+
+  private async nextSpecial(folder: OpenFolder | undefined): Promise<DataItem> {
+    if (folder !== undefined) {
+      folder.special ??= (await this.specialIn(folder.name)).reverse();
+      const child = folder.special.pop();
+      if (child !== undefined) return { ...child, name: joinNames(folder.name, child.name) };
+    }
+    throw this.mismatch('a pipe or a device is missing');
+  }
+
+  private at(name: string): DataPath {
+    return { ...this.content, path: posix.join(this.content.path, decodeRawName(name)) };
+  }
+
+  private nameOf(path: string): string {
+    return rawNameOf(path.slice(this.content.path.length + 1));
+  }
+
+  private mismatch(problem: string): Error {
+    return mismatchError(this.content.id, problem);
+  }
+}
+
+function isSameEntry(listed: DataItem, { type, stored }: TarEntry, name: string): boolean {
+  if (type !== listed.type || (type === 'file' && stored !== listed.size)) return false;
+  return legiblePart(decodeRawName(name)) === legiblePart(decodeRawName(listed.name));
+}
+
+/** Yields each header of a tar, followed by its bytes. */
+async function* tarParts(
+  tar: AsyncIterable<Buffer>,
+  id: string,
+): AsyncGenerator<TarEntry | Buffer, undefined> {
+  const parts: (TarEntry | Buffer)[] = [];
+  const reader = new TarReader(
+    {
+      entry: (entry) => parts.push(entry),
+      data: (buffer, start, end) => parts.push(buffer.subarray(start, end)),
+    },
+    { what: `restic's tar of ${id}`, allowTrailingZeros: true },
+  );
+  for await (const chunk of tar) {
+    reader.push(chunk);
+    yield* parts.splice(0);
+  }
+  if (!reader.ended) throw mismatchError(id, 'its end is missing');
+}

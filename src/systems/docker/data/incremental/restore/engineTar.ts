@@ -1,0 +1,103 @@
+import { writeNumber } from '../../../../shared/tar/emptyEntries';
+import { withPaxRecords } from '../../../../shared/tar/renamedEntry';
+import { paddingOf, TAR_BLOCK_BYTES, writeHeaderChecksum } from '../../../../shared/tar/tarHeaders';
+import { linkKeyOf, rawNameOf, secondsOf, type DataItem, type DataItems } from './dataItem';
+
+export const TAR_END = Buffer.alloc(2 * TAR_BLOCK_BYTES);
+
+const FLAGS = { file: '0', symlink: '2', character: '3', block: '4', directory: '5', fifo: '6' };
+const HARD_LINK_FLAG = '1';
+const NAME_BYTES = 100;
+const CHUNK_BYTES = 1 << 16;
+/** The only attribute that Docker reads. It would fail to set others on some file systems. */
+const CAPABILITY = 'security.capability';
+const MORE_OF_PODMAN = /^user\.(?!overlay\.)[^=]+$/;
+
+/** Writes items as the tar that an engine would have sent, without `TAR_END`. No chunk ends within a header. */
+export async function* engineTar(
+  items: DataItems,
+  isWanted: (item: DataItem) => boolean,
+  isPodman = false,
+): AsyncGenerator<Buffer> {
+  const links = new HardLinks();
+  const parts: Buffer[] = [];
+  let length = 0;
+  let padding = 0;
+  let hasBytes = false;
+  const add = (part: Buffer) => {
+    parts.push(part);
+    length += part.length;
+  };
+  for await (const item of items) {
+    if (Buffer.isBuffer(item)) {
+      if (hasBytes) add(item);
+    } else if (isWanted(item)) {
+      const firstName = links.firstNameOf(item);
+      hasBytes = item.type === 'file' && firstName === undefined;
+      const size = hasBytes ? item.size : 0;
+      add(TAR_END.subarray(0, padding));
+      add(headersOf(item, size, firstName, isPodman));
+      padding = paddingOf(size);
+    } else hasBytes = false;
+    if (length < CHUNK_BYTES) continue;
+    length = 0;
+    yield Buffer.concat(parts.splice(0));
+  }
+  yield Buffer.concat([...parts, TAR_END.subarray(0, padding)]);
+}
+
+/** Remembers a file until all of its names have passed. */
+class HardLinks {
+  private readonly files = new Map<string, { name: string; missing: number }>();
+
+  /** Returns undefined for the first name itself. */
+  firstNameOf(item: DataItem): string | undefined {
+    const key = linkKeyOf(item);
+    if (key === undefined) return undefined;
+    const first = this.files.get(key);
+    if (first === undefined) this.files.set(key, { name: item.name, missing: item.links - 1 });
+    else if (--first.missing === 0) this.files.delete(key);
+    return first?.name;
+  }
+}
+
+function headersOf(
+  item: DataItem,
+  size: number,
+  firstName: string | undefined,
+  isPodman: boolean,
+): Buffer {
+  const { name, type, device = '0:0' } = item;
+  const block = Buffer.alloc(TAR_BLOCK_BYTES);
+  const records = new Map<string, Buffer>();
+  const writeName = (key: string, start: number, text: string) => {
+    block.write(text, start, NAME_BYTES, 'latin1');
+    if (text.length > NAME_BYTES || /[^ -~]/.test(text))
+      records.set(key, Buffer.from(text, 'latin1'));
+  };
+  writeName('path', 0, `./${name}${type === 'directory' && name !== '' ? '/' : ''}`);
+  writeName('linkpath', 157, firstName === undefined ? item.link : `./${firstName}`);
+  const time = secondsOf(item.mtime);
+  const [major = 0, minor = 0] = device.split(':').map(Number);
+  writeNumber(block, 100, 8, item.mode);
+  writeNumber(block, 108, 8, item.uid);
+  writeNumber(block, 116, 8, item.gid);
+  writeNumber(block, 124, 12, size);
+  writeNumber(block, 136, 12, Math.max(0, time));
+  writeNumber(block, 329, 8, major);
+  writeNumber(block, 337, 8, minor);
+  block.write(firstName === undefined ? FLAGS[type] : HARD_LINK_FLAG, 156, 'latin1');
+  block.write('ustar\x0000', 257, 'latin1');
+  writeHeaderChecksum(block);
+  if (time < 0) records.set('mtime', Buffer.from(String(time)));
+  const capability = item.xattrs?.get(CAPABILITY);
+  if (capability) records.set(`SCHILY.xattr.${CAPABILITY}`, portableCapability(capability));
+  for (const [key, value] of item.xattrs ?? [])
+    if (isPodman && MORE_OF_PODMAN.test(key)) records.set(`SCHILY.xattr.${rawNameOf(key)}`, value);
+  return records.size === 0 ? block : withPaxRecords(block, records);
+}
+
+/** Revision 3 is valid only in one user namespace, so an engine turns it into revision 2. */
+function portableCapability(value: Buffer): Buffer {
+  return value[3] === 3 ? Buffer.from(value.subarray(0, 20)).fill(2, 3, 4) : value;
+}

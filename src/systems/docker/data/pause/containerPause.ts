@@ -1,0 +1,184 @@
+import { randomUUID } from 'node:crypto';
+import { messageOf } from '../../../../core/errors';
+import type { RunContext } from '../../../../core/ports';
+import { counted, listText } from '../../../../text/figures';
+import type { HelperContainers } from '../../cluster/helperContainers';
+import type { DockerEngine } from '../../engine/engine';
+import type { EngineTarget } from '../../engine/target';
+import { pauseContainer, unpauseContainer, type RunningContainer } from './containers';
+import type { PauseGuard } from './pauseGuard';
+import { pauseRecordLabel, unpauseCommand } from './pauseRecords';
+import { pauseLimitHint } from './pauseLimit';
+
+/** The timeout for requests that must also complete after a cancellation. */
+const REQUEST_TIMEOUT_MS = 30_000;
+
+/** The engine on which containers are paused, with its helper containers and the guard. */
+export interface PauseEnvironment {
+  engine: DockerEngine;
+  target: EngineTarget;
+  node: string;
+  helpers: HelperContainers;
+  guard: PauseGuard;
+}
+
+/**
+ * Keeps containers of one engine paused until `end` is called, the time limit is reached, or the backup is cancelled.
+ */
+export class ContainerPause {
+  readonly #id = randomUUID();
+  readonly #paused = new Set<RunningContainer>();
+  #record: string | undefined;
+  #began = 0;
+  #timer: NodeJS.Timeout | undefined;
+  #pausing: Promise<unknown> = Promise.resolve();
+  #ending: Promise<void> | undefined;
+  #resumeListener: (() => void) | undefined;
+  #removal: Promise<void> = Promise.resolve();
+  /** Why the pause ended early, as a sentence. */
+  earlyEndReason: string | undefined;
+
+  private constructor(
+    private readonly environment: PauseEnvironment,
+    private readonly containers: readonly RunningContainer[],
+    private readonly limitSeconds: number,
+    private readonly context: Pick<RunContext, 'signal' | 'log'>,
+  ) {}
+
+  /**
+   * Pauses containers, after recording them on the engine and getting the guard's confirmation.
+   *
+   * @param limitSeconds maximum duration of the pause
+   * @throws if a container can't be paused; all of them are then resumed
+   */
+  static async begin(
+    environment: PauseEnvironment,
+    containers: readonly RunningContainer[],
+    limitSeconds: number,
+    context: Pick<RunContext, 'signal' | 'log'>,
+  ): Promise<ContainerPause> {
+    const pause = new ContainerPause(environment, containers, limitSeconds, context);
+    try {
+      await pause.#begin();
+    } catch (error) {
+      await pause.end();
+      throw error;
+    }
+    return pause;
+  }
+
+  /** Resumes all containers. Resolves when they run, or when the guard has taken over. */
+  end(): Promise<void> {
+    return (this.#ending ??= this.#end().finally(() => this.#resumeListener?.()));
+  }
+
+  /** The containers run again, or are about to. */
+  get isOver(): boolean {
+    return this.#ending !== undefined;
+  }
+
+  /** @param listener called once, when the containers run again */
+  onResumed(listener: () => void): void {
+    this.#resumeListener = listener;
+    void this.#ending?.then(listener);
+  }
+
+  async #begin(): Promise<void> {
+    const { environment, containers, limitSeconds } = this;
+    const { signal } = this.context;
+    const named = containers.map(({ id, name }) => ({ id, name }));
+    const now = Date.now();
+    const record = {
+      since: new Date(now).toISOString(),
+      until: new Date(now + limitSeconds * 1000).toISOString(),
+      containers: named,
+    };
+    this.#record = await environment.helpers.createLabelContainer(pauseRecordLabel(record), signal);
+    const notice = {
+      id: this.#id,
+      engine: environment.target,
+      containers: named,
+      record: this.#record,
+    };
+    await environment.guard.announce(
+      { ...notice, limit: limitSeconds * 1000 },
+      this.#onGuardExit,
+      signal,
+    );
+    signal.addEventListener('abort', this.#onCancelled, { once: true });
+    signal.throwIfAborted();
+    this.#began = Date.now();
+    const timeoutMessage = `The pause ended after ${counted(limitSeconds, 'second')}, before everything was read. ${pauseLimitHint(limitSeconds * 2)}`;
+    this.#timer = setTimeout(() => this.#endEarly(timeoutMessage), limitSeconds * 1000);
+    const pausing = Promise.allSettled(containers.map((one) => this.#pause(one)));
+    this.#pausing = pausing;
+    const failed = (await pausing).find(({ status }) => status === 'rejected');
+    if (failed?.status === 'rejected') throw failed.reason as Error;
+  }
+
+  async #pause(container: RunningContainer): Promise<void> {
+    this.#paused.add(container);
+    // Not cancellable, because the container's state would then be unknown.
+    const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
+    const isOurs = await pauseContainer(this.environment.engine, container, signal);
+    if (!isOurs) this.#paused.delete(container);
+  }
+
+  readonly #onCancelled = (): void => this.#endEarly('The backup was cancelled.');
+  readonly #onGuardExit = (): void =>
+    this.#endEarly('The pause ended early, because the process that guards it ended.');
+
+  #endEarly(reason: string): void {
+    if (this.#ending !== undefined) return;
+    this.earlyEndReason = reason;
+    void this.end();
+  }
+
+  async #end(): Promise<void> {
+    const { environment, context } = this;
+    clearTimeout(this.#timer);
+    context.signal.removeEventListener('abort', this.#onCancelled);
+    await this.#pausing;
+    const paused = [...this.#paused];
+    const failed: string[] = [];
+    await Promise.all(
+      paused.map((container) =>
+        unpauseContainer(
+          environment.engine,
+          container,
+          AbortSignal.timeout(REQUEST_TIMEOUT_MS),
+        ).catch((error: unknown) => {
+          failed.push(container.name);
+          context.log.error(
+            `Container ${container.name} on ${environment.node} was not resumed: ${messageOf(error)}`,
+          );
+        }),
+      ),
+    );
+    if (paused.length > 0) {
+      const seconds = ((Date.now() - this.#began) / 1000).toFixed(1);
+      const names = listText(paused.map(({ name }) => name));
+      context.log.info(`Paused ${names} on ${environment.node} for ${seconds} s.`);
+    }
+    if (failed.length > 0) {
+      environment.guard.handOver(this.#id);
+      context.log.error(
+        `This is tried again for some minutes. By hand, on ${environment.node}: ${unpauseCommand(failed)}`,
+      );
+      return;
+    }
+    environment.guard.reportResumed(this.#id, this.#onGuardExit);
+    if (this.#record === undefined) return;
+    this.#removal = environment.helpers.remove(this.#record).catch((error: unknown) => {
+      context.log.warn(
+        `The record of a pause on ${environment.node} is still there: ${String(error)}`,
+      );
+    });
+  }
+
+  /** Ends the pause, and waits until its record is removed from the engine. */
+  async endAndCleanUp(): Promise<void> {
+    await this.end();
+    await this.#removal;
+  }
+}

@@ -1,0 +1,240 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import { messageOf, throwIfCancelled } from '../../../../core/errors';
+import type { RunContext } from '../../../../core/ports';
+import { listText } from '../../../../text/figures';
+import type { HelperContainers } from '../../cluster/helperContainers';
+import type { DockerEngine } from '../../engine/engine';
+import type { DockerConnections } from '../../connections';
+import { ContainerPause } from './containerPause';
+import { listRunningContainers, readWrites, type RunningContainer } from './containers';
+import { EngineEvents } from './engineEvents';
+import type { VolumeGroup } from './volumeGroups';
+import { PauseGuard } from './pauseGuard';
+import { HealthWatch } from './healthWatch';
+import { findPauseExclusion, type PauseRules } from './pauseRules';
+import { readPauseRecords, resumeAbandonedPauses } from './pauseRecords';
+import { checkPauseLimit, splitAtPauseLimit, type ContentSizes } from './pauseLimit';
+import { VolumeWatch, writersOf } from './volumeWatch';
+
+/** How often the pause of another backup is checked. */
+const POLL_INTERVAL_MS = 250;
+
+export interface PausingReaderOptions {
+  connections: DockerConnections;
+  rules: PauseRules;
+  engineOf: (volume: VolumeGroup['volumes'][number]) => DockerEngine;
+  helpers: (engine: DockerEngine) => HelperContainers;
+  /** Sizes that an engine does not report are missing. */
+  sizes: Promise<ContentSizes>;
+  /** How long a pause may last. */
+  limitSeconds: number;
+  note: (text: string) => void;
+}
+
+/** The pause and the watch that protect a group of volumes from writes. */
+interface WriteGuard {
+  engine: DockerEngine;
+  watch: VolumeWatch;
+  pause: ContainerPause | undefined;
+}
+
+/** Reads volumes while nothing writes to them, by pausing the containers that do. */
+export class PausingReader {
+  readonly #events = new Map<DockerEngine, Promise<EngineEvents>>();
+  readonly #pauses: ContainerPause[] = [];
+  readonly #health: HealthWatch;
+  #guard: PauseGuard | undefined;
+
+  constructor(
+    private readonly options: PausingReaderOptions,
+    private readonly context: RunContext,
+  ) {
+    this.#health = new HealthWatch(context, options.note);
+  }
+
+  /** Yields the groups to read. A project that is too large for one pause is split. */
+  async *split(planned: readonly VolumeGroup[]): AsyncGenerator<VolumeGroup> {
+    const { sizes, limitSeconds: limit, note } = this.options;
+    for (const group of planned) {
+      const canSplit = group.projects !== undefined && group.users?.length !== 0;
+      const { groups, reason } = splitAtPauseLimit(
+        group,
+        canSplit ? await sizes : new Map(),
+        limit,
+      );
+      if (reason !== undefined) note(reason);
+      yield* groups;
+    }
+  }
+
+  /**
+   * @param read reads the volumes, and calls `done` after their last byte; `isPaused` returns whether containers are
+   *   waiting
+   * @returns why the volumes count as read live, as a sentence, or undefined if nothing wrote to them
+   */
+  async read(
+    group: VolumeGroup,
+    read: (done: () => Promise<void>, isPaused: () => boolean) => Promise<void>,
+  ): Promise<string | undefined> {
+    const writeGuard = group.live ?? (await this.#begin(group));
+    if (typeof writeGuard === 'string') {
+      await read(
+        () => Promise.resolve(),
+        () => false,
+      );
+      return writeGuard;
+    }
+    let ended: Promise<string | undefined> | undefined;
+    const end = () => (ended ??= this.#end(writeGuard));
+    try {
+      await read(
+        async () => {
+          await end();
+        },
+        () => writeGuard.pause?.isOver === false,
+      );
+    } catch (error) {
+      writeGuard.watch.stop();
+      await writeGuard.pause?.end();
+      throw error;
+    }
+    return end();
+  }
+
+  /** Resolves when all containers run again and all pause records are removed. */
+  async close(): Promise<void> {
+    await Promise.all(this.#pauses.map((pause) => pause.endAndCleanUp()));
+    this.#guard?.close();
+    for (const events of this.#events.values()) {
+      void events.then((one) => one.close()).catch(() => undefined);
+    }
+  }
+
+  /** Waits for the health checks of the containers that were paused. */
+  waitUntilHealthy(): Promise<void> {
+    return this.#health.close();
+  }
+
+  /** @returns the write guard, or a sentence that says why containers can't be paused */
+  async #begin(group: VolumeGroup): Promise<WriteGuard | string> {
+    const { signal, progress } = this.context;
+    const [volume] = group.volumes;
+    if (volume === undefined) return 'There is nothing to read.';
+    const { options } = this;
+    const engine = options.engineOf(volume);
+    const listUsers = async () =>
+      usersOf(group, await listRunningContainers(engine, signal), options.rules);
+    let watch: VolumeWatch | undefined;
+    try {
+      watch = new VolumeWatch(await this.#eventsOf(engine), group.volumes, (id) =>
+        readWrites(engine, id, signal),
+      );
+      let users = await listUsers();
+      if (users.some(({ isRunning }) => !isRunning)) {
+        await this.#waitForOtherPauses(engine);
+        users = await listUsers();
+      }
+      const running = users.filter(({ isRunning }) => isRunning);
+      const exclusion = running
+        .map((one) => findPauseExclusion(one, options.rules))
+        .find((why) => why);
+      const { limitSeconds: limit } = options;
+      const why =
+        exclusion ??
+        (running.length === 0
+          ? undefined
+          : checkPauseLimit(group.volumes, running, await options.sizes, limit));
+      if (why !== undefined) {
+        watch.stop();
+        return why;
+      }
+      watch.start(users);
+      if (running.length === 0) return { engine, watch, pause: undefined };
+      progress({ phase: `Pausing ${listText(running.map(({ name }) => name))}` });
+      return {
+        engine,
+        watch,
+        pause: await this.#pause(engine, volume.node ?? engine.where, running),
+      };
+    } catch (error) {
+      watch?.stop();
+      throwIfCancelled(signal);
+      const reason = messageOf(error);
+      return `No container was paused: ${reason.replace(/([^.])$/, '$1.')}`;
+    }
+  }
+
+  async #pause(
+    engine: DockerEngine,
+    node: string,
+    containers: readonly RunningContainer[],
+  ): Promise<ContainerPause> {
+    const { connections, helpers } = this.options;
+    const target = connections.targetOf(engine);
+    if (target === undefined) throw new Error(`How ${engine.where} is reached is not known.`);
+    this.#guard ??= new PauseGuard(connections.env);
+    const place = { engine, target, node, helpers: helpers(engine), guard: this.#guard };
+    const { limitSeconds: limit } = this.options;
+    const pause = await ContainerPause.begin(place, containers, limit, this.context);
+    this.#pauses.push(pause);
+    pause.onResumed(() => this.#health.watch(engine, node, containers));
+    return pause;
+  }
+
+  /** @returns why something may have written to the volumes */
+  async #end({ engine, watch, pause }: WriteGuard): Promise<string | undefined> {
+    const { signal } = this.context;
+    try {
+      if (pause?.earlyEndReason === undefined)
+        await watch.finish(await listRunningContainers(engine, signal));
+    } catch (error) {
+      if (!signal.aborted) return `It is not known whether something wrote to it. ${String(error)}`;
+    } finally {
+      watch.stop();
+      await pause?.end();
+    }
+    return pause?.earlyEndReason ?? watch.problem;
+  }
+
+  /** Waits for the pauses of other backups, and ends those that were abandoned. */
+  async #waitForOtherPauses(engine: DockerEngine): Promise<void> {
+    const { signal, progress } = this.context;
+    for (;;) {
+      const records = [...(await readPauseRecords(engine, signal))];
+      if (records.length === 0) return;
+      const isOver = ({ until }: { until: string }) => Date.parse(until) < Date.now();
+      const expired = records.filter(([, record]) => isOver(record));
+      const node = engine.where;
+      await resumeAbandonedPauses(
+        expired.map(([id, record]) => ({ engine, node, id, record })),
+        this.context,
+      );
+      if (expired.length === records.length) return;
+      progress({ phase: 'Waiting for another backup of this cluster' });
+      await delay(POLL_INTERVAL_MS, undefined, { signal });
+    }
+  }
+
+  #eventsOf(engine: DockerEngine): Promise<EngineEvents> {
+    const existing = this.#events.get(engine);
+    if (existing !== undefined) return existing;
+    const events = EngineEvents.follow(engine, this.context.signal);
+    this.#events.set(engine, events);
+    return events;
+  }
+}
+
+/** Lists the containers to pause: the writers, and with them all others of the group's projects that may be paused. */
+function usersOf(
+  { volumes, projects }: VolumeGroup,
+  containers: readonly RunningContainer[],
+  rules: PauseRules,
+): RunningContainer[] {
+  const writers = writersOf(containers, volumes);
+  if (writers.length === 0) return [];
+  const isInProject = (one: RunningContainer) =>
+    one.isRunning &&
+    projects?.names.includes(one.project ?? '') === true &&
+    findPauseExclusion(one, rules) === undefined;
+  return containers.filter((one) => writers.includes(one) || isInProject(one));
+}

@@ -1,0 +1,267 @@
+import { setMaxListeners } from 'node:events';
+import type { IncomingMessage } from 'node:http';
+import { Readable } from 'node:stream';
+import type { Duplex } from 'node:stream';
+import type * as z from 'zod';
+import { hasCode, throwIfCancelled } from '../../../core/errors';
+import type { ConnectionPool } from '../../shared/http/connectionPool';
+import { exchange } from '../../shared/http/exchange';
+import type { ConnectionErrorContext } from '../../shared/http/httpErrors';
+import { toReply } from '../../shared/http/reply';
+import type { HttpReply } from '../../shared/http/reply';
+import { withRetries } from '../../shared/http/retryPolicy';
+import { parseExact, stringifyExact } from '../../shared/exactJson';
+import { parseEngineMessage, isOlderApiVersion, withQuery } from './apiText';
+import { AttachedStream } from './attach';
+import { createEnginePool } from './connections';
+import type { EngineRequest, ProbedEngine } from './engine';
+import { dockerErrors, toEngineError, EngineStatusError, isForbidden, purposeText } from './errors';
+import { readEngineResponse } from './responseText';
+import type { EngineTarget, Environment } from './target';
+
+/** Docker 1.13, the first version with all endpoints in use. */
+const OLDEST_API = '1.25';
+const MAX_ERROR_BYTES = 64 * 1024;
+const MAX_RESPONSE_BYTES = 256 * 1024 * 1024;
+
+/** Sent with an attach, so that the engine hands over the connection. */
+const UPGRADE_HEADERS = { connection: 'Upgrade', upgrade: 'tcp' };
+
+/** Creates a client that connects on first use. */
+export function openEngine(target: EngineTarget, env: Environment = process.env): ProbedEngine {
+  return new EngineClient(target, env);
+}
+
+class EngineClient implements ProbedEngine {
+  readonly where: string;
+  readonly #name: string;
+  readonly #pool: ConnectionPool;
+  /** These connections have left the pool. */
+  readonly #attached = new Set<Duplex>();
+  #version: string | undefined;
+  #isPodman = false;
+
+  constructor(
+    private readonly target: EngineTarget,
+    env: Environment,
+  ) {
+    this.where = target.where;
+    this.#name = `Docker at ${target.where}`;
+    this.#pool = createEnginePool(target, env);
+  }
+
+  apiVersion(signal: AbortSignal): Promise<string> {
+    return this.#negotiateVersion({ purpose: 'learn which API it speaks', signal });
+  }
+
+  async isPodman(request: EngineRequest): Promise<boolean> {
+    await this.#negotiateVersion(request);
+    return this.#isPodman;
+  }
+
+  async #negotiateVersion({ purpose, signal }: EngineRequest): Promise<string> {
+    if (this.#version !== undefined) return this.#version;
+    const { headers } = await this.#ping({ purpose, signal });
+    const engineVersion = headers['api-version'];
+    if (engineVersion === undefined || !/^\d+\.\d+$/.test(engineVersion)) {
+      throw dockerErrors.badAnswer({
+        message: `What answers at ${this.where} does not report its Docker API version. It is not a Docker engine, or is older than API 1.25.`,
+      });
+    }
+    if (isOlderApiVersion(engineVersion, OLDEST_API)) {
+      throw dockerErrors.apiTooOld({
+        message: `The Docker engine at ${this.where} has API ${engineVersion}; ${OLDEST_API} or newer is needed.`,
+      });
+    }
+    // Always use the engine's newest API: it removes fields that are newer than the API of the request (moby
+    // daemon/server/router/swarm/helpers.go, adjustForAPIVersion).
+    this.#version = engineVersion;
+    this.#isPodman = headers['libpod-api-version'] !== undefined;
+    return engineVersion;
+  }
+
+  async json<T>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T> {
+    const { body } = await this.stream(path, request);
+    const text = await this.#readText(body, MAX_RESPONSE_BYTES, request);
+    let value: unknown;
+    try {
+      value = text === '' ? undefined : parseExact(text);
+    } catch (cause) {
+      throw this.#badResponseError('what is no JSON', request.purpose, cause);
+    }
+    if (schema === undefined) return value as T;
+    const parsed = schema.safeParse(value);
+    if (parsed.success) return parsed.data;
+    const [issue] = parsed.error.issues;
+    const issueText = issue === undefined ? '' : ` (${issue.path.join('.')}: ${issue.message})`;
+    throw this.#badResponseError(
+      `an unexpected response${issueText}`,
+      request.purpose,
+      parsed.error,
+    );
+  }
+
+  async stream(path: string, request: EngineRequest): Promise<HttpReply> {
+    const version = await this.#negotiateVersion(request);
+    return this.#request(`/v${version}${path}`, request);
+  }
+
+  async send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string> {
+    try {
+      const version = await this.#negotiateVersion(request);
+      const reply = await this.#request(`/v${version}${path}`, { method: 'PUT', ...request }, body);
+      return await this.#readText(reply.body, MAX_RESPONSE_BYTES, request);
+    } finally {
+      if (!Buffer.isBuffer(body)) body.destroy();
+    }
+  }
+
+  async attach(path: string, request: EngineRequest): Promise<Duplex> {
+    const version = await this.#negotiateVersion(request);
+    const { purpose, signal } = request;
+    const headers = { ...request.headers, ...UPGRADE_HEADERS };
+    const upgrade: EngineRequest = { ...request, method: 'POST', headers };
+    const response = await this.#exchange(`/v${version}${path}`, upgrade);
+    if (response.statusCode !== 101) {
+      (await this.#toReply(path, upgrade, response)).body.destroy();
+      throw this.#badResponseError('no connection of both directions', purpose, undefined);
+    }
+    const connection = response.socket;
+    this.#attached.add(connection.once('close', () => this.#attached.delete(connection)));
+    return new AttachedStream(connection, {
+      brokenError: (cause, received) =>
+        toEngineError(cause, { ...this.#contextOf(request), received }, purpose),
+      ended: (received) => this.#assertEngineAlive(request, received),
+      cancelled: signal,
+    });
+  }
+
+  close(): Promise<void> {
+    for (const connection of this.#attached) connection.destroy();
+    this.#pool.destroy();
+    return Promise.resolve();
+  }
+
+  /** Pings the engine, because a dying engine closes the connection just as an exiting container does. */
+  async #assertEngineAlive({ purpose, signal }: EngineRequest, received: number): Promise<void> {
+    try {
+      await this.#ping({ purpose, signal });
+    } catch (cause) {
+      throwIfCancelled(signal);
+      throw dockerErrors.cut({
+        message: `${this.#name} stopped responding after ${received} bytes. ${purposeText(purpose)}`,
+        cause,
+      });
+    }
+  }
+
+  async #ping(request: EngineRequest): Promise<HttpReply> {
+    const reply = await this.#request('/_ping', request);
+    // Drain the body, so that the connection can be reused.
+    await this.#readText(reply.body, MAX_ERROR_BYTES, request);
+    return reply;
+  }
+
+  /** Sends a request. If it changes nothing, it is retried when the connection was closed without a response. */
+  async #request(
+    path: string,
+    request: EngineRequest,
+    upload?: Readable | Buffer,
+  ): Promise<HttpReply> {
+    const { method = 'GET', signal } = request;
+    const response = await withRetries(
+      () => this.#exchange(path, request, upload),
+      (error) => (method === 'GET' && hasCode(error, 'docker.reset') ? {} : undefined),
+      signal,
+    );
+    return this.#toReply(path, request, response);
+  }
+
+  /** Sends a request once, and resolves when the response starts. @throws `docker.*`, or the error of the upload */
+  async #exchange(
+    path: string,
+    request: EngineRequest,
+    upload?: Readable | Buffer,
+  ): Promise<IncomingMessage> {
+    const { method = 'GET', query, purpose, signal } = request;
+    throwIfCancelled(signal);
+    // One signal cancels many requests, and Node would print a warning about a listener leak.
+    setMaxListeners(0, signal);
+    const content = request.body === undefined ? upload : Buffer.from(stringifyExact(request.body));
+    const body = Buffer.isBuffer(content) ? Readable.from([content]) : content;
+    const context = this.#contextOf(request);
+    try {
+      const outgoing = this.#pool.request(method, withQuery(path, query), {
+        ...this.target.headers,
+        'user-agent': 'cluster-backup',
+        ...contentHeaders(content),
+        ...request.headers,
+      });
+      return await exchange(outgoing, body, context, { detectStall: true });
+    } catch (error) {
+      throwIfCancelled(signal);
+      throw error === body?.errored ? error : toEngineError(error, context, purpose);
+    }
+  }
+
+  /** Returns the response if its status is 2xx. @throws `EngineStatusError` otherwise */
+  async #toReply(
+    path: string,
+    request: EngineRequest,
+    response: IncomingMessage,
+  ): Promise<HttpReply> {
+    const { method = 'GET', purpose, idle, minBytes = 0 } = request;
+    const context = this.#contextOf(request);
+    const reply = toReply(response, context, {
+      // A request with its own idle timeout, such as a command, may produce little output for a long time.
+      minBytesPerSecond: idle === undefined ? undefined : minBytes / idle,
+      mapError: (error) => toEngineError(error, context, purpose),
+    });
+    const { status, headers, body } = reply;
+    if (status >= 200 && status < 300) return reply;
+    if (status < 400 && headers['location'] !== undefined) {
+      body.destroy();
+      throw dockerErrors.badAnswer({
+        message: `${this.#name} redirects to another address, which Docker engines do not do. Redirects are not followed. ${purposeText(purpose)}`,
+      });
+    }
+    const text = await this.#readText(body, MAX_ERROR_BYTES, { purpose });
+    const engineMessage = parseEngineMessage(text);
+    const call = `${method} ${path.replace(/^\/v[\d.]+(?=\/)|\?.*$/g, '')}`;
+    const what = isForbidden(status) ? call : 'the request';
+    throw new EngineStatusError(
+      status,
+      engineMessage,
+      `${this.#name} refused ${what} (status ${status}): ${engineMessage === '' ? 'it gives no reason' : engineMessage}. ${purposeText(purpose)}`,
+      isForbidden(status) ? call : undefined,
+    );
+  }
+
+  #contextOf({ signal, timeout, idle }: EngineRequest): ConnectionErrorContext {
+    const timeouts = { ...this.target.timeouts };
+    if (timeout !== undefined) timeouts.headers = timeout * 1000;
+    if (idle !== undefined) timeouts.idle = idle * 1000;
+    return { where: this.#name, signal, timeouts };
+  }
+
+  #readText(
+    body: Readable,
+    size: number,
+    { purpose, timeout }: Pick<EngineRequest, 'purpose' | 'timeout'>,
+  ): Promise<string> {
+    const time = timeout === undefined ? this.target.timeouts.headers : timeout * 1000;
+    return readEngineResponse(body, { where: this.where, purpose, size, time });
+  }
+
+  #badResponseError(what: string, purpose: string, cause: unknown) {
+    const message = `The server at ${this.where} returned ${what}. ${purposeText(purpose)}`;
+    return dockerErrors.badAnswer({ message, cause });
+  }
+}
+
+/** A buffer is JSON and a stream is a tar, unless the request has its own `content-type`. */
+function contentHeaders(content: Readable | Buffer | undefined): Record<string, string> {
+  if (content === undefined) return {};
+  if (!Buffer.isBuffer(content)) return { 'content-type': 'application/x-tar' };
+  return { 'content-type': 'application/json', 'content-length': String(content.length) };
+}

@@ -1,0 +1,50 @@
+import type { Duplex, Readable } from 'node:stream';
+import type * as z from 'zod';
+import type { HttpReply } from '../../shared/http/reply';
+
+export interface EngineRequest {
+  method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  /** Sent as JSON; bigints are written as integers. */
+  body?: unknown;
+  headers?: Readonly<Record<string, string>>;
+  /** For error messages: "list its services". */
+  purpose: string;
+  signal: AbortSignal;
+  /** Seconds until the response starts. The default depends on the request; `Infinity` means no limit. */
+  timeout?: number;
+  /** Seconds without data during the response. The default is `timeouts.idle`; `Infinity` means no limit. */
+  idle?: number;
+  /** The minimum number of bytes within `idle`, if that is set. By default, any byte is enough. */
+  minBytes?: number;
+}
+
+/** A client for one engine. Paths are those of the Engine API without the version: `/services`. */
+export interface DockerEngine {
+  /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
+  readonly where: string;
+  /** Returns the API version in use, which is the engine's newest. */
+  apiVersion(signal: AbortSignal): Promise<string>;
+  /**
+   * Sends a request and parses the JSON response. Integers above 2^53 become bigints.
+   * @throws `docker.*`; `EngineStatusError` for an error status
+   */
+  json<T = unknown>(path: string, request: EngineRequest, schema?: z.ZodType<T>): Promise<T>;
+  /** Sends a request and streams the response. The status is always 2xx. */
+  stream(path: string, request: EngineRequest): Promise<HttpReply>;
+  /** Uploads a buffer or a chunked stream, and resolves with the text of the response. */
+  send(path: string, body: Readable | Buffer, request: EngineRequest): Promise<string>;
+  /**
+   * Opens a bidirectional connection (`/containers/{id}/attach`, `/exec/{id}/start`). Ending the writable side closes
+   * the container's input; its output continues.
+   * @throws `docker.*`; `EngineStatusError` for an error status
+   */
+  attach(path: string, request: EngineRequest): Promise<Duplex>;
+  /** Closes all connections. */
+  close(): Promise<void>;
+}
+
+/** A client that knows from its first request whether the engine is Podman. */
+export interface ProbedEngine extends DockerEngine {
+  isPodman(request: EngineRequest): Promise<boolean>;
+}

@@ -1,0 +1,182 @@
+import { createHash } from 'node:crypto';
+import * as z from 'zod';
+import { isCancellation } from '../../../core/errors';
+import type { RunContext } from '../../../core/ports';
+import type { NodeEngine } from '../cluster/engines';
+import type { DockerEngine } from '../engine/engine';
+import { dockerErrors, isStatus, unlessNotFound } from '../engine/errors';
+import { readEngineResponse } from '../engine/responseText';
+import {
+  compareCodeUnits,
+  listAt,
+  objectAt,
+  textAt,
+  type JsonObject,
+} from '../../shared/jsonValues';
+import { isImageName, parseImageName, withTag } from './imageNames';
+
+const REGISTRY_TIMEOUT_SECONDS = 10;
+/** The time that a registry gets to deliver an image. */
+const PULL_TIMEOUT_SECONDS = 3600;
+/** The maximum total size (bytes) and duration (milliseconds) of a pull's progress messages. */
+const PULL_LIMITS = { size: 128 << 20, time: 6 * 3_600_000 };
+
+/** What identifies an image, also on another engine. */
+export interface ImageIdentity {
+  /** Differs between the classic and the containerd image store. */
+  id: string;
+  /** `repository@sha256:…`. The same on all platforms of a multi-platform image. */
+  digests: readonly string[];
+  /** A checksum of layers and settings, which is the same in both stores. */
+  fingerprint?: string | undefined;
+  /** Seconds since 1970. */
+  created?: number | undefined;
+}
+
+export interface EngineImage extends ImageIdentity {
+  architecture: string;
+  labels: JsonObject;
+}
+
+export function isSameImage(a: ImageIdentity, b: ImageIdentity): boolean {
+  const digestOf = (name: string) => parseImageName(name).digest;
+  return (
+    a.id === b.id ||
+    (a.fingerprint !== undefined && a.fingerprint === b.fingerprint) ||
+    a.digests.some((name) => b.digests.map(digestOf).includes(digestOf(name)))
+  );
+}
+
+const imageSchema = z.looseObject({
+  Id: z.string(),
+  RepoDigests: z.array(z.string()).nullish(),
+  Created: z.string().nullish(),
+  Architecture: z.string().nullish(),
+});
+
+/** Returns undefined if the engine has no image with this name or ID. */
+export async function inspectImage(
+  engine: DockerEngine,
+  name: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  if (!isImageName(name)) return undefined;
+  const request = { purpose: 'look for an image', signal };
+  const image = await unlessNotFound(engine.json(`/images/${name}/json`, request, imageSchema));
+  if (image === undefined) return undefined;
+  const createdMs = Date.parse(image.Created ?? '') || 0;
+  const labels = objectAt(image, 'Config', 'Labels');
+  // Images of one build can share their layers and their time.
+  const settings = [
+    createdMs,
+    Object.entries(labels).sort(([a], [b]) => compareCodeUnits(a, b)),
+    ...['Volumes', 'ExposedPorts'].map((field) =>
+      Object.keys(objectAt(image, 'Config', field)).sort(),
+    ),
+    listAt(image, 'RootFS', 'Layers'),
+    ...['Env', 'Entrypoint', 'Cmd'].map((field) => listAt(image, 'Config', field)),
+    ...['User', 'WorkingDir'].map((field) => textAt(image, 'Config', field) ?? ''),
+  ];
+  return {
+    id: image.Id,
+    digests: (image.RepoDigests ?? []).filter(isImageName),
+    fingerprint: createHash('sha256').update(JSON.stringify(settings)).digest('hex'),
+    created: Math.floor(createdMs / 1000),
+    architecture: image.Architecture ?? '',
+    labels,
+  };
+}
+
+const listSchema = z.array(z.looseObject({ Id: z.string(), Created: z.number().nullish() }));
+
+/** Finds an image on an engine, whatever its ID and its names are there. */
+export async function findImage(
+  engine: DockerEngine,
+  wanted: ImageIdentity,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  for (const name of [wanted.id, ...wanted.digests]) {
+    const image = await inspectImage(engine, name, signal);
+    if (image !== undefined) return image;
+  }
+  if (wanted.fingerprint === undefined) return undefined;
+  const request = { purpose: 'list its images', signal };
+  for (const { Id, Created } of await engine.json('/images/json', request, listSchema)) {
+    if (Math.max(Created ?? 0, 0) !== Math.max(wanted.created ?? 0, 0)) continue;
+    const image = await inspectImage(engine, Id, signal);
+    if (image !== undefined && isSameImage(image, wanted)) return image;
+  }
+  return undefined;
+}
+
+/** Whether an image's ID is the digest of its manifest, as in the containerd image store. */
+export function usesContainerdStore({ info }: NodeEngine): boolean {
+  return listAt(info, 'DriverStatus').flat().includes('io.containerd.snapshotter.v1');
+}
+
+export function isPodman({ info }: NodeEngine): boolean {
+  return 'BuildahVersion' in info;
+}
+
+const distributionSchema = z.looseObject({ Descriptor: z.looseObject({ digest: z.string() }) });
+
+/** Returns the digest that the registry has for a name. No credentials are sent. Podman can't ask a registry. */
+export async function askRegistry(
+  engine: DockerEngine,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (!isImageName(name)) return undefined;
+  const purpose = 'ask the registry for an image';
+  const request = { purpose, signal, timeout: REGISTRY_TIMEOUT_SECONDS };
+  try {
+    const reply = await engine.json(`/distribution/${name}/json`, request, distributionSchema);
+    return reply.Descriptor.digest;
+  } catch (error) {
+    if (signal.aborted || isCancellation(error)) throw error;
+    return undefined;
+  }
+}
+
+/** Makes an engine pull an image. @throws `docker.*` */
+export async function pullImage(
+  engine: DockerEngine,
+  image: string,
+  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
+  platform?: string,
+): Promise<void> {
+  progress({ phase: `Fetching the image ${image}` });
+  const purpose = `fetch the image ${image}`;
+  const failure = (problem: string) =>
+    dockerErrors.status({
+      message: `The image ${image} can't be fetched: ${problem}`,
+      next: `Run \`docker pull ${image}\` on that machine, after \`docker login\` if the registry needs it. Then restore again.`,
+    });
+  const { body } = await engine
+    .stream('/images/create', {
+      method: 'POST',
+      // Without a tag, the engine pulls all tags.
+      query: { fromImage: withTag(image), platform },
+      purpose,
+      signal,
+      timeout: PULL_TIMEOUT_SECONDS,
+      idle: PULL_TIMEOUT_SECONDS,
+    })
+    .catch((error: unknown) => {
+      throw isStatus(error, 401, 403, 404, 500) ? failure(error.engineMessage) : error;
+    });
+  const output = await readEngineResponse(body, { where: engine.where, purpose, ...PULL_LIMITS });
+  const problem = /"error"\s*:\s*"((?:[^"\\]|\\.)*)"/.exec(output.slice(-65_536))?.[1];
+  if (problem !== undefined) throw failure(problem);
+}
+
+export async function tagImage(
+  engine: DockerEngine,
+  id: string,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const { repository: repo, tag = 'latest' } = parseImageName(name);
+  const request = { query: { repo, tag }, purpose: `tag the image ${name}`, signal };
+  await engine.json(`/images/${id}/tag`, { method: 'POST', ...request });
+}

@@ -1,0 +1,142 @@
+import { posix } from 'node:path';
+import * as z from 'zod';
+import type { HttpReply } from '../../shared/http/reply';
+import { decodeRawName, type TarEntry } from '../../shared/tar/tarHeaders';
+import type { DockerEngine, EngineRequest } from '../engine/engine';
+import { EngineStatusError, unlessNotFound } from '../engine/errors';
+import type { MachineTars } from './machineTars';
+import { belowTop, findEntry, findName, renamedTar } from './tarSteps';
+
+/** Where a helper has the machine's root. Podman can't read a file that is mounted by itself. */
+export const MACHINE = '/machine';
+const STAT_HEADER = 'x-docker-container-path-stat';
+/** Bits of Go's FileMode. */
+const MODE_BITS: Partial<Record<TarEntry['type'], number>> = {
+  directory: 2 ** 31,
+  symlink: 2 ** 27,
+};
+
+export interface Helper {
+  id: string;
+  image: string;
+  run: string;
+  /** Where the source is mounted. */
+  target: string;
+  source: { volume: string } | { folder: string };
+  isRecursive: boolean;
+  /** Subfolders whose content is left out. */
+  covered: readonly string[];
+}
+
+type Request = Pick<EngineRequest, 'purpose' | 'signal'>;
+
+const volumeSchema = z.looseObject({
+  Mountpoint: z.string(),
+  Driver: z.string(),
+  Options: z.record(z.string(), z.string()).nullish(),
+});
+
+/**
+ * Returns the tar that Docker sends for a path in a helper container.
+ *
+ * @param path with one character for each byte; the names start with `./` if it ends with `/.`
+ */
+export async function readPath(
+  engine: DockerEngine,
+  helper: Helper,
+  path: string,
+  tars: MachineTars,
+  request: Request,
+): Promise<HttpReply> {
+  const top = posix.basename(path);
+  const source = rawNameOf(await sourcePath(engine, helper, tars, request));
+  const target = rawNameOf(helper.target);
+  const rest = posix.relative(target, path);
+  const onMachine = posix.join(source, rest);
+  const name = posix.basename(onMachine);
+  // A mount follows a link, and so does Podman's archive API. Inside the mount, a link leads to another name or nowhere.
+  const asked = rest === '' ? MACHINE + source : posix.join(target, rest);
+  const open = () =>
+    engine.stream(`/containers/${helper.id}/archive?path=${escape(asked)}`, request);
+  const readParent = () => tars.content(decodeRawName(posix.dirname(onMachine)), true);
+  const readFolder = async () => {
+    const tree = await tars.tree(decodeRawName(onMachine), helper.isRecursive);
+    const covered = helper.covered.map((one) => `/${posix.relative(rest, rawNameOf(one))}/`);
+    const body = renamedTar(tree, ({ rawPath, rawLink, type }) => {
+      const below = belowTop(rawPath);
+      if (covered.some((start) => below.startsWith(start) && below !== start)) return false;
+      return { path: top + below, ...(type === 'hardlink' && { link: top + belowTop(rawLink) }) };
+    });
+    return replyOf(body, { type: 'directory', size: 0 });
+  };
+
+  const probe = await unlessNotFound(open());
+  const first = probe && (await findEntry(probe.body, () => true));
+  const isFolder = probe !== undefined && isFolderStat(probe);
+  const hasOwnName = first === undefined || first.rawPath === `${name}/`;
+  if (isFolder && (rest === '' || hasOwnName)) return readFolder();
+  if (probe === undefined && rest.includes('/') && !(await hasParent())) throw notFound(path);
+
+  const entry = await findName(await readParent(), name);
+  if (entry?.type === 'directory') return readFolder();
+  const isFollowed = entry?.type === 'hardlink' || (entry?.type === 'symlink' && rest === '');
+  if (entry !== undefined && !isFollowed && (entry.type !== 'file' || first === undefined)) {
+    return replyOf(await readOnlyEntry(), entry);
+  }
+  if (probe === undefined) throw notFound(path);
+  const owner = entry && { owner: { uid: entry.uid, gid: entry.gid } };
+  const body = renamedTar((await open()).body, ({ rawPath }) => ({
+    path: top + belowTop(rawPath),
+    ...owner,
+  }));
+  return { ...probe, body };
+
+  async function hasParent(): Promise<boolean> {
+    const parent = `/containers/${helper.id}/archive?path=${escape(posix.dirname(asked))}`;
+    const reply = await unlessNotFound(engine.stream(parent, request));
+    reply?.body.destroy();
+    return reply !== undefined && isFolderStat(reply);
+  }
+
+  async function readOnlyEntry() {
+    const isWanted = ({ rawPath }: TarEntry) => rawPath === name;
+    return renamedTar(await readParent(), (one) => isWanted(one) && { path: top }, isWanted);
+  }
+}
+
+/** Returns where a helper's source is on the machine, and mounts a volume that is no plain folder. */
+async function sourcePath(
+  engine: DockerEngine,
+  { source }: Helper,
+  tars: MachineTars,
+  request: Request,
+): Promise<string> {
+  if ('folder' in source) return source.folder;
+  const path = `/volumes/${encodeURIComponent(source.volume)}`;
+  const { Mountpoint, Driver, Options } = await engine.json(path, request, volumeSchema);
+  if (Driver === 'local' && Object.keys(Options ?? {}).length === 0) return Mountpoint;
+  await tars.hold(source.volume);
+  return (await engine.json(path, request, volumeSchema)).Mountpoint;
+}
+
+function isFolderStat({ headers }: HttpReply): boolean {
+  return /"isDir":\s*true/.test(Buffer.from(headers[STAT_HEADER] ?? '', 'base64').toString());
+}
+
+function replyOf(body: HttpReply['body'], { type, size }: Pick<TarEntry, 'type' | 'size'>) {
+  const stat = Buffer.from(JSON.stringify({ mode: MODE_BITS[type] ?? 0, size }));
+  return { status: 200, headers: { [STAT_HEADER]: stat.toString('base64') }, body };
+}
+
+function notFound(path: string): EngineStatusError {
+  const text = `Could not find the file ${decodeRawName(path)}`;
+  return new EngineStatusError(404, text, `${text}.`);
+}
+
+function rawNameOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}
+
+function escape(raw: string): string {
+  return raw.replace(/[^\w./-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+}

@@ -1,0 +1,317 @@
+import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
+import type { PlannedChange } from '../../../../core/plan';
+import type { ChangeResult } from '../../../../core/model';
+import type { RunContext } from '../../../../core/ports';
+import type { SwarmHead } from '../../archive/headReader';
+import type { ContentSink } from '../../archive/walkArchive';
+import type { DockerConnections } from '../../connections';
+import { applyLocalNetwork } from '../../containers/apply';
+import { FileRun } from '../../compose/files/fileRun';
+import { isMountedFileId } from '../../compose/files/mountedFiles';
+import { ContainerRun } from '../../compose/projects/containerRun';
+import { RunState, type ApplyRequest } from './runState';
+import { ImageRun } from '../../images/imageRun';
+import { walkBackup } from '../../data/incremental/restore/walkBackup';
+import { applyDumps, areDumpChanges } from '../../data/dumps/restoreDumps';
+import { moveFolders } from '../folders/moveFolders';
+import { openFolderSink, writesFolder } from '../folders/openFolderSink';
+import { applyNetwork } from '../../swarm/restore/applyNetwork';
+import {
+  applySecretOrConfig,
+  applyNode,
+  applyService,
+  createSwarm,
+  serviceDependencies,
+  targetIds,
+  TargetNames,
+  updateSwarm,
+} from '../../swarm/restore/applyObjects';
+import { isInMemoryVolume, isRefilled } from '../plan/decideVolume';
+import { applyFiles, areVolumeFileChanges } from '../volumes/restoreFiles';
+import { namedServices, nameUnnamedVolumes } from '../volumes/nameVolumes';
+import { checkApplied, reportUnnamedMounts, reportRunningTasks } from './results';
+import { buildRestoreSource } from '../source';
+import { StoppedServices } from './stoppedServices';
+import { readTarget } from '../target';
+import {
+  volumeRestoredMessage,
+  createTargetVolume,
+  VolumeSink,
+  type VolumeTask,
+} from '../volumes/volumeSink';
+import { VolumeRecords } from '../volumes/volumeState';
+import type { ChangeTask } from './changeTask';
+import { definitionId } from '../../archive/layout';
+import { hasChosenSubnet } from '../../compose/projects/subnets';
+
+/** One run of a restore. */
+class RestoreRun extends RunState {
+  private readonly records = new VolumeRecords(this.swarm.state);
+  private readonly stoppedServices = new StoppedServices(this.swarm, this.context);
+  private readonly containers = new ContainerRun(this);
+  private readonly files = new FileRun(this);
+  private readonly images = new ImageRun(this);
+
+  async run(): Promise<ChangeResult[]> {
+    try {
+      await walkBackup(this.request, this.context, {
+        head: (head) => this.begin(head),
+        content: (folder) => this.openContentSink(folder),
+        end: async () => {
+          await this.files.restore();
+          await this.restoreServices();
+          await this.containers.restore();
+        },
+      });
+      await this.restartFreedServices();
+      await this.verifyRestored();
+    } catch (error) {
+      await this.containers.standstill.abort();
+      this.handleAbort(error);
+    } finally {
+      await this.stoppedServices.close();
+      await this.helpers.close();
+      await this.containers.close();
+    }
+    return this.results.all();
+  }
+
+  /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
+  private handleAbort(error: unknown): void {
+    if (this.context.signal.aborted || isCancellation(error)) {
+      const done = this.results.doneIds();
+      const { advice } = this.containers.standstill;
+      throw coreErrors.cancelled({
+        message:
+          done.length > 0
+            ? `The restore was cancelled. Done before: ${done.join(', ')}.`
+            : `The restore was cancelled${advice === undefined ? ' before anything was changed' : ''}.`,
+        next: advice ?? 'Restored objects stay. To restore the rest, restore again.',
+        cause: error,
+      });
+    }
+    const isUntouched = this.containers.standstill.advice === undefined;
+    if (this.results.doneIds().length === 0 && isUntouched) throw error;
+    this.results.markRestNotReached(messageOf(error));
+  }
+
+  /** Restores the objects that do not need the archive's contents. */
+  private async begin(head: SwarmHead): Promise<void> {
+    const { request, context } = this;
+    this.source = moveFolders(buildRestoreSource(head, request.content), request.choices);
+    let reached = await this.swarm.reach(context.signal, context.log);
+    const definition = this.source.definitions.find(({ kind }) => kind === 'swarm');
+    const address = request.choices.answers?.['initSwarm'] ?? '';
+    const create = async (): Promise<string> => {
+      context.progress({ phase: 'Creating a swarm' });
+      reached = await createSwarm(this.swarm, reached, definition, this.source, address, context);
+      return `A swarm was created on ${reached.main.node}; other nodes can join it.`;
+    };
+    const init = this.active.find(({ kind, action }) => kind === 'swarm' && action === 'create');
+    if (init !== undefined) {
+      await this.applyChange(init, create);
+      if (this.results.failure(init.id) !== undefined) {
+        const reason = 'The swarm was not created.';
+        for (const { id, kind } of this.active)
+          if (kind !== 'volume' && kind !== 'folder') this.results.notReached(id, reason);
+      }
+    } else if (address !== '' && definition === undefined && reached.manager === undefined) {
+      // A backup of selected objects does not contain the swarm's settings.
+      await create();
+    }
+    this.live = await readTarget(reached, context);
+    await this.images.pull();
+    const { target } = this.live;
+    const named = namedServices(this.source, request.changes);
+    this.source = nameUnnamedVolumes(
+      { source: this.source, target, choices: request.choices },
+      named,
+    );
+    await this.files.resolveLinks();
+    await this.stopUsers();
+    // Otherwise the engine may choose a subnet that another network has to keep.
+    const choosesSubnet = ({ id, kind }: PlannedChange) =>
+      Number(kind === 'network' && hasChosenSubnet(this.definition(id), this.source.definitions));
+    for (const change of [...this.active].sort((a, b) => choosesSubnet(a) - choosesSubnet(b))) {
+      if (change.kind === 'swarm' && change.action === 'update')
+        await this.applyChange(change, () => updateSwarm(this.changeTask(change)));
+      const apply = APPLY_BEFORE_VOLUMES[change.kind];
+      if (change.kind === 'network' && this.definition(change.id).node !== undefined) {
+        await this.applyChange(change, () => applyLocalNetwork(this.containers.nodeTask(change)));
+      } else if (apply !== undefined && !isMountedFileId(change.id))
+        await this.applyChange(change, () => apply(this.changeTask(change)));
+    }
+    for (const change of this.active) {
+      if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
+      await this.applyChange(change, async () => {
+        const work = this.volumeTask(change);
+        await this.stopVolumeUsers(change, work);
+        await createTargetVolume(work);
+        return isInMemoryVolume(work.definition)
+          ? 'Created. It is in memory, so it is empty.'
+          : 'Created without content: the backup has none.';
+      });
+    }
+  }
+
+  private async openContentSink(folder: string): Promise<ContentSink | undefined> {
+    const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
+    const change = this.active.find((one) => one.id === id);
+    await this.restartFreedServices();
+    const image = this.source.manifest.images?.find((one) => one.folder === folder);
+    if (image !== undefined) return this.images.openSink(folder, image.name);
+    if (change === undefined || this.results.has(change.id)) return undefined;
+    let work: VolumeTask;
+    try {
+      work = this.volumeTask(change);
+      await this.stopVolumeUsers(change, work);
+    } catch (error) {
+      this.fail(change.id, error);
+      return undefined;
+    }
+    if (writesFolder(change, this)) return openFolderSink(work, this);
+    const fill = new VolumeSink(work, (failure) => {
+      if (failure === undefined) this.results.done(change.id, volumeRestoredMessage(work));
+      else this.results.failed(change.id, messageOf(failure));
+    });
+    return fill.begin();
+  }
+
+  /** Stops containers, and the services that use a path. Those of a volume are stopped when its content arrives. */
+  private async stopUsers(): Promise<void> {
+    for (const { id, kind, stops } of this.active) {
+      if (stops === undefined || kind === 'volume' || kind === 'service') continue;
+      try {
+        await this.stoppedServices.stop(stops, this.live);
+        await this.stoppedServices.waitUntilEnded(this.engineOf(this.definition(id)), stops);
+      } catch (error) {
+        this.fail(id, error);
+      }
+    }
+    await this.containers.stop();
+  }
+
+  private async stopVolumeUsers({ stops, target, name }: PlannedChange, work: VolumeTask) {
+    if (stops === undefined) return;
+    await this.stoppedServices.stop(stops, this.live);
+    if (work.isInPlace) await this.stoppedServices.waitUntilEnded(work.on, stops);
+    else await this.stoppedServices.waitUntilUnused(work.on, target ?? name);
+  }
+
+  /**
+   * Restarts the stopped services that no remaining change needs. Services that are updated start with their update.
+   */
+  private async restartFreedServices(): Promise<void> {
+    for (const service of this.stoppedServices.names) {
+      const stoppingChanges = this.active.filter(({ stops }) => stops?.includes(service));
+      const update = this.active.find(
+        ({ kind, name, target }) => kind === 'service' && (target ?? name) === service,
+      );
+      if (
+        [...stoppingChanges, ...(update === undefined ? [] : [update])].some(
+          ({ id }) => !this.results.has(id),
+        )
+      )
+        continue;
+      try {
+        await this.stoppedServices.start(service);
+        for (const { id, kind } of stoppingChanges) {
+          if (kind === 'volume')
+            this.results.appendMessage(id, `The service ${service} was started again.`);
+        }
+      } catch (error) {
+        const message = `The service ${service} could not be started again: ${messageOf(error)}`;
+        for (const { id } of stoppingChanges) this.results.failed(id, message);
+      }
+    }
+  }
+
+  private volumeTask(change: PlannedChange): VolumeTask {
+    const definition = this.definition(change.id);
+    const { source, records, helpers, context } = this;
+    const on = this.engineOf(definition);
+    const content = source.contents.get(change.id);
+    const targetId = definitionId('volume', change.name, this.nodeOf(definition));
+    const users = this.live.target.volumeUsers.get(targetId) ?? [];
+    const isInPlace =
+      change.action === 'update' &&
+      change.code === undefined &&
+      isRefilled(change.differences ?? [], users);
+    const { names } = source;
+    return { change, definition, names, on, content, records, helpers, context, isInPlace };
+  }
+
+  /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
+  private async restoreServices(): Promise<void> {
+    const { source, request } = this;
+    const services = this.active.filter(({ kind }) => kind === 'service');
+    if (services.length === 0) return;
+    await this.readTargetAgain();
+    const names = new TargetNames(request.changes);
+    const ids = targetIds(source, this.live, names, request.choices);
+    for (const change of services) {
+      const needed = serviceDependencies(this.definition(change.id), source);
+      // Only failed changes count: the plan has already found that the service works without objects that can't be
+      // restored.
+      const failed = needed.find(
+        (id) => this.active.some((one) => one.id === id) && this.results.failure(id) !== undefined,
+      );
+      if (failed !== undefined) {
+        this.results.notReached(
+          change.id,
+          `${failed} failed: ${this.results.failure(failed) ?? ''}`,
+        );
+      }
+      await this.applyChange(change, async () => {
+        if (change.stops !== undefined) await this.stoppedServices.stop(change.stops, this.live);
+        return applyService(this.changeTask(change), ids);
+      });
+    }
+  }
+
+  private async verifyRestored(): Promise<void> {
+    const { swarm, request, source, active, results, context } = this;
+    context.progress({ phase: 'Checking the restored objects' });
+    const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+    const { choices, payloads } = request;
+    checkApplied({ source, target: live.target, choices, payloads }, active, results);
+    await reportRunningTasks(live.reached, active, results, context);
+    reportUnnamedMounts(source, active, results);
+  }
+
+  private changeTask(change: PlannedChange): ChangeTask {
+    const { source, live, context, request } = this;
+    const manager = live.reached.manager?.engine;
+    if (manager === undefined) {
+      throw coreErrors.planChanged({ message: 'No manager of the swarm is connected any more.' });
+    }
+    const { id, kind } = change;
+    const { choices, payloads } = request;
+    const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
+    const definition = this.definition(id);
+    return { change, definition, source, live, manager, choices, secretValue: payload, context };
+  }
+}
+
+const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promise<string>>> = {
+  node: applyNode,
+  network: applyNetwork,
+  secret: applySecretOrConfig,
+  config: applySecretOrConfig,
+};
+
+/**
+ * Applies the chosen changes while the backup is streamed: first the swarm and objects without content, then volumes as
+ * they arrive, and services after the whole backup has been verified. Finally checks the result.
+ *
+ * @throws `core.cancelled`, or the error that ended the run before anything was done
+ */
+export async function applyChanges(
+  swarm: DockerConnections,
+  request: ApplyRequest,
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  if (areDumpChanges(request.changes)) return applyDumps(swarm, request, context);
+  if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
+  return applyFiles(swarm, request, context);
+}

@@ -1,0 +1,213 @@
+import { defined } from '../../../../core/util/defined';
+import type { PlannedChange } from '../../../../core/plan';
+import type { ChangeResult } from '../../../../core/model';
+import type { RunContext } from '../../../../core/ports';
+import { isActiveChange, staysMissing } from '../../../../core/restoreChoices';
+import type { ReachedEngines } from '../../cluster/engines';
+import { nodesSchema, serviceStatesSchema } from '../../cluster/apiSchemas';
+import type { DockerEngine } from '../../engine/engine';
+import { definitionId } from '../../archive/layout';
+import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from '../model';
+import { targetNodeFor, planObjects } from '../plan/planner';
+import { poll } from './changeTask';
+import { isUnnamedVolume } from '../../data/unnamedVolumes';
+import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../volumes/unnamed';
+import { changesOnlyState } from '../../compose/projects/changeKinds';
+
+/** Collects the result of each chosen change. */
+export class RestoreResults {
+  private readonly byId = new Map<string, ChangeResult>();
+  private readonly chosen: readonly PlannedChange[];
+
+  constructor(changes: readonly PlannedChange[]) {
+    // What stays missing is neither done nor unchanged. The plan has named it.
+    this.chosen = changes.filter((change) => change.chosen && !staysMissing(change));
+    for (const change of this.chosen) if (!isActiveChange(change)) this.set(inactiveResult(change));
+  }
+
+  /** The number of results so far. */
+  get count(): number {
+    return this.byId.size;
+  }
+
+  has(id: string): boolean {
+    return this.byId.has(id);
+  }
+
+  isDone(id: string): boolean {
+    return this.byId.get(id)?.result === 'done';
+  }
+
+  /** Returns why a change was not applied. Undefined if it was applied or is still pending. */
+  failure(id: string): string | undefined {
+    const found = this.byId.get(id);
+    const isMissing = found?.result === 'failed' || found?.result === 'notReached';
+    return isMissing ? (found.message ?? '') : undefined;
+  }
+
+  done(id: string, message: string): void {
+    this.set({ id, result: 'done', message });
+  }
+
+  failed(id: string, message: string): void {
+    this.set({ id, result: 'failed', message });
+  }
+
+  /** Marks a change as not reached, unless it already has a result. */
+  notReached(id: string, message: string): void {
+    if (!this.has(id)) this.set({ id, result: 'notReached', message });
+  }
+
+  /** Appends to the message of a change's result. */
+  appendMessage(id: string, more: string): void {
+    const found = this.byId.get(id);
+    if (found !== undefined)
+      this.set({ ...found, message: `${found.message ?? ''} ${more}`.trim() });
+  }
+
+  /** Marks all pending changes as not reached. */
+  markRestNotReached(message: string): void {
+    for (const { id } of this.chosen) this.notReached(id, message);
+  }
+
+  doneIds(): string[] {
+    return [...this.byId.values()].flatMap(({ id, result }) => (result === 'done' ? [id] : []));
+  }
+
+  /** Returns all results in the order of the plan. */
+  all(): ChangeResult[] {
+    this.markRestNotReached('It was not in the backup.');
+    return this.chosen.flatMap(({ id }) => this.byId.get(id) ?? []);
+  }
+
+  private set(result: ChangeResult): void {
+    this.byId.set(result.id, result);
+  }
+}
+
+/** Returns the result for a change that needs nothing done, or can't be applied. */
+export function inactiveResult({ id, action, reason }: PlannedChange): ChangeResult {
+  if (action === 'cannot') {
+    return { id, result: 'notReached', ...defined({ message: reason }) };
+  }
+  const message = action === 'conflict' ? 'It differs from the backup, and was kept.' : reason;
+  return { id, result: 'left', ...defined({ message }) };
+}
+
+/**
+ * Plans again against the current state. An applied change that is still needed is marked as failed, with its
+ * differences.
+ */
+export function checkApplied(
+  input: Omit<PlanInput, 'facts'>,
+  active: readonly PlannedChange[],
+  results: RestoreResults,
+): void {
+  const contents = new Map<string, VolumeState>();
+  for (const { id, kind, name, target } of active) {
+    const definition = input.source.definitions.find((one) => one.id === id);
+    if (kind !== 'volume' || definition === undefined) continue;
+    const node = targetNodeFor(definition.node ?? '', input)?.name ?? '';
+    // The engine has accepted the whole content. Later writes by a service are not a failure of the restore.
+    contents.set(definitionId('volume', target ?? name, node), 'same');
+  }
+  const replanned = planObjects({ ...input, facts: { images: new Map(), contents } });
+  for (const { id } of active) {
+    const change = replanned.find((one) => one.id === id);
+    if (!results.isDone(id) || change === undefined || change.action === 'leave') continue;
+    // Its result says if a container has ended since its start.
+    if (changesOnlyState(change)) continue;
+    const differences = change.differences?.join(', ') ?? change.reason ?? 'it does not exist';
+    results.failed(id, `It was restored, but differs from the backup: ${differences}.`);
+  }
+}
+
+/** The time that services get to start before the restore ends. */
+const START_TIMEOUT_SECONDS = 30;
+
+/** The numbers of running and desired tasks. */
+interface TaskCounts {
+  running: number;
+  desired: number;
+}
+
+/** Waits briefly, then adds the number of running tasks to the result of each restored service that can start. */
+export async function reportRunningTasks(
+  { manager }: ReachedEngines,
+  active: readonly PlannedChange[],
+  results: RestoreResults,
+  context: RunContext,
+): Promise<void> {
+  if (manager === undefined) return;
+  const startable = active.filter(
+    ({ id, kind, code }) =>
+      kind === 'service' &&
+      results.isDone(id) &&
+      code !== BLOCKER_CODES.imageMissing &&
+      code !== BLOCKER_CODES.nodeLabelGone,
+  );
+  const nameOf = ({ name, target }: PlannedChange) => target ?? name;
+  const nodes = await manager.engine.json(
+    '/nodes',
+    { purpose: 'see whether a node takes tasks', signal: context.signal },
+    nodesSchema,
+  );
+  const hasActiveNode = nodes.some(({ Spec }) => Spec.Availability === 'active');
+  const seconds = hasActiveNode ? START_TIMEOUT_SECONDS : 0;
+  const states = await waitForServices(manager.engine, startable.map(nameOf), context, seconds);
+  for (const change of startable) {
+    const state = states.get(nameOf(change));
+    if (state === undefined) continue;
+    results.appendMessage(change.id, `${state.running} of ${state.desired} tasks run.`);
+  }
+}
+
+/** Waits briefly for services to run, and returns their task counts. Engines before API 1.41 do not report them. */
+async function waitForServices(
+  manager: DockerEngine,
+  names: readonly string[],
+  { signal, progress }: Pick<RunContext, 'signal' | 'progress'>,
+  seconds: number,
+): Promise<Map<string, TaskCounts>> {
+  const states = new Map<string, TaskCounts>();
+  if (names.length === 0) return states;
+  const wanted = new Set(names);
+  await poll(
+    async () => {
+      const request = { query: { status: true }, purpose: 'see whether its services run', signal };
+      const services = await manager.json('/services', request, serviceStatesSchema);
+      states.clear();
+      for (const { Spec, ServiceStatus } of services) {
+        if (!wanted.has(Spec.Name) || ServiceStatus === undefined) continue;
+        const { RunningTasks: running = 0, DesiredTasks: desired = 0 } = ServiceStatus;
+        states.set(Spec.Name, { running, desired });
+      }
+      const up = [...states.values()].filter(({ running, desired }) => running >= desired).length;
+      const phase = `Waiting for services: ${up} of ${states.size} running`;
+      progress({ phase, done: up, total: states.size, unit: 'records' });
+      return up === states.size ? true : undefined;
+    },
+    { seconds, every: 0.5, signal },
+  );
+  return states;
+}
+
+/** Adds to the results of unnamed volumes which service mounts them now. */
+export function reportUnnamedMounts(
+  source: RestoreSource,
+  active: readonly PlannedChange[],
+  results: RestoreResults,
+): void {
+  for (const { id, kind, name, target } of active) {
+    if (kind !== 'volume' || !results.isDone(id)) continue;
+    const user = source.manifest.volumes.find((one) => one.id === id)?.mountedBy;
+    if (user === undefined) {
+      if (isUnnamedVolume(target ?? name) && !isMountedByName(source.definitions, name))
+        results.appendMessage(id, UNKNOWN_SERVICE_NOTE);
+      continue;
+    }
+    const service = `service/${user.service}`;
+    const isRestored = results.has(service) && results.failure(service) === undefined;
+    results.appendMessage(id, unnamedMountText(user, isRestored));
+  }
+}

@@ -1,0 +1,260 @@
+import { createHash } from 'node:crypto';
+import { isCancellation, messageOf } from '../../../../core/errors';
+import type { CachedReads, PlannedChange } from '../../../../core/plan';
+import type { RunContext } from '../../../../core/ports';
+import { EntryStateReader, normalizeEntryPath } from '../../../shared/tar/entryStates';
+import type { TarEntry } from '../../../shared/tar/tarHeaders';
+import { TarReader } from '../../../shared/tar/tarReader';
+import { differsFromListing } from '../../data/incremental/restore/compareListing';
+import type { RepositoryContent } from '../../data/incremental/restore/repositoryContent';
+import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
+import { isWithin } from '../../data/folders/folder';
+import type { FolderFacts, SourceContent } from '../model';
+import {
+  compareBudgetOf,
+  engineId,
+  recentComparisonResult,
+  type VolumeRecords,
+} from '../volumes/volumeState';
+import type { TargetFolder } from './targetFolder';
+import type { TargetFolders } from './targetFolders';
+
+/** A larger content is not read to see whether it has only empty folders too. */
+const MAX_EMPTY_BYTES = 1 << 20;
+
+interface Comparison {
+  targets: TargetFolders;
+  records: VolumeRecords;
+  backup: SavedBackup;
+  cachedReads?: CachedReads | undefined;
+}
+
+interface Candidate {
+  target: TargetFolder;
+  content: SourceContent;
+  facts: FolderFacts;
+  key: string;
+}
+
+/** Looks at the places of the backup's folders, and compares them within the same limit as volumes. */
+export async function compareFolders(
+  changes: readonly PlannedChange[],
+  { targets, records, backup, cachedReads: previous = {} }: Comparison,
+  context: RunContext,
+): Promise<{ folders: Map<string, FolderFacts>; cachedReads: CachedReads }> {
+  const { source, choices } = targets.input;
+  const folders = new Map<string, FolderFacts>();
+  const cachedReads: Record<string, CachedReads[string]> = {};
+  const candidates: Candidate[] = [];
+  let budget = compareBudgetOf(choices);
+  for (const { id, chosen, action } of changes) {
+    const content = source.contents.get(id);
+    if (content === undefined || !targets.has(id)) continue;
+    if (action === 'cannot' && id.startsWith('folder/')) continue;
+    try {
+      const target = await targets.find(id);
+      const facts = await examine(target, content, records, context);
+      folders.set(id, facts);
+      const { bytes = Infinity, sha256 } = content;
+      const isOpen = facts.state === 'empty' ? bytes <= MAX_EMPTY_BYTES : facts.state !== 'missing';
+      if (!chosen || !isOpen || facts.otherKind !== undefined || facts.state === 'begun') continue;
+      const key = [engineId(target.machine.on), target.realPath, sha256].join(' ');
+      const [known, found] = [previous[key], recentComparisonResult(previous[key], context)];
+      if (known !== undefined && found !== undefined) {
+        cachedReads[key] = known;
+        noteComparison(facts, found === 'same');
+      } else if (bytes <= budget) {
+        budget -= bytes;
+        candidates.push({ target, content, facts, key });
+      }
+    } catch (error) {
+      if (context.signal.aborted || isCancellation(error)) throw error;
+      folders.set(id, { state: 'unknown', refusal: messageOf(error) });
+    }
+  }
+  for (const [{ target, content, facts, key }, saved] of await readSaved(
+    await withoutDiffering(candidates, backup, context),
+    backup,
+  )) {
+    try {
+      const isSame = await matches(target, content, saved, context);
+      noteComparison(facts, isSame);
+      cachedReads[key] = { found: isSame ? 'same' : 'differs', at: context.clock.now().getTime() };
+    } catch (error) {
+      if (context.signal.aborted || isCancellation(error)) throw error;
+      context.log.warn(`${target.path} could not be compared: ${messageOf(error)}`);
+    }
+  }
+  return { folders, cachedReads };
+}
+
+/** Notes the differences that a repository's listing shows. Returns the candidates that have to be read. */
+async function withoutDiffering(
+  candidates: readonly Candidate[],
+  backup: SavedBackup,
+  context: RunContext,
+): Promise<Candidate[]> {
+  const open: Candidate[] = [];
+  for (const candidate of candidates) {
+    const { target, content, facts } = candidate;
+    const listed = backup.inRepositories.get(content.folder);
+    try {
+      await listed?.assertPresent();
+      if (listed && (await differsInListing(target, listed, context))) noteComparison(facts, false);
+      else open.push(candidate);
+    } catch (error) {
+      if (context.signal.aborted || isCancellation(error)) throw error;
+      context.log.warn(`${target.path} could not be compared: ${messageOf(error)}`);
+    }
+  }
+  return open;
+}
+
+async function differsInListing(
+  { folder, path, machine: { helpers, node }, mount, isKept, nested }: TargetFolder,
+  listed: RepositoryContent,
+  { signal, progress }: RunContext,
+): Promise<boolean> {
+  if (folder.Type === 'file') return false;
+  const phase = `Comparing ${path} on ${node}`;
+  return helpers.use(mount, signal, async (container) =>
+    differsFromListing(
+      listed,
+      await helpers.read(container, signal),
+      (done) => progress({ phase, done, total: listed.stored.bytes, unit: 'bytes' }),
+      (name, entry) => !isKept(name, entry) && !nested.some((one) => isWithin(name, one)),
+    ),
+  );
+}
+
+function noteComparison(facts: FolderFacts, isSame: boolean): void {
+  if (isSame) facts.state = 'same';
+  else if (facts.state === 'unknown') facts.state = 'differs';
+}
+
+/** Finds out what exists at the path, without comparing it. */
+async function examine(
+  target: TargetFolder,
+  { sha256 }: SourceContent,
+  records: VolumeRecords,
+  { signal }: RunContext,
+): Promise<FolderFacts> {
+  const { status, realPath, isExcluded, folder, machine } = target;
+  if (status.state === 'unknown') throw status.error;
+  const place = { realPath, isExcluded };
+  if (status.state === 'missing') return { ...place, state: 'missing' };
+  if (status.type === 'special')
+    throw new Error(`${target.path} is a socket or a device. Restore it to another folder.`);
+  const facts = { ...place, ...(status.type !== folder.Type && { otherKind: status.type }) };
+  const hasFiles = (count: number, isCounted: (entry: TarEntry) => boolean = () => true) =>
+    hasAtLeast(count, target, signal, (name, entry) => {
+      return entry.type !== 'directory' && !target.isKept(name, entry) && isCounted(entry);
+    });
+  if (status.type === 'folder' && !(await hasFiles(1))) return { ...facts, state: 'empty' };
+  const record = await records.read(engineId(machine.on), realPath);
+  if (record?.state === 'begun') {
+    // The record has the machine's time. Only the file that was being written is newer, unless the folder was used since.
+    const begunAt = Date.parse(record.identity) / 1000;
+    const isUsed = await hasFiles(2, ({ mtime }) => !(mtime < begunAt - 1));
+    if (!isUsed) return { ...facts, state: 'begun' };
+  }
+  if (facts.otherKind !== undefined) return { ...facts, state: 'differs' };
+  const isRestored = record?.state === 'done' && record.sha256 === sha256;
+  return { ...facts, state: isRestored ? 'restored' : 'unknown' };
+}
+
+/** Reads a folder until it has seen enough matching entries. */
+async function hasAtLeast(
+  count: number,
+  target: TargetFolder,
+  signal: AbortSignal,
+  isMatch: (name: string, entry: TarEntry) => boolean,
+): Promise<boolean> {
+  let seen = 0;
+  const reader = new TarReader(
+    { entry: (entry) => (seen += Number(isMatch(normalizeEntryPath(entry.rawPath), entry))) },
+    { what: `The tar of ${target.path}`, allowTrailingZeros: true },
+  );
+  return !(await readUntil(target, reader, () => seen >= count, signal));
+}
+
+/** @returns whether the whole folder was read */
+function readUntil(
+  { machine: { helpers }, mount }: TargetFolder,
+  reader: Pick<TarReader, 'push' | 'finish'>,
+  isEnough: () => boolean,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return helpers.use(mount, signal, async (container) => {
+    for await (const chunk of (await helpers.read(container, signal)) as AsyncIterable<Buffer>) {
+      reader.push(chunk);
+      if (isEnough()) return false;
+    }
+    reader.finish();
+    return true;
+  });
+}
+
+/** A checksum of a folder's entries, in any order, without the times of folders and without what is kept. */
+class FolderChecksum extends EntryStateReader {
+  readonly found: { sum: bigint; bytes: number; nested: Set<string> };
+
+  /** @param ignored paths that do not count, with everything below them */
+  constructor({ folder, path, isKept, nested }: TargetFolder, ignored: readonly string[] = []) {
+    const found = { sum: 0n, bytes: 0, nested: new Set<string>() };
+    const isFile = folder.Type === 'file';
+    super(
+      (name, state) => {
+        if (nested.includes(name)) found.nested.add(name);
+        const time = state.type === 'directory' ? 0 : state.time;
+        const text = JSON.stringify([isFile || name, { ...state, time, hasLostTime: undefined }]);
+        found.sum ^= BigInt(`0x${createHash('sha256').update(text).digest('hex')}`);
+      },
+      {
+        what: `The tar of ${path}`,
+        isWanted: (name, entry) => {
+          const isWanted = isFile
+            ? entry.type === 'file'
+            : !isKept(name, entry) && !ignored.some((one) => isWithin(name, one));
+          if (isWanted) found.bytes += entry.size;
+          return isWanted;
+        },
+      },
+    );
+    this.found = found;
+  }
+}
+
+/** Reads the backup once for all folders. */
+async function readSaved(candidates: readonly Candidate[], backup: SavedBackup) {
+  const sums = new Map<Candidate, FolderChecksum['found']>();
+  if (candidates.length === 0) return sums;
+  await backup.walk({
+    content(folder) {
+      const candidate = candidates.find(({ content }) => content.folder === folder);
+      if (candidate === undefined) return undefined;
+      const checksum = new FolderChecksum(candidate.target);
+      return {
+        write: (chunk) => checksum.push(chunk),
+        end: () => void sums.set(candidate, checksum.found),
+      };
+    },
+  });
+  return sums;
+}
+
+async function matches(
+  target: TargetFolder,
+  { bytes: total = 0 }: SourceContent,
+  saved: FolderChecksum['found'],
+  { signal, progress }: RunContext,
+): Promise<boolean> {
+  const phase = `Comparing ${target.path} on ${target.machine.node}`;
+  const foreign = target.nested.filter((name) => !saved.nested.has(name));
+  const live = new FolderChecksum(target, foreign);
+  const isLarger = () => {
+    progress({ phase, done: Math.min(live.found.bytes, total), total, unit: 'bytes' });
+    return live.found.bytes > saved.bytes;
+  };
+  return (await readUntil(target, live, isLarger, signal)) && live.found.sum === saved.sum;
+}

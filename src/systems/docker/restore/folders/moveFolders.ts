@@ -1,0 +1,153 @@
+import type { RestoreChoices } from '../../../../core/model';
+import type { PlannedChange, RestorePlanItem } from '../../../../core/plan';
+import { blocker, info } from '../../../../core/planLines';
+import { defined } from '../../../../core/util/defined';
+import { cloneJson, isObject, listAt, objectAt, type JsonObject } from '../../../shared/jsonValues';
+import type { Definition } from '../../archive/layout';
+import { isWithin, machinePathOf } from '../../data/folders/folder';
+import { normalizedPath } from '../../data/folders/mounts';
+import { isMountedFile, isPlainPath } from '../../compose/files/mountedFiles';
+import type { RestoreSource } from '../model';
+import { shortListText } from '../plan/decideNetwork';
+import {
+  bindDeviceOf,
+  pathsInUse,
+  PROJECT_FILE_LABELS,
+  PROJECT_FOLDER_LABEL,
+  projectFolderOf,
+} from './pathsInUse';
+
+/** Begins the answer that restores a path to another one: `folder:/srv/shop=/opt/shop`. */
+const MOVE_ANSWER = 'folder:';
+
+interface Move {
+  from: string;
+  to: string;
+}
+type Mover = (path: string) => string;
+
+/** Lists the moves, the deepest first. */
+function movesOf({ answers = {} }: RestoreChoices): Move[] {
+  return Object.entries(answers)
+    .filter(([key, to]) => key.startsWith(MOVE_ANSWER) && to !== '')
+    .map(([key, to]) => ({
+      from: normalizedPath(key.slice(MOVE_ANSWER.length)),
+      to: normalizedPath(to),
+    }))
+    .sort((a, b) => b.from.length - a.from.length);
+}
+
+/** Returns the backup as if everything at or below the answered paths had been at the new ones. IDs do not change. */
+export function moveFolders(source: RestoreSource, choices: RestoreChoices): RestoreSource {
+  const moves = movesOf(choices).filter((one) => problemOf(one, source) === undefined);
+  if (moves.length === 0) return source;
+  const move: Mover = (path) => {
+    const plain = normalizedPath(path);
+    const found = moves.find(({ from }) => isWithin(plain, from));
+    return found === undefined ? path : found.to + plain.slice(found.from.length);
+  };
+  return { ...source, definitions: source.definitions.map((one) => moved(one, move)) };
+}
+
+function hasPath(definition: Definition): boolean {
+  return definition.kind === 'folder' || isMountedFile(definition);
+}
+
+function moved(definition: Definition, move: Mover): Definition {
+  const value = cloneJson(definition.value as JsonObject) as JsonObject;
+  const change = (object: unknown, key: string, how = move) => {
+    const text = isObject(object) ? object[key] : undefined;
+    if (isObject(object) && typeof text === 'string') object[key] = how(text);
+  };
+  if (hasPath(definition)) {
+    for (const parent of listAt(value, 'Parents')) change(parent, 'Path');
+    return { ...definition, name: move(machinePathOf(definition)).slice(1), value };
+  }
+  if (bindDeviceOf(definition) !== undefined) change(value['Options'], 'device');
+  const host = objectAt(value, 'HostConfig');
+  const specs = ['Spec', 'PreviousSpec'].map((key) =>
+    objectAt(value, key, 'TaskTemplate', 'ContainerSpec'),
+  );
+  for (const mount of [value, host, ...specs].flatMap((one) => listAt(one, 'Mounts'))) {
+    if (isObject(mount) && (mount['Type'] ?? 'bind') === 'bind') change(mount, 'Source');
+    change(objectAt(mount, 'VolumeOptions', 'DriverConfig', 'Options'), 'device');
+  }
+  if (Array.isArray(host['Binds'])) {
+    host['Binds'] = host['Binds'].map((bind) =>
+      typeof bind === 'string' ? bind.replace(/^\/[^:]*(?=:)/, move) : bind,
+    );
+  }
+  const labels = objectAt(value, 'Config', 'Labels');
+  change(labels, PROJECT_FOLDER_LABEL);
+  for (const label of PROJECT_FILE_LABELS)
+    change(labels, label, (paths) => paths.split(',').map(move).join(','));
+  return { ...definition, value };
+}
+
+function problemOf({ from, to }: Move, { definitions }: RestoreSource): string | undefined {
+  if (!to.startsWith('/') || to === '/' || !isPlainPath(to) || /[:,]/.test(to))
+    return 'Give an absolute path other than "/", without colons and commas.';
+  const paths = definitions.filter(hasPath).map(machinePathOf);
+  const outer = paths.find((path) => path !== from && isWithin(from, path));
+  if (outer !== undefined) return `It is a part of ${outer}. Move that folder instead.`;
+  if (from !== '/' && [...paths, ...pathsInUse(definitions)].some((path) => isWithin(path, from)))
+    return undefined;
+  return 'The backup has nothing at this path. Check its spelling.';
+}
+
+/** Reports the moves that are not possible. @param source before the moves */
+export function moveBlockers(source: RestoreSource, choices: RestoreChoices): RestorePlanItem[] {
+  return movesOf(choices).flatMap((one) => {
+    const problem = problemOf(one, source);
+    const title = `${one.from} can’t be restored to ${one.to}`;
+    return problem === undefined ? [] : blocker('swarm.badFolder', title, problem);
+  });
+}
+
+/** Offers another folder for the chosen projects and paths, and reports the moves. @param source before the moves */
+export function moveNotices(
+  source: RestoreSource,
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+): RestorePlanItem[] {
+  const moves = movesOf(choices);
+  const chosen = new Set(changes.flatMap(({ id, chosen }) => (chosen ? id : [])));
+  const written = source.definitions
+    .filter(({ id }) => chosen.has(id))
+    .flatMap((one) => (hasPath(one) ? machinePathOf(one) : (bindDeviceOf(one) ?? [])));
+  const projects = source.definitions.flatMap((one) => projectFolderOf(one) ?? []);
+  const tops = written.map((path) => projects.find((one) => isWithin(path, one)) ?? path);
+  const offered = [...new Set([...tops, ...moves.map(({ from }) => from)])].sort();
+  if (offered.length === 0) return [];
+  const questions = offered.map((path) => ({
+    answer: MOVE_ANSWER + path,
+    title: `Another path for ${path}`,
+    ...defined({ value: moves.find(({ from }) => from === path)?.to }),
+  }));
+  const places = offered.map((path) => moves.find(({ from }) => from === path)?.to ?? path);
+  const detail =
+    moves.length === 0
+      ? 'You can choose other folders.'
+      : 'Mounts follow, but paths inside Compose files do not change. The next `docker compose up -d` recreates the containers whose mounts have moved.';
+  const title = `Files are restored to ${shortListText(places)}`;
+  const notes = [detail, ...movedProjectNotes(source, moves, chosen)];
+  return [info('swarm.folders', title, notes.join(' '), { questions })];
+}
+
+/** A project keeps its name in another folder, which Compose does not expect. */
+function movedProjectNotes(
+  { definitions }: RestoreSource,
+  moves: readonly Move[],
+  chosen: ReadonlySet<string>,
+): string[] {
+  const commands = definitions.flatMap((one) => {
+    const folder = chosen.has(one.id) ? projectFolderOf(one) : undefined;
+    const isMoved = folder !== undefined && moves.some(({ from }) => isWithin(folder, from));
+    return isMoved && one.stack !== undefined ? `\`docker compose -p ${one.stack}\`` : [];
+  });
+  if (commands.length === 0) return [];
+  return [
+    `Compose takes a project’s name from its folder, so use ${shortListText([...new Set(commands)])} there.`,
+    'Containers and volumes keep their names: "replace" overwrites the existing ones, and makes no copy.',
+  ];
+}

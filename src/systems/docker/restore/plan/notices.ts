@@ -1,0 +1,247 @@
+import { defined } from '../../../../core/util/defined';
+import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../../core/plan';
+import { blocker, info, warning } from '../../../../core/planLines';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { listAt, objectAt, valueAt } from '../../../shared/jsonValues';
+import type { Definition, SwarmManifest } from '../../archive/layout';
+import { suggestDumps } from '../../data/dumps/suggestDumps';
+import { raftNote } from '../../swarm/raftState';
+import { shortListText } from './decideNetwork';
+import { isJob } from '../../swarm/restore/decideService';
+import { hasAutolock } from '../../swarm/restore/decideSwarm';
+import { lostDataNotices } from '../../swarm/restore/lostData';
+import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../model';
+import { projectFileNotices } from '../../compose/files/decideFile';
+import { isMountedFileId } from '../../compose/files/mountedFiles';
+import { targetNodeFor, backupNodeNames } from './planner';
+
+/** Reports which nodes replace which, and which are missing. */
+function* nodeNotices(
+  input: PlanInput,
+  changes: readonly PlannedChange[],
+): Iterable<RestorePlanItem> {
+  const { target } = input;
+  const missing: string[] = [];
+  for (const name of backupNodeNames(input.source)) {
+    const node = targetNodeFor(name, input);
+    if (node !== undefined && node.name !== name) {
+      yield info('swarm.nodeMapped', `${node.name} replaces ${name}`);
+    }
+    const isNeeded = changes.some(
+      ({ id, chosen, code }) =>
+        chosen &&
+        code === BLOCKER_CODES.nodeMissing &&
+        (id === `node/${name}` || id.split('/', 3)[1] === name),
+    );
+    if (isNeeded) missing.push(name);
+  }
+  const options = target.nodes.map(({ name, reached }) => ({
+    value: name,
+    label: reached ? name : `${name} (its engine is not connected)`,
+  }));
+  if (missing.length > 0) {
+    const questions = missing.map((name) => ({
+      answer: `node:${name}`,
+      title: `Replacement for node ${name}`,
+      options,
+    }));
+    yield warning(
+      'swarm.nodeMissing',
+      `Missing or not connected: ${shortListText(missing)}`,
+      'Their objects are not restored, unless you choose replacement nodes.',
+      { questions },
+    );
+  }
+  if (target.unreached.length > 0) {
+    yield warning(
+      'swarm.engineUnreached',
+      'Could not connect to all configured engines',
+      target.unreached.join('; '),
+    );
+  }
+}
+
+/** Whether a change needs a swarm. Volumes, containers and other objects of a single node do not. */
+function needsSwarm({ id, kind }: PlannedChange): boolean {
+  return kind !== 'volume' && kind !== 'container' && id.split('/').length < 3;
+}
+
+/** Reports whether the target has a usable swarm, and how it differs from the backup's. */
+function* swarmNotices(
+  { target, source, choices }: PlanInput,
+  changes: readonly PlannedChange[],
+  addresses: readonly string[],
+): Iterable<RestorePlanItem> {
+  const needs = changes.some((change) => change.chosen && needsSwarm(change));
+  const { name } = target.engine;
+  if (!target.swarm && needs) {
+    if (target.state !== 'inactive') {
+      const isLocked = target.state === 'locked';
+      yield blocker(
+        isLocked ? 'swarm.locked' : 'swarm.noManager',
+        isLocked
+          ? `The swarm of ${name} is locked`
+          : `The engine of ${name} can't list the swarm's objects`,
+        isLocked
+          ? 'Unlock it with docker swarm unlock and its unlock key.'
+          : 'Use the engine of a manager whose swarm has a leader. If there is none, recover the swarm.',
+      );
+      return;
+    }
+    const address = choices.answers?.initSwarm ?? '';
+    if (address === '') {
+      const [proposed] = addresses;
+      const question: PlanQuestion = {
+        answer: 'initSwarm',
+        title: 'Address at which other nodes reach this one',
+        action: 'Create a swarm on this engine',
+        ...defined({ value: proposed }),
+      };
+      yield blocker(
+        'swarm.notInSwarm',
+        `The engine of ${name} is in no swarm`,
+        `A swarm can be created on it, or join it to one first. A new swarm keeps the address at which its nodes reach each other, so it is asked: an IP address of this machine that they all can reach${proposed === undefined ? '; none can be told from here.' : '.'}`,
+        { questions: [question] },
+      );
+      return;
+    }
+  }
+  yield* otherSwarmNotices(source.manifest, target);
+  const live = target.definitions.find(({ kind }) => kind === 'swarm');
+  const isLocked = live !== undefined && hasAutolock(objectAt(live.value, 'Spec'));
+  if (source.manifest.swarm?.autolock === true && !isLocked) {
+    yield warning(
+      'swarm.autolock',
+      'Autolock was on in the backup, and is off in this swarm',
+      'A restore does not change this. To turn it on: docker swarm update --autolock=true',
+    );
+  }
+  if (source.manifest.raft !== undefined) {
+    yield info(
+      'swarm.raftNotUsed',
+      'The Raft state in the backup is not restored',
+      `A restore creates the objects one by one. ${raftNote(source.manifest.raft)} By hand: docs/swarm-recovery.md.`,
+    );
+  }
+}
+
+export function otherSwarmNotices(
+  { swarm }: SwarmManifest,
+  { swarmId }: RestoreTarget,
+): RestorePlanItem[] {
+  if (swarm === undefined || swarmId === undefined || swarm.id === swarmId) return [];
+  const detail = `IDs are converted from swarm ${swarm.id} to ${swarmId}.`;
+  return [info('swarm.otherSwarm', 'The backup is of another swarm', detail)];
+}
+
+/** Lists the notices of a restore plan, and of an undo. A blocker among them stops the whole restore. */
+export function restorePlanNotices(
+  input: PlanInput,
+  changes: readonly PlannedChange[],
+  addresses: readonly string[],
+): RestorePlanItem[] {
+  const active = changes.filter(isActiveChange);
+  const definitions = new Map(input.source.definitions.map((one) => [one.id, one]));
+  const services = active.flatMap(({ id, kind }) => {
+    const definition = definitions.get(id);
+    return kind === 'service' && definition !== undefined ? [definition] : [];
+  });
+  return [
+    ...swarmNotices(input, changes, addresses),
+    ...unsafeContentNotices(input),
+    ...versionNotices(input),
+    ...nodeNotices(input, changes),
+    ...leftOutNotices(input),
+    ...suggestDumps(input.source, changes),
+    ...secretNotices(changes),
+    ...projectFileNotices(input, changes),
+    ...serviceNotices(input, services),
+    ...lostDataNotices(changes, input.target),
+  ];
+}
+
+function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
+  return [...source.contents.values()].flatMap(({ folder, refused }) =>
+    refused === undefined || !/^snapshot\.(escapes|bomb|badName)\b/.test(refused)
+      ? []
+      : [blocker('swarm.hostile', `The backup has unusual content in ${folder}`, refused)],
+  );
+}
+
+function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanItem> {
+  const [backupVersion, targetVersion] = [source.manifest.engine.version, target.engine.version];
+  const major = (version: string) => version.split('.').slice(0, 2).join('.');
+  if (major(backupVersion) === major(targetVersion)) return;
+  const isOlder = targetVersion.localeCompare(backupVersion, 'en', { numeric: true }) < 0;
+  yield {
+    severity: isOlder ? 'warning' : 'info',
+    code: 'swarm.engineVersion',
+    title: `The backup was made with Docker ${backupVersion}, and the target has ${targetVersion}`,
+    detail: isOlder
+      ? 'An older engine may ignore newer settings. Differences are reported after the restore.'
+      : 'Differences are reported after the restore.',
+  };
+}
+
+function* leftOutNotices({ source }: PlanInput): Iterable<RestorePlanItem> {
+  const { left } = source.manifest;
+  if (left.length === 0) return;
+  const lines = left.map(({ kind, name, node, message }) => {
+    const where = node === undefined ? '' : ` on ${node}`;
+    return `${kind} ${name}${where}: ${message}`;
+  });
+  yield {
+    severity: left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info',
+    code: 'swarm.left',
+    title: `The backup does not contain the whole cluster (missing: ${left.length})`,
+    detail: lines.join('; '),
+  };
+}
+
+function* secretNotices(changes: readonly PlannedChange[]): Iterable<RestorePlanItem> {
+  const missing = changes.filter(
+    ({ id, chosen, code }) =>
+      chosen && code === BLOCKER_CODES.payloadMissing && !isMountedFileId(id),
+  );
+  if (missing.length === 0) return;
+  yield warning(
+    'swarm.secretsNeeded',
+    missing.length === 1
+      ? 'The value of one secret is needed'
+      : `The values of ${missing.length} secrets are needed`,
+    `Docker never reveals ${missing.length === 1 ? 'it' : 'them'}: ${shortListText(missing.map(({ name }) => name))}.`,
+  );
+}
+
+function* serviceNotices(
+  { choices }: PlanInput,
+  services: readonly Definition[],
+): Iterable<RestorePlanItem> {
+  const dynamic = answeredYes(choices, 'pinPorts') ? [] : services.filter(hasDynamicPort);
+  if (dynamic.length > 0) {
+    const options = [{ value: 'yes', label: 'Yes' }];
+    const question = { answer: 'pinPorts', title: 'Publish the same ports', options };
+    yield info(
+      'swarm.dynamicPorts',
+      'Some services get different ports',
+      `Docker chose the ports, and will choose again: ${shortListText(dynamic.map(({ name }) => name))}.`,
+      { questions: [{ ...question, action: 'Keep the Ports' }] },
+    );
+  }
+  const jobs = services.filter(isJob);
+  if (jobs.length > 0) {
+    yield warning(
+      'swarm.jobs',
+      'Jobs run again',
+      `${shortListText(jobs.map(({ name }) => name))}. Creating a job also runs it.`,
+    );
+  }
+}
+
+function hasDynamicPort(definition: Definition): boolean {
+  const spec = objectAt(definition.value, 'Spec');
+  return listAt(spec, 'EndpointSpec', 'Ports').some((port) => {
+    const number = valueAt(port, 'PublishedPort') ?? 0;
+    return number === 0;
+  });
+}

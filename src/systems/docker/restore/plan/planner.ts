@@ -1,0 +1,230 @@
+import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
+import type { PlannedChange } from '../../../../core/plan';
+import {
+  DEFINITION_KINDS,
+  definitionId,
+  type Definition,
+  type DefinitionKind,
+} from '../../archive/layout';
+import { decideContainer } from '../../containers/decide';
+import { decideMountedFile } from '../../compose/files/decideFile';
+import { isMountedFile } from '../../compose/files/mountedFiles';
+import { sortByDependencies } from '../../containers/order';
+import { skippedInRehearsal } from '../../containers/rehearsal';
+import { decideSecretOrConfig } from '../../swarm/restore/decideSecretOrConfig';
+import { decideFolder, withBoundFolder } from '../folders/decideFolder';
+import { decideNetwork } from './decideNetwork';
+import { decideNode, decideSwarm, labelsAfter } from '../../swarm/restore/decideSwarm';
+import { decideService } from '../../swarm/restore/decideService';
+import { decideVolume } from './decideVolume';
+import {
+  cannotRestore,
+  BLOCKER_CODES,
+  type Decision,
+  type PlanInput,
+  type Planning,
+  type TargetNode,
+} from '../model';
+import { hasNewName, nameInBackup, withUnnamedNote } from '../volumes/unnamed';
+import { withProjectNeeds } from '../../compose/projects/selection';
+import { blockedByUsers, withStops } from '../../compose/projects/stops';
+
+const DECIDE_BY_KIND: Record<
+  DefinitionKind,
+  (definition: Definition, planning: Planning) => Decision
+> = {
+  swarm: decideSwarm,
+  node: decideNode,
+  network: decideNetwork,
+  secret: decideSecretOrConfig,
+  config: decideSecretOrConfig,
+  volume: (volume, planning) => withBoundFolder(decideVolume(volume, planning), volume, planning),
+  folder: decideFolder,
+  service: decideService,
+  container: decideContainer,
+};
+
+/** Whether an object can't be restored under another name. */
+function hasFixedName(definition: Definition): boolean {
+  const { kind, value } = definition;
+  const isSole = kind === 'swarm' || kind === 'node';
+  return isSole || kind === 'folder' || value.ConfigOnly === true || isMountedFile(definition);
+}
+
+/** Decides how to restore each object of a backup, in creation order. It makes no requests. */
+export function planObjects(input: PlanInput): PlannedChange[] {
+  const planner = new Planner(input).decideAll();
+  // What can't be restored also changes the decisions on the objects that need it.
+  const blocked = blockedByUsers(planner.changes, planner);
+  return (blocked.size === 0 ? planner : new Planner(input).decideAll(blocked)).finish();
+}
+
+/** Returns a plan in which nothing is restored yet, to check one object against the target. */
+export function emptyPlanning(input: PlanInput): Planning {
+  return new Planner(input);
+}
+
+/**
+ * Returns the target node for a node of the backup: the user's answer, the node with the same name, or the only node.
+ * An ID without a node in the backup belongs to a node that had already left, and matches only that same node.
+ */
+export function targetNodeFor(
+  name: string,
+  { source, target, choices }: Pick<PlanInput, 'source' | 'target' | 'choices'>,
+): TargetNode | undefined {
+  const answer = choices.answers?.[`node:${name}`];
+  if (answer !== undefined && answer !== '')
+    return target.nodes.find((node) => node.name === answer);
+  const same = target.nodes.find((node) => node.name === name || node.id === name);
+  if (same !== undefined || target.nodes.length !== 1) return same;
+  const backupNodes = backupNodeNames(source);
+  return backupNodes.size === 1 && backupNodes.has(name) ? target.nodes[0] : undefined;
+}
+
+/** Returns the names of the nodes that a backup mentions. */
+export function backupNodeNames({
+  definitions,
+}: Pick<PlanInput['source'], 'definitions'>): Set<string> {
+  return new Set(
+    definitions.flatMap(({ kind, name, node }) => (kind === 'node' ? [name] : (node ?? []))),
+  );
+}
+
+class Planner implements Planning {
+  readonly changes: PlannedChange[] = [];
+  readonly source: PlanInput['source'];
+  readonly target: PlanInput['target'];
+  readonly facts: PlanInput['facts'];
+  readonly choices: PlanInput['choices'];
+  readonly payloads: PlanInput['payloads'];
+  private readonly decided = new Map<string, PlannedChange>();
+  private readonly byId: ReadonlyMap<string, Definition>;
+  private readonly labels = new Map<string, Readonly<Record<string, string>>>();
+
+  constructor(input: PlanInput) {
+    this.source = input.source;
+    this.target = input.target;
+    this.facts = input.facts;
+    this.choices = withProjectNeeds(input.choices, input.source);
+    this.payloads = input.payloads;
+    this.byId = new Map(input.target.definitions.map((one) => [one.id, one]));
+  }
+
+  /** @param blocked decisions that take the place of the usual ones, by ID */
+  decideAll(blocked: ReadonlyMap<string, Decision> = new Map()): this {
+    // Config-only networks come first, because other networks take their settings from them.
+    const order = ({ kind, value }: Definition) =>
+      DEFINITION_KINDS.indexOf(kind) - (value.ConfigOnly === true ? 0.5 : 0);
+    const { definitions, names } = this.source;
+    const inOrder = sortByDependencies(definitions, names.container).sort(
+      (a, b) => order(a) - order(b),
+    );
+    for (const definition of inOrder) this.decide(definition, blocked.get(definition.id));
+    return this;
+  }
+
+  /** Returns the changes with what they mean for each other, and for what runs. */
+  finish(): PlannedChange[] {
+    const all = withStops(this.changes, this);
+    const definitions = new Map(this.source.definitions.map((one) => [one.id, one]));
+    return all.map((change) => {
+      const definition = definitions.get(change.id);
+      return definition ? withUnnamedNote(change, definition, this.source, all) : change;
+    });
+  }
+
+  changeOf(id: string): PlannedChange | undefined {
+    return this.decided.get(id);
+  }
+
+  nodeFor(name: string): TargetNode | undefined {
+    return targetNodeFor(name, this);
+  }
+
+  labelsOf(node: TargetNode): Readonly<Record<string, string>> {
+    return this.labels.get(node.name) ?? node.labels;
+  }
+
+  findLive(kind: DefinitionKind, name: string, node?: string): Definition | undefined {
+    return this.byId.get(definitionId(kind, name, node));
+  }
+
+  targetNameOf(kind: DefinitionKind, name: string, node?: string): string | undefined {
+    const targetNode = node === undefined ? undefined : this.nodeFor(node)?.name;
+    const change = this.decided.get(definitionId(kind, name, node));
+    const existingName = () =>
+      this.findLive(kind, name, targetNode) === undefined ? undefined : name;
+    if (change?.chosen !== true) return existingName();
+    const { action, target } = change;
+    if (action === 'create' || action === 'update' || action === 'leave') return target ?? name;
+    return existingName();
+  }
+
+  isNameTaken(kind: DefinitionKind, name: string, node?: string): boolean {
+    if (this.findLive(kind, name, node) !== undefined) return true;
+    const isOnNode = (one: Definition) =>
+      node === undefined || this.nodeFor(one.node ?? '')?.name === node;
+    // The names of objects that are still undecided are reserved for them.
+    return this.source.definitions.some(
+      (one) =>
+        one.kind === kind &&
+        isOnNode(one) &&
+        (one.name === name || this.decided.get(one.id)?.target === name),
+    );
+  }
+
+  /** Prevents two objects of the backup from becoming the same one: a volume with one name on one node, or one node. */
+  private resolveDuplicate(definition: Definition, change: PlannedChange): PlannedChange {
+    const { kind, node } = definition;
+    if (!isActiveChange(change) || (kind !== 'volume' && kind !== 'node')) return change;
+    const targetNode = kind === 'volume' ? this.nodeFor(node ?? '')?.name : undefined;
+    const duplicate = this.changes.find(
+      (one) =>
+        one.kind === kind &&
+        (isActiveChange(one) || (one.chosen && one.action === 'leave')) &&
+        (one.target ?? one.name) === (change.target ?? change.name) &&
+        (kind === 'node' || this.nodeFor(this.nodeOfVolume(one.id))?.name === targetNode),
+    );
+    if (duplicate === undefined) return change;
+    const name = change.target ?? change.name;
+    if (kind === 'node') {
+      const reason = `${name} also replaces ${duplicate.name}, and gets the settings of that node.`;
+      return { ...change, action: 'leave', reason };
+    }
+    const reason = `${duplicate.id} gets the name ${name} on ${targetNode ?? 'its node'} as well. Give one of them another name.`;
+    return { ...change, ...cannotRestore(BLOCKER_CODES.nameTaken, reason) };
+  }
+
+  private nodeOfVolume(volume: string): string {
+    return this.source.definitions.find(({ id }) => id === volume)?.node ?? '';
+  }
+
+  private decide(definition: Definition, blocked: Decision | undefined): void {
+    const { id, kind, stack } = definition;
+    const name = nameInBackup(definition);
+    const base = {
+      id,
+      kind,
+      name,
+      ...(stack !== undefined && { group: stack, groupKind: 'stack' }),
+      ...(stack !== undefined &&
+        this.source.manifest.swarm === undefined && { groupNoun: 'project' }),
+      ...(!hasFixedName(definition) && { renamable: true }),
+    };
+    const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];
+    const decision =
+      skippedInRehearsal(definition, this.choices) ?? blocked ?? decide(definition, this);
+    const change = this.resolveDuplicate(definition, {
+      ...base,
+      chosen: isChosen(this.choices, base),
+      ...(hasNewName(definition) && { target: definition.name }),
+      ...decision,
+    });
+    this.changes.push(change);
+    this.decided.set(id, change);
+    this.decided.set(definitionId(kind, definition.name, definition.node), change);
+    if (kind !== 'node' || !isActiveChange(change)) return;
+    const node = this.nodeFor(name);
+    if (node !== undefined) this.labels.set(node.name, labelsAfter(node, definition, decision));
+  }
+}

@@ -1,0 +1,231 @@
+import { coreErrors, isCancellation, toErrorInfo } from '../../../../core/errors';
+import type { ChangeResult, ItemSelector } from '../../../../core/model';
+import type { PlannedChange } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
+import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { swarmErrors } from '../../cluster/errors';
+import { RunHelpers } from '../../cluster/helperContainers';
+import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
+import type { DockerConnections } from '../../connections';
+import { secretFilesOf } from '../../compose/files/secretPaths';
+import { guardFiles } from '../folders/guardFiles';
+import { moveFolders } from '../folders/moveFolders';
+import type { TargetFolder } from '../folders/targetFolder';
+import { TargetFolders } from '../folders/targetFolders';
+import { decideFiles, defaultPolicyOf } from '../plan/decideFiles';
+import { FilesSink } from './filesSink';
+import { VolumeFiles } from './liveFiles';
+import type { RestoreSource } from '../model';
+import { targetNodeFor } from '../plan/planner';
+import { inactiveResult } from '../apply/results';
+import { fileId, FileSelection, FILE_RESTORE_LIMITS, readSavedFiles } from './savedFiles';
+import { buildRestoreSource } from '../source';
+import { readTarget } from '../target';
+
+type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
+
+/** Whether the selection is of files inside volumes or mounted folders, whose paths extend their IDs. */
+export function selectsVolumeFiles(
+  only: readonly ItemSelector[] | undefined,
+  source: RestoreSource,
+): boolean {
+  const isFile = ({ kind, name }: ItemSelector) =>
+    !source.contents.has(`${kind}/${name}`) && contentIdOf(`${kind}/${name}`, source) !== '';
+  if (only?.some(isFile) !== true) return false;
+  if (only.every(isFile)) return true;
+  throw swarmErrors.unknownItem({
+    message: 'Files of volumes and whole objects can’t be restored together.',
+    next: 'Restore the files separately.',
+  });
+}
+
+/** Plans the restore of single files and folders by comparing each with the existing one. */
+export async function planFiles(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices, content, backup }: Request & { backup: SavedBackup },
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  context.progress({ phase: 'Looking for the files in the backup' });
+  const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
+  const changes: PlannedChange[] = [];
+  const places: string[] = [];
+  try {
+    for (const [id, saved] of await readSavedFiles(backup, content, choices.only)) {
+      if (saved.files.size === 0) continue;
+      context.progress({ phase: `Comparing the files of ${id}` });
+      try {
+        const { paths } = new FileSelection(id, choices.only);
+        const { files, target } = await volumes.open(id);
+        const live = await files.readCurrent(saved, paths.keys());
+        const decided = decideFiles(id, saved, live, choices);
+        const guarded = target && guardFiles(decided, { id, target, saved, live });
+        for (const change of guarded ?? decided) changes.push(change);
+        if (target !== undefined) places.push(`${target.realPath} on ${target.machine.node}`);
+      } catch (error) {
+        if (context.signal.aborted || isCancellation(error)) throw error;
+        const reason = toErrorInfo(error).message;
+        for (const [path, { type }] of saved.files) {
+          const file = fileId(id, path, type === 'directory');
+          const chosen = choices.except?.includes(file) !== true;
+          const [kind = ''] = id.split('/', 1);
+          const common = { id: file, kind, name: file.slice(kind.length + 1), chosen };
+          changes.push({ ...common, action: 'cannot', code: 'notReached', reason });
+        }
+      }
+    }
+  } finally {
+    await volumes.close();
+  }
+  const replaced = changes.filter((change) => isActiveChange(change) && change.action === 'update');
+  const touched = new Set(replaced.map(({ id }) => contentIdOf(id, source)));
+  const only = [...touched].flatMap((id) => volumes.selectorOf(id) ?? []);
+  const secrets = only.some(({ kind }) => kind === 'folder') && {
+    secretFiles: volumes.secretFiles,
+  };
+  const replaces = changes.some(({ id }) => defaultPolicyOf(id) === 'replace');
+  return {
+    changes,
+    conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
+    items: [
+      info(
+        'swarm.rest',
+        'All other files stay as they are',
+        'Restart programs that have one of these files open, because they still use the old file.',
+      ),
+      ...places.map((place) => info('swarm.folders', `Files are restored to ${place}`)),
+    ],
+    safety:
+      only.length === 0 ? { parts: ['definitions'] } : { parts: ['volumes'], only, ...secrets },
+  };
+}
+
+/** Whether these changes come from `planFiles`. A volume's own ID has only three segments, and a folder's name lacks its node. */
+export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
+  return changes.some(({ id, kind, name }) =>
+    kind === 'folder' ? id === `folder/${name}` : kind === 'volume' && id.split('/').length > 3,
+  );
+}
+
+/** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
+function contentIdOf(file: string, source: RestoreSource | undefined): string {
+  const ids = [...(source?.contents.keys() ?? [])].filter((id) => file.startsWith(`${id}/`));
+  return ids.sort((a, b) => b.length - a.length)[0] ?? '';
+}
+
+/** Restores files while the backup is streamed, and reads them back to check the result. */
+export async function applyFiles(
+  swarm: DockerConnections,
+  { choices, changes, content, stream, data }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  const results = new Map<string, ChangeResult>();
+  let source: RestoreSource | undefined;
+  let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
+  let failure = 'It was not in the backup.';
+  try {
+    await walkBackup({ stream, content, data }, context, {
+      paths: (id) => new FileSelection(id, choices.only).rawPaths,
+      limits: FILE_RESTORE_LIMITS,
+      async head(head) {
+        source = moveFolders(buildRestoreSource(head, content), choices);
+        volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
+      },
+      async content(folder) {
+        const found = [...(source?.contents ?? [])].find(([, one]) => one.folder === folder);
+        const [id = '', checked] = found ?? [];
+        const volumeChanges = changes.filter(
+          (change) => change.chosen && contentIdOf(change.id, source) === id,
+        );
+        if (volumes === undefined || !volumeChanges.some(isActiveChange)) return undefined;
+        context.progress({ phase: `Restoring files of ${id}` });
+        const report = (result: ChangeResult) => void results.set(result.id, result);
+        try {
+          const { files } = await volumes.open(id);
+          return new FilesSink(
+            { volume: id, changes: volumeChanges, choices, checked, files },
+            report,
+          );
+        } catch (error) {
+          if (context.signal.aborted || isCancellation(error)) throw error;
+          const { message } = toErrorInfo(error);
+          for (const change of volumeChanges.filter(isActiveChange)) {
+            report({ id: change.id, result: 'failed', message });
+          }
+          return undefined;
+        }
+      },
+    });
+  } catch (error) {
+    // If some files were already restored, the error is reported along with their results.
+    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+    failure = toErrorInfo(error).message;
+  } finally {
+    await volumes?.close();
+  }
+  return changes
+    .filter(({ chosen, action }) => chosen && action !== 'leave')
+    .map((change) => {
+      const { id } = change;
+      const missing: ChangeResult = { id, result: 'notReached', message: failure };
+      return results.get(id) ?? (isActiveChange(change) ? missing : inactiveResult(change));
+    });
+}
+
+function assertIsFolder({ status, path, folder }: TargetFolder): void {
+  if (status.state === 'unknown') throw status.error;
+  if (status.state === 'exists' && status.type === 'folder' && folder.Type === 'folder') return;
+  throw swarmErrors.unknownItem({
+    message: `The folder ${path} does not exist. Create it, or restore the whole folder.`,
+  });
+}
+
+/** Gives access to the files of volumes and mounted folders, through one helper container for each. */
+async function openVolumes(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices, kind }: Pick<Request, 'choices'> & { kind: 'plan' | 'restore' },
+  context: RunContext,
+) {
+  const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+  const helpers = new RunHelpers(swarm.journals, kind, context.log);
+  const { signal } = context;
+  const targets = new TargetFolders({ source, choices }, live, { swarm, helpers, signal });
+  const locate = (volume: string) => {
+    const definition = source.definitions.find(({ id }) => id === volume);
+    const node = targetNodeFor(definition?.node ?? '', { source, target: live.target, choices });
+    return { definition, node };
+  };
+  return {
+    secretFiles: secretFilesOf({ source, target: live.target, choices }),
+    /** Selects a volume or folder on the cluster: `volume:node1/data`. */
+    selectorOf(volume: string): ItemSelector | undefined {
+      const { definition, node } = locate(volume);
+      return (
+        definition && node && { kind: definition.kind, name: `${node.name}/${definition.name}` }
+      );
+    },
+    async open(volume: string): Promise<{ files: VolumeFiles; target: TargetFolder | undefined }> {
+      const { definition, node } = locate(volume);
+      const on = node && live.engines.get(node.name);
+      if (definition === undefined || on === undefined) {
+        throw coreErrors.planChanged({
+          message: `The engine of ${volume} is not reached.`,
+          next: 'Choose a replacement node with --answer node:OLD=NEW.',
+        });
+      }
+      const engineHelpers = await helpers.on(on.engine);
+      const target = definition.kind === 'folder' ? await targets.find(volume) : undefined;
+      if (target !== undefined) assertIsFolder(target);
+      const store =
+        target === undefined ? { volume: definition.name } : { folder: target.realPath };
+      const container = await engineHelpers.create(
+        { ...store, writable: kind === 'restore' },
+        signal,
+      );
+      return { files: new VolumeFiles(on.engine, container, signal), target };
+    },
+    close: () => helpers.close(),
+  };
+}

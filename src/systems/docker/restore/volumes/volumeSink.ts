@@ -1,0 +1,198 @@
+import { randomUUID } from 'node:crypto';
+import type { Readable } from 'node:stream';
+import { coreErrors } from '../../../../core/errors';
+import { asError } from '../../../../core/util/catchErrors';
+import type { PlannedChange } from '../../../../core/plan';
+import { isFound } from '../../engine/errors';
+import type { ContentSink } from '../../archive/walkArchive';
+import { objectAt } from '../../../shared/jsonValues';
+import { RESTORED_LABEL, type ContentSummary } from '../../archive/layout';
+import type { NameMap } from '../../archive/portable';
+import type { NodeEngine } from '../../cluster/engines';
+import {
+  removeEngineObject,
+  removeHelpersAt,
+  type RunHelpers,
+} from '../../cluster/helperContainers';
+import { engineId, readVolumeIdentity, type VolumeRecords } from './volumeState';
+import { BLOCKER_CODES, type SourceContent } from '../model';
+import { FLUSH_TIMEOUT_SECONDS, TarUpload } from './tarUpload';
+import { NO_IDS } from '../../swarm/restore/decideSwarm';
+import { buildCreateRequest } from '../../archive/createRequest';
+import { assertContentUnchanged } from '../source';
+import type { ChangeTask } from '../apply/changeTask';
+import { emptyInPlace } from '../folders/deleteEntries';
+
+export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | 'context'> {
+  names: NameMap;
+  /** The target engine. */
+  on: NodeEngine;
+  content: SourceContent | undefined;
+  records: VolumeRecords;
+  helpers: RunHelpers;
+  /** The existing volume is emptied instead of deleted, because containers have it. */
+  isInPlace: boolean;
+}
+
+/** The time that an engine gets to create a volume. */
+const CREATE_TIMEOUT_MS = 60_000;
+
+const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
+
+/**
+ * Creates a volume to restore into. An existing one is deleted first if the plan says so, or if an earlier run left it
+ * incomplete.
+ *
+ * @param onCreated called as soon as this run has created the volume, and so may delete it again
+ */
+export async function createTargetVolume(
+  work: VolumeTask,
+  onCreated: () => void = () => undefined,
+): Promise<void> {
+  if (work.isInPlace) return emptyVolume(work);
+  const { change, definition, names, on, content, records, context } = work;
+  const { signal } = context;
+  const { engine } = on;
+  const name = change.target ?? change.name;
+  const record = await records.read(engineId(on), name);
+  const request = { purpose: 'look for a volume', signal };
+  const exists = await isFound(engine.json(volumeApiPath(name), request));
+  if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
+    if (!exists) throw volumeChangedError(change);
+    return;
+  }
+  if (exists) {
+    const isOurs =
+      record?.state === 'begun' &&
+      record.identity === (await readVolumeIdentity(engine, name, signal));
+    if (change.action === 'create' && !isOurs) throw volumeChangedError(change);
+    await removeHelpersAt(engine, name, signal);
+    await removeEngineObject(engine, volumeApiPath(name));
+  }
+  await records.forget(engineId(on), name);
+  const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
+  const identity = randomUUID();
+  const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
+  signal.throwIfAborted();
+  // Record it first, so that after a crash the volume is recognized as ours.
+  if (content?.sha256 !== undefined) {
+    await records.write(engineId(on), { ...begun, sha256: content.sha256 });
+  }
+  await engine.json('/volumes/create', {
+    method: 'POST',
+    body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
+    purpose: `create the volume ${name}`,
+    // Not cancellable, because it would then be unknown whether the volume was created.
+    signal: AbortSignal.timeout(CREATE_TIMEOUT_MS),
+  });
+  // The engine gives the same response if someone else has created a volume with this name meanwhile.
+  if (
+    (await readVolumeIdentity(engine, name, AbortSignal.timeout(CREATE_TIMEOUT_MS))) !== identity
+  ) {
+    throw volumeChangedError(change);
+  }
+  onCreated();
+}
+
+async function emptyVolume({ change, on, content, records, helpers, context }: VolumeTask) {
+  const volume = change.name;
+  const identity = await readVolumeIdentity(on.engine, volume, context.signal);
+  const sha256 = content?.sha256 ?? '';
+  await records.write(engineId(on), { node: on.node, volume, identity, state: 'begun', sha256 });
+  await emptyInPlace(await helpers.on(on.engine), { volume }, [], context);
+}
+
+function volumeChangedError({ name, action }: PlannedChange): Error {
+  const found = action === 'create' ? 'was created' : 'was removed';
+  return coreErrors.planChanged({
+    message: `The volume ${name} ${found} after the plan was made.`,
+  });
+}
+
+/**
+ * Restores the content of one volume. It never fails the archive walk: errors are reported at its end, and other
+ * volumes continue.
+ */
+export class VolumeSink implements ContentSink {
+  private upload: TarUpload | undefined;
+  private failure: unknown;
+  private isCreated = false;
+
+  /** @param onDone receives the error, or undefined on success */
+  constructor(
+    private readonly work: VolumeTask,
+    private readonly onDone: (failure: unknown) => void,
+  ) {}
+
+  /** Creates the volume and starts sending. */
+  async begin(): Promise<this> {
+    try {
+      await createTargetVolume(this.work, () => (this.isCreated = true));
+      const subject = `The content of ${this.work.change.id}`;
+      this.upload = new TarUpload(subject, (body, failed) => this.send(body, failed));
+    } catch (error) {
+      this.failure = error;
+    }
+    return this;
+  }
+
+  async write(chunk: Buffer): Promise<void> {
+    await this.upload?.write(chunk);
+  }
+
+  async end(summary: ContentSummary): Promise<void> {
+    const { content, records, on, change } = this.work;
+    try {
+      if (this.failure !== undefined) throw asError(this.failure);
+      assertContentUnchanged(change.id, summary, content);
+      await this.upload?.end();
+      const volume = change.target ?? change.name;
+      const signal = AbortSignal.timeout(30_000);
+      const identity = await readVolumeIdentity(on.engine, volume, signal);
+      const record = { node: on.node, volume, identity, sha256: summary.sha256 };
+      await records.write(engineId(on), { ...record, state: 'done' });
+      this.onDone(undefined);
+    } catch (error) {
+      await this.abort(asError(error));
+    }
+  }
+
+  /** Deletes the incomplete volume if this run created it, so that the next run starts over. */
+  async abort(error: Error): Promise<void> {
+    this.failure ??= (await this.upload?.abort(error)) ?? error;
+    const { change, on, records, context } = this.work;
+    const name = change.target ?? change.name;
+    try {
+      if (this.isCreated) {
+        await removeEngineObject(on.engine, volumeApiPath(name));
+        await records.forget(engineId(on), name);
+      }
+    } catch (removeError) {
+      // Its record marks the volume as incomplete, so the next run deletes it.
+      context.log.warn(
+        `The volume ${name} is incomplete and could not be removed: ${String(removeError)}`,
+      );
+    }
+    this.onDone(this.failure);
+  }
+
+  private async send(body: Readable, failed: AbortSignal): Promise<void> {
+    const { on, change, helpers, context } = this.work;
+    const volume = change.target ?? change.name;
+    const signal = AbortSignal.any([context.signal, failed]);
+    const engineHelpers = await helpers.on(on.engine);
+    await engineHelpers.use({ volume, writable: true }, signal, (container) =>
+      engineHelpers.write(container, body, { timeout: FLUSH_TIMEOUT_SECONDS, signal }),
+    );
+  }
+}
+
+/** Returns the result message for a restored volume. */
+export function volumeRestoredMessage({ change: { code, action }, isInPlace }: VolumeTask): string {
+  if (isInPlace) return 'Emptied, and filled with its content.';
+  if (code === BLOCKER_CODES.volumeInUse)
+    return 'Its content was restored. Files that are not in the backup stayed.';
+  return action === 'update'
+    ? 'Deleted and created again with its content.'
+    : 'Created with its content.';
+}

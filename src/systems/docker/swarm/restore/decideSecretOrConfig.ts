@@ -1,0 +1,118 @@
+import { defined } from '../../../../core/util/defined';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
+import { textAt } from '../../../shared/jsonValues';
+import type { Definition } from '../../archive/layout';
+import { differencesUnderName } from '../../restore/plan/expectedState';
+import {
+  cannotRestore,
+  BLOCKER_CODES,
+  nameByContent,
+  decideOverwrite,
+  decideRename,
+  type Decision,
+  type Planning,
+} from '../../restore/model';
+
+/** The largest secret: one byte below the limit in swarmkit api/validation/secrets.go. */
+const MAX_SECRET_BYTES = 511_999;
+
+/** Decides how to restore a secret or config. Only labels can be changed in place. Different data needs a new name. */
+export function decideSecretOrConfig(definition: Definition, planning: Planning): Decision {
+  const { kind, id, name } = definition;
+  const live = planning.findLive(kind, name);
+  const input = secretInputOf(definition, planning);
+  const explicit = planning.choices.rename?.[id];
+  if (live === undefined && explicit === undefined) return decideCreation(input);
+  const differences =
+    live === undefined ? [] : differencesUnderName(definition, name, live, planning);
+  const isReplaced =
+    kind === 'secret' && input.given && planning.choices.conflicts?.[id] === 'replace';
+  if (live !== undefined && explicit === undefined && differences.length === 0 && !isReplaced) {
+    if (kind === 'config') return { action: 'leave' };
+    const reason = 'Docker never reveals the value of a secret, so the existing one is kept.';
+    return { action: 'leave', reason };
+  }
+  const policy = conflictPolicyOf(planning.choices, id);
+  const same = (other: Definition) =>
+    differencesUnderName(definition, other.name, other, planning).length === 0;
+  if (policy === 'rename' || explicit !== undefined) {
+    return decideRename(definition, planning, {
+      same,
+      create: (target) => decideCreation(input, { target }),
+    });
+  }
+  if (policy === 'skip') return { action: 'conflict', code: BLOCKER_CODES.differs, differences };
+  if (!isReplaced && differences.every((path) => path.startsWith('Labels'))) {
+    return decideOverwrite(
+      differences,
+      'Its labels are changed to those in the backup. Its content stays.',
+    );
+  }
+  const content = kind === 'secret' ? input.value : textAt(definition.value, 'Spec', 'Data');
+  const target = nameByContent(name, content ?? '');
+  const existing = planning.findLive(kind, target);
+  const reason = `It can't be changed in place. The restored services use ${target}, and ${name} stays.`;
+  if (existing !== undefined && same(existing)) return { action: 'leave', target, reason };
+  if (planning.isNameTaken(kind, target)) {
+    return cannotRestore(BLOCKER_CODES.nameTaken, `The name ${target} is taken.`);
+  }
+  return decideCreation(input, { target, reason, differences });
+}
+
+interface SecretInput {
+  asks?: { title: string; given: boolean; stored?: boolean };
+  given: boolean;
+  /** Base64. */
+  value?: string;
+  problem?: string;
+}
+
+function secretInputOf(definition: Definition, { payloads, source }: Planning): SecretInput {
+  // A secret that a driver provides has no value of its own.
+  const hasDriver = textAt(definition.value, 'Spec', 'Driver', 'Name') !== undefined;
+  if (definition.kind !== 'secret' || hasDriver) return { given: false };
+  const stored = source.secrets[definition.id];
+  const secretValue = payloads[definition.id] ?? stored;
+  const given = secretValue !== undefined && secretValue !== '';
+  const problem = given ? secretValueProblem(secretValue) : undefined;
+  return {
+    asks: {
+      title: `Value of secret ${definition.name}`,
+      given,
+      ...(given && secretValue === stored && { stored: true }),
+    },
+    given: given && problem === undefined,
+    ...defined({ value: secretValue, problem }),
+  };
+}
+
+/** Returns what is wrong with a base64 secret value, if anything, without revealing the value. */
+function secretValueProblem(secretValue: string): string | undefined {
+  if (!/^[A-Za-z0-9+/]*={0,2}$/.test(secretValue) || secretValue.length % 4 !== 0) {
+    return 'it is not base64';
+  }
+  const bytes = Buffer.byteLength(secretValue, 'base64');
+  if (bytes === 0) return 'it is empty';
+  if (bytes > MAX_SECRET_BYTES) {
+    return `it has ${bytes} bytes, and the maximum is ${MAX_SECRET_BYTES}`;
+  }
+  return undefined;
+}
+
+function decideCreation({ asks, problem }: SecretInput, more: Partial<Decision> = {}): Decision {
+  if (asks === undefined) return { action: 'create', ...more };
+  if (problem !== undefined) {
+    return {
+      ...more,
+      ...cannotRestore(BLOCKER_CODES.payloadUnusable, `Its value can't be used: ${problem}.`),
+      asks,
+    };
+  }
+  if (asks.given) {
+    const reason = asks.stored === true ? { reason: 'Restored with its value.' } : {};
+    return { action: 'create', ...reason, ...more, asks };
+  }
+  const reason =
+    'Docker never reveals the value of a secret, so it is not in the backup. Enter it here.';
+  return { ...more, ...cannotRestore(BLOCKER_CODES.payloadMissing, reason), asks };
+}

@@ -1,0 +1,261 @@
+import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
+import type { Definition } from '../../archive/layout';
+import { mountMatchesVolume } from '../../data/volumes';
+import { missingServiceFolders } from '../../restore/folders/decideFolder';
+import { shortListText } from '../../restore/plan/decideNetwork';
+import {
+  differencesFromLive,
+  expectedService,
+  serviceOptions,
+} from '../../restore/plan/expectedState';
+import {
+  cannotRestore,
+  BLOCKER_CODES,
+  createUnlessBlocked,
+  decideByRules,
+  type Decision,
+  type KindRules,
+  type ObjectBlocker,
+  type Planning,
+} from '../../restore/model';
+import {
+  hasNewName,
+  serviceMounts,
+  unnamedVolumesByService,
+  type UnnamedVolume,
+} from '../../restore/volumes/unnamed';
+import type { TargetNode } from '../../restore/model';
+
+/** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
+function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
+  const volumes = planning.source.definitions.filter(
+    ({ kind, name }) => kind === 'volume' && mountMatchesVolume(source, name),
+  );
+  const restored = volumes.flatMap(({ name, node }) => {
+    const target = planning.targetNameOf('volume', name, node);
+    return target === undefined ? [] : [{ name, node, target }];
+  });
+  if (source.includes('{{')) {
+    // A templated name can't be changed for a single task.
+    const renamed = restored.filter(({ name, target }) => target !== name);
+    if (renamed.length === 0) return undefined;
+    const names = shortListText(renamed.map(({ name, target }) => `${name} (as ${target})`));
+    const reason = `It mounts ${source}, a name for each task, and ${names} gets another name, so its task would not find it.`;
+    return { code: BLOCKER_CODES.volumeSplit, acceptable: true, reason };
+  }
+  if (volumes.length > 0 && restored.length === 0) {
+    const reason = `It mounts the volume ${source}, which is not restored: the engine would create an empty one.`;
+    return { code: BLOCKER_CODES.volumeMissing, acceptable: true, reason };
+  }
+  // A mount has one name on all nodes. If its volumes get different names, some node gets an empty volume.
+  if (new Set(restored.map(({ target }) => target)).size < 2) return undefined;
+  const locations = restored.map(({ target, node = '' }) => `${target} on ${node}`);
+  const reason =
+    `It mounts the volume ${source}, which would be ${locations.join(' and ')}, and a mount has one name on all nodes. ` +
+    'Give it the same new name on each node; otherwise the engine creates an empty one where the name differs.';
+  return { code: BLOCKER_CODES.volumeSplit, acceptable: true, reason };
+}
+
+/** Decides how to restore a service. Its dependencies must be decided first. */
+export function decideService(definition: Definition, planning: Planning): Decision {
+  return decideByRules(definition, planning, serviceRules(definition, planning));
+}
+
+/** Returns the rules for writing a service. An undo follows them too. */
+export function serviceRules(definition: Definition, planning: Planning): KindRules {
+  const { name } = definition;
+  const note = isJob(definition) ? 'It is a job: it runs again.' : undefined;
+  return {
+    findLive: planning.findLive('service', name),
+    differences(live) {
+      const { expected } = expectedService(definition, live.name, planning);
+      return differencesFromLive(expected, live, planning.target.names);
+    },
+    create: (target) =>
+      createUnlessBlocked(serviceBlockers(definition, target, planning), planning, note),
+    refusal(live) {
+      const reason = `It is ${modeText(live)} and was ${modeText(definition)}. Docker can't change that. Remove the service first.`;
+      return modeText(definition) === modeText(live)
+        ? undefined
+        : cannotRestore(BLOCKER_CODES.modeDiffers, reason);
+    },
+    // After scaling to zero, tasks are numbered from 1 again, like their volumes.
+    replacing: () => (taskVolumes(definition, planning).length > 0 ? { stops: [name] } : {}),
+  };
+}
+
+/** Lists the service's per-task unnamed volumes that were given a name. */
+function taskVolumes({ name }: Definition, { source }: Planning): UnnamedVolume[] {
+  return (unnamedVolumesByService(source).get(name) ?? []).filter(
+    ({ id, slot }) =>
+      slot !== undefined && source.definitions.some((one) => one.id === id && hasNewName(one)),
+  );
+}
+
+function serviceBlockers(
+  definition: Definition,
+  target: string,
+  planning: Planning,
+): ObjectBlocker[] {
+  const { expected, missing, spec } = expectedService(definition, target, planning);
+  const found: ObjectBlocker[] = [];
+  for (const { kind, name } of missing.filter((one) => one.kind !== 'node')) {
+    found.push({
+      code: BLOCKER_CODES.dependencyMissing,
+      reason: `It needs the ${kind} ${name}, which is not there and is not restored.`,
+    });
+  }
+  const port = takenPort(expected.body, target, planning);
+  if (port !== undefined) found.push({ code: BLOCKER_CODES.portTaken, reason: port });
+  for (const mount of serviceMounts(definition)) {
+    const [source, type] = [textAt(mount, 'Source'), textAt(mount, 'Type')];
+    if ((type !== 'volume' && type !== 'cluster') || source === undefined) continue;
+    const problem = mountBlocker(source, planning);
+    if (problem !== undefined) found.push(problem);
+  }
+  found.push(...missingServiceFolders(definition, planning));
+  // The swarm schedules each task again, possibly on another node.
+  const volumes = taskVolumes(definition, planning);
+  const nodes = [...new Set(volumes.map(({ node }) => planning.nodeFor(node)?.name ?? node))];
+  if (nodes.length > 1) {
+    const reason =
+      `Its tasks had volumes without a name on ${shortListText(nodes)}. A task that starts on another node than before finds ` +
+      'an empty volume, or that of another task.';
+    found.push({ code: BLOCKER_CODES.volumeSplit, acceptable: true, reason });
+  }
+  const image = serviceImage(definition, planning);
+  if (image !== undefined && planning.facts.images.get(image) === 'missing') {
+    found.push({
+      code: BLOCKER_CODES.imageMissing,
+      acceptable: true,
+      reason: `The image ${image} is on no engine, and its registry does not provide it, so no task can start.`,
+    });
+  }
+  const gone = unmetConstraints(spec, planning);
+  if (gone.length > 0) {
+    found.push({
+      code: BLOCKER_CODES.nodeLabelGone,
+      acceptable: true,
+      reason: `No node of the target meets ${gone.join(', ')}, so its tasks would not start.`,
+    });
+  }
+  return found;
+}
+
+/** Returns the image reference that the restored service will use. */
+export function serviceImage(
+  definition: Definition,
+  planning: Pick<Planning, 'choices'>,
+): string | undefined {
+  const task = objectAt(definition.value, 'Spec', 'TaskTemplate');
+  const image = textAt(task, 'ContainerSpec', 'Image');
+  return serviceOptions(planning).stripDigest === true ? image?.replace(/@.*$/, '') : image;
+}
+
+/** Lists the ports published through the ingress network, as `8080/tcp`. */
+export function publishedPorts(spec: unknown): string[] {
+  return listAt(spec, 'EndpointSpec', 'Ports').flatMap((port) => {
+    const number = valueAt(port, 'PublishedPort');
+    if (typeof number !== 'number' || number === 0) return [];
+    if (textAt(port, 'PublishMode') === 'host') return [];
+    return `${number}/${textAt(port, 'Protocol') ?? 'tcp'}`;
+  });
+}
+
+function takenPort(body: JsonObject, target: string, planning: Planning): string | undefined {
+  for (const port of publishedPorts(body)) {
+    const other = planning.target.definitions.find(
+      ({ kind, name, value }) =>
+        kind === 'service' && name !== target && publishedPorts(value.Spec).includes(port),
+    );
+    if (other !== undefined) {
+      return `Port ${port} is published by the service ${other.name} already.`;
+    }
+  }
+  return undefined;
+}
+
+const MODES = [
+  ['ReplicatedJob', 'a replicated job'],
+  ['GlobalJob', 'a global job'],
+  ['Global', 'global'],
+] as const;
+
+export function modeText(definition: Definition): string {
+  const mode = objectAt(definition.value, 'Spec', 'Mode');
+  return MODES.find(([key]) => mode[key] !== undefined && mode[key] !== null)?.[1] ?? 'replicated';
+}
+
+export function isJob(definition: Definition): boolean {
+  return modeText(definition).endsWith('job');
+}
+
+const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
+
+/** Lists a service's placement constraints. */
+function placementConstraints(spec: unknown): string[] {
+  const placement = objectAt(spec, 'TaskTemplate', 'Placement');
+  return listAt(placement, 'Constraints').filter((item) => typeof item === 'string');
+}
+
+/** Whether a node meets a constraint. Unknown keys count as met. Follows swarmkit `manager/constraint`. */
+function meetsConstraint(
+  constraint: string,
+  node: TargetNode,
+  labels: Readonly<Record<string, string>>,
+): boolean {
+  const [, key = '', operator, wanted = ''] = CONSTRAINT.exec(constraint) ?? [];
+  const matches = (found: string): boolean =>
+    (found.toLowerCase() === wanted.toLowerCase()) === (operator === '==');
+  const lower = key.toLowerCase();
+  if (lower === 'node.hostname') return matches(node.name);
+  // A node that does not exist yet has no ID.
+  if (lower === 'node.id') return node.id === undefined || matches(node.id);
+  if (lower === 'node.role') return matches(node.role);
+  if (lower.startsWith('node.labels.'))
+    return matches(labels[key.slice('node.labels.'.length)] ?? '');
+  return true;
+}
+
+/**
+ * Lists the constraints that keep a service off every node: those that no node meets, or all of them if only their
+ * combination excludes every node.
+ */
+function unsatisfiableConstraints(
+  constraints: readonly string[],
+  nodes: readonly TargetNode[],
+  labelsOf: (node: TargetNode) => Readonly<Record<string, string>>,
+): string[] {
+  const test = (constraint: string, node: TargetNode) =>
+    meetsConstraint(constraint, node, labelsOf(node));
+  if (nodes.some((node) => constraints.every((constraint) => test(constraint, node)))) return [];
+  const alone = constraints.filter((constraint) => !nodes.some((node) => test(constraint, node)));
+  return alone.length > 0 ? alone : [...constraints];
+}
+
+/**
+ * Returns the constraints to test nodes against, and the required nodes that do not exist. In this spec, `node.id`
+ * constraints contain node names, which are converted back to IDs. Every node meets `!=` for a node that has left.
+ */
+function resolveConstraints(spec: JsonObject, { target, source }: Planning) {
+  const constraints: string[] = [];
+  const gone: string[] = [];
+  for (const constraint of placementConstraints(spec)) {
+    const [, head, operator, name = ''] =
+      /^(\s*node\.id\s*(==|!=)\s*)(\S+)\s*$/i.exec(constraint) ?? [];
+    const node = target.nodes.find((one) => one.name === name);
+    if (head === undefined) constraints.push(constraint);
+    else if (node?.id !== undefined) constraints.push(`${head}${node.id}`);
+    else if (node === undefined && operator === '==') {
+      gone.push(`node ${source.names.node.get(name) ?? name}`);
+    }
+  }
+  return { constraints, gone };
+}
+
+/** Lists the placement requirements that no target node meets. The service's tasks would stay pending. */
+function unmetConstraints(spec: JsonObject, planning: Planning): string[] {
+  const { constraints, gone } = resolveConstraints(spec, planning);
+  const labels = (node: TargetNode) => planning.labelsOf(node);
+  return [...gone, ...unsatisfiableConstraints(constraints, planning.target.nodes, labels)];
+}

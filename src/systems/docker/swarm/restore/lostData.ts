@@ -1,0 +1,53 @@
+import type { PlannedChange, RestorePlanItem } from '../../../../core/plan';
+import { info, warning } from '../../../../core/planLines';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import type { LiveVolume, RestoreTarget } from '../../restore/model';
+
+/** Services whose containers a restore replaces: those that it stops, and those that it updates. */
+function replacedServices(changes: readonly PlannedChange[]): string[] {
+  const names = changes
+    .filter(isActiveChange)
+    .flatMap(({ kind, action, name, target, stops = [] }) =>
+      kind === 'service' && action === 'update' ? [target ?? name, ...stops] : stops,
+    );
+  return [...new Set(names)].sort();
+}
+
+/** Unnamed volumes that the engine deletes with the containers of the services that a restore stops or updates. */
+export function lostVolumes(
+  changes: readonly PlannedChange[],
+  { unnamedVolumes }: Pick<RestoreTarget, 'unnamedVolumes'>,
+): LiveVolume[] {
+  return replacedServices(changes).flatMap((service) => unnamedVolumes?.get(service) ?? []);
+}
+
+/** Reports the data that is deleted with replaced containers, which the changes do not show. */
+export function lostDataNotices(
+  changes: readonly PlannedChange[],
+  target: RestoreTarget,
+): RestorePlanItem[] {
+  const services = replacedServices(changes);
+  if (services.length === 0) return [];
+  const lost = services.flatMap((service) =>
+    (target.unnamedVolumes?.get(service) ?? []).map(
+      ({ path, node }) => `${service} at ${path} on ${node}`,
+    ),
+  );
+  const files = 'Files that the containers wrote outside of volumes are deleted, too.';
+  if (lost.length === 0) {
+    return [
+      info(
+        'swarm.containersReplaced',
+        `New containers are started for ${services.join(', ')}`,
+        'Files that the old containers wrote outside of volumes are deleted.',
+      ),
+    ];
+  }
+  return [
+    warning(
+      'swarm.unnamedDeleted',
+      'Volumes without a name are deleted with the containers of their services',
+      `${lost.join('; ')}. ${files}`,
+    ),
+  ];
+}

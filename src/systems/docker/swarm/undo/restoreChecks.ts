@@ -1,0 +1,146 @@
+// An undo has no checks of its own for what a restore checks too: it describes itself as a restore, and asks that plan.
+import type { BackupScope } from '../../../../core/model';
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import type { RunContext, UndoNote, UndoRequest } from '../../../../core/ports';
+import { defined } from '../../../../core/util/defined';
+import { shellWord } from '../../../../text/escape';
+import type { ClusterEngines } from '../../cluster/engines';
+import type { Definition, SwarmManifest } from '../../archive/layout';
+import { BLOCKER_CODES, type PlanInput, type Planning } from '../../restore/model';
+import { serviceImage, serviceRules } from '../restore/decideService';
+import { expectedService } from '../../restore/plan/expectedState';
+import { otherSwarmNotices, restorePlanNotices } from '../../restore/plan/notices';
+import { findImages } from '../../images/findImages';
+import { safetyBackupScope } from '../../restore/plan/planChanges';
+import { backupNodeNames, emptyPlanning } from '../../restore/plan/planner';
+import { readTarget } from '../../restore/target';
+import type { FutureService, UndoSteps } from './undoSteps';
+import { stateOf } from './swarmState';
+
+/** The lines of a restore that mean something else in an undo. `false`: it is about something that an undo leaves alone. */
+const LINES_IN_UNDO: Readonly<Record<string, Partial<PlanLine> | false>> = {
+  'swarm.autolock': false,
+  'swarm.raftNotUsed': false,
+  'swarm.notInSwarm': {
+    detail: 'Restore the earlier backup instead. A restore can create a swarm.',
+    questions: [],
+  },
+  // Unlike a restore, an undo deletes what the earlier backup lacks.
+  'swarm.otherSwarm': {
+    severity: 'warning',
+    detail: 'Make sure that these are the right backups.',
+  },
+  'swarm.engineVersion': { detail: 'An older engine may ignore newer settings.' },
+  'swarm.containersReplaced': { title: 'Containers of the services are replaced or deleted' },
+  'swarm.unnamedDeleted': { destructive: true },
+};
+
+const NEXT_STEPS: Readonly<Record<string, string>> = {
+  [BLOCKER_CODES.modeDiffers]: 'Then undo again, and overwrite the conflict.',
+  [BLOCKER_CODES.portTaken]: 'Give that service another port, then undo again.',
+  [BLOCKER_CODES.volumeMissing]: 'To get the files back, restore the volume first.',
+  [BLOCKER_CODES.imageMissing]: 'If the registry needs a login, pull the image on the nodes first.',
+};
+
+/** Reads what a restore of the earlier backup would be planned with. */
+export async function readPlanInput(
+  connections: ClusterEngines,
+  { writes, choices: given, ...trees }: UndoRequest,
+  context: RunContext,
+): Promise<PlanInput> {
+  const [from, now] = [stateOf(trees.from), stateOf(trees.now)];
+  const { definitions, names, manifest } = from;
+  if (manifest === undefined) throw new Error('This is not a swarm backup.');
+  // An undo neither creates a swarm nor moves anything to another node.
+  const ownNodes = [...backupNodeNames(from)].map((name) => [`node:${name}`, name] as const);
+  const answers = { ...given.answers, ...Object.fromEntries(ownNodes), initSwarm: '' };
+  const choices = { ...given, answers };
+  const imageOf = (service: Definition | undefined) =>
+    service && serviceImage(service, { choices });
+  const returning = writes.flatMap(({ path }) => {
+    const image = imageOf(from.at(path));
+    return image === undefined || image === imageOf(now.at(path)) ? [] : image;
+  });
+  const reached = await connections.reach(context.signal, context.log);
+  return {
+    source: { manifest, definitions, names, contents: new Map(), dumps: new Map(), secrets: {} },
+    target: (await readTarget(reached, context)).target,
+    facts: { images: await findImages(returning, reached, context), contents: new Map() },
+    choices,
+    payloads: {},
+  };
+}
+
+/**
+ * Returns what a restore says about writing a service.
+ *
+ * @param future the services and configs that the service finds when the undo is done
+ */
+export function checkService(
+  { definition, now }: FutureService,
+  future: readonly Definition[],
+  input: PlanInput,
+): UndoNote {
+  const others = input.target.definitions.filter(
+    ({ kind }) => kind !== 'service' && kind !== 'config',
+  );
+  const target = { ...input.target, definitions: [...others, ...future] };
+  const planning = emptyPlanning({ ...input, target });
+  const rules = serviceRules(definition, planning);
+  const { action, code, reason, acceptable } =
+    (now && rules.refusal(now)) ?? rules.create(definition.name, false);
+  if (code === undefined) return defined({ reason });
+  // A service that is written despite a blocker: the user has accepted it.
+  if (action !== 'cannot') return { blocker: code, acceptable: true, ...defined({ reason }) };
+  const next =
+    code === BLOCKER_CODES.dependencyMissing
+      ? restoreMissingText(definition, planning)
+      : NEXT_STEPS[code];
+  const text = [reason, next].filter(Boolean).join(' ');
+  return { cannot: true, blocker: code, reason: text, ...defined({ acceptable }) };
+}
+
+function restoreMissingText(service: Definition, planning: Planning): string {
+  const options = expectedService(service, service.name, planning).missing.flatMap(
+    ({ kind, name }) => (kind === 'node' ? [] : `--only ${shellWord(`${kind}:${name}`)}`),
+  );
+  return `Create what is missing, or restore it from the earlier backup (restore ${options.join(' ')}), then undo again.`;
+}
+
+/** @param later the manifest of the later backup */
+export function restoreLines(
+  steps: UndoSteps,
+  input: PlanInput,
+  later: SwarmManifest | undefined,
+): PlanLine[] {
+  const lines = restorePlanNotices(input, asRestoreChanges(steps), []);
+  if (later !== undefined && later.swarm?.id !== input.source.manifest.swarm?.id) {
+    const isNew = ({ code }: PlanLine) => !lines.some((line) => line.code === code);
+    lines.push(...otherSwarmNotices(later, input.target).filter(isNew));
+  }
+  return lines.flatMap((line) => {
+    const inUndo = LINES_IN_UNDO[line.code];
+    return inUndo === false ? [] : { ...line, ...inUndo };
+  });
+}
+
+/** Returns the scope of a backup of the volumes that Docker deletes with the containers, if there are any. */
+export function deletedDataScope(steps: UndoSteps, input: PlanInput): BackupScope | undefined {
+  const losing = asRestoreChanges(steps).filter(
+    ({ kind, name }) => kind === 'service' && input.target.unnamedVolumes?.has(name) === true,
+  );
+  const scope = safetyBackupScope(losing, input);
+  return scope.only && scope;
+}
+
+/** A restore deletes nothing. A deleted service counts as updated, because both lose their containers. */
+function asRestoreChanges(steps: UndoSteps): PlannedChange[] {
+  const change = ({ id, kind, name }: Definition, exists: boolean): PlannedChange => {
+    return { id, kind, name, action: exists ? 'update' : 'create', chosen: true };
+  };
+  return [
+    ...steps.createConfigs.map((config) => change(config, false)),
+    ...steps.writeServices.map(({ definition, now }) => change(definition, now !== undefined)),
+    ...steps.deleteServices.map((service) => change(service, true)),
+  ];
+}
