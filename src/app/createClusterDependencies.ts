@@ -1,6 +1,6 @@
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
-import { basename, join } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { systemById } from '../systems/registry';
 import { configErrors } from '../core/config/configErrors';
@@ -139,6 +139,7 @@ export async function openFileSource(path: string): Promise<StoredSource> {
   const manifest = await readManifestOfFile(path);
   return {
     name: basename(path),
+    path: resolve(path),
     size,
     ...(manifest?.bytes === size ? { manifest } : { outdatedManifest: manifest }),
     open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),

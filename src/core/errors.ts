@@ -1,5 +1,6 @@
 import { defined } from './util/defined';
 import type { ChangeResult } from './changeResult';
+import type { UnfinishedRestore } from './restoreRecord';
 
 /**
  * What a failure means to the caller, and the source of the exit code. `failed`: something broke. `refused`: a check
@@ -22,6 +23,8 @@ export interface ErrorInfo {
   changes?: ChangeResult[];
   /** The ID of the safety backup of a restore that did not finish. */
   safetyBackup?: string;
+  /** What a restore has left half restored or stopped, and the ways out. */
+  unfinished?: UnfinishedRestore[];
 }
 
 /**
@@ -33,6 +36,7 @@ export class ClusterBackupError extends Error {
   readonly next: string;
   readonly changes: ChangeResult[] | undefined;
   readonly safetyBackup: string | undefined;
+  readonly unfinished: UnfinishedRestore[] | undefined;
 
   constructor(info: Omit<ErrorInfo, 'detail'>, options?: { cause?: unknown }) {
     super(info.message, options);
@@ -42,6 +46,7 @@ export class ClusterBackupError extends Error {
     this.next = info.next;
     this.changes = info.changes;
     this.safetyBackup = info.safetyBackup;
+    this.unfinished = info.unfinished;
   }
 }
 
@@ -192,6 +197,15 @@ export const coreErrors = errorTable('core', {
     category: 'failed',
     next: 'Fix the problem in the message, then restore again. Only the missing parts are restored.',
   },
+  /** Data is half restored, or a program that a restore has stopped did not start again. */
+  restoreUnfinished: {
+    category: 'failed',
+    next: 'Run "cluster-backup resume CLUSTER" to see how to finish the restore or to go back.',
+  },
+  /** A volume, folder or claim has files, although the plan expected none. They were kept. */
+  placeHasFiles: { category: 'refused', next: 'To replace them, restore again with "replace".' },
+  /** Something started a program on data that was being restored. */
+  placeInUse: { category: 'failed', next: 'Stop what starts the program, and restore again.' },
   /**
    * The cluster accepted the restore, but its contents differ from the backup. Data that applications have written
    * since then does not count as a difference.
@@ -235,7 +249,9 @@ export function unlessCancelled<T>(fallback: (message: string) => T): (error: un
 /** Returns the same error and code with another message or next step. */
 export function rewordError(
   cause: unknown,
-  change: (info: ErrorInfo) => Partial<Pick<ErrorInfo, 'message' | 'next' | 'safetyBackup'>>,
+  change: (
+    info: ErrorInfo,
+  ) => Partial<Pick<ErrorInfo, 'message' | 'next' | 'safetyBackup' | 'unfinished' | 'changes'>>,
 ): ClusterBackupError {
   const info = toErrorInfo(cause);
   return new ClusterBackupError({ ...info, ...change(info) }, { cause });
@@ -247,14 +263,14 @@ export function toErrorInfo(error: unknown): ErrorInfo {
     return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
   }
   if (isClusterBackupError(error)) {
-    const { code, category, message, next, changes, safetyBackup } = error;
+    const { code, category, message, next, changes, safetyBackup, unfinished } = error;
     return {
       code,
       category,
       message,
       next,
       detail: causeChainText(error),
-      ...defined({ changes, safetyBackup }),
+      ...defined({ changes, safetyBackup, unfinished }),
     };
   }
   return {

@@ -17,3 +17,4 @@ export * from './ports/copies';
 export * from './ports/undo';
 export * from './ports/repositories';
 export * from './ports/serviceNeeds';
+export * from './ports/places';

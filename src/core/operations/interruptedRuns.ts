@@ -1,6 +1,16 @@
 import type { Adapter, RunContext, BackupFolderLock } from '../ports';
 import type { ClusterDependencies } from './clusterDependencies';
 import { lockIfPossible, runWithLock } from './optionalWrite';
+import { listUnfinished, resumeRestores } from './replace/resumeRestores';
+
+/** Lists what the interrupted runs of this machine have left. */
+export async function interruptedWork(adapter: Adapter): Promise<string[]> {
+  const restores = (await adapter.site?.runs.interrupted()) ?? [];
+  return [
+    ...((await adapter.interrupted?.()) ?? []),
+    ...(restores.length > 0 ? ['a restore did not finish, and may have stopped programs'] : []),
+  ];
+}
 
 /**
  * Finishes the work of an interrupted run, e.g. restarts services that it had stopped. The caller has the cluster's
@@ -9,16 +19,20 @@ import { lockIfPossible, runWithLock } from './optionalWrite';
  * @returns messages about what was done
  */
 export async function finishInterrupted(
-  { adapter, name }: Pick<ClusterDependencies, 'adapter' | 'name'>,
+  cluster: Pick<ClusterDependencies, 'adapter' | 'backupFolder' | 'name'>,
   context: RunContext,
 ): Promise<string[]> {
-  const leftover = (await adapter.interrupted?.()) ?? [];
-  if (leftover.length === 0 || adapter.resume === undefined) return [];
+  const { adapter, name } = cluster;
+  const leftover = await interruptedWork(adapter);
+  if (leftover.length === 0) return [];
   context.progress({ phase: 'Completing an interrupted run' });
   context.log.warn(
     `Cluster "${name}": an earlier run was interrupted and left: ${leftover.join('; ')}.`,
   );
-  const done = await adapter.resume(context);
+  // This comes first, so that no helper still writes when a program starts.
+  const done = (await adapter.resume?.(context)) ?? [];
+  if (adapter.site && (await adapter.site.runs.interrupted()).length > 0)
+    done.push(...(await resumeRestores(cluster, adapter.site, context)));
   for (const line of done) context.log.info(line);
   return done;
 }
@@ -37,15 +51,25 @@ export async function cleanUpKilledBackup(
 
 /**
  * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
+ * It also releases what the ended restores of other machines hold without need.
+ *
+ * @param keepsFiles as in `resumeRestores`
  */
 export async function resumeInterrupted(
   deps: ClusterDependencies,
   context: RunContext,
+  keepsFiles = false,
 ): Promise<string[]> {
-  if (((await deps.adapter.interrupted?.()) ?? []).length === 0) return [];
+  const { site } = deps.adapter;
+  const hasRecords = (await listUnfinished(deps, context)).length > 0;
+  if (!hasRecords && (await interruptedWork(deps.adapter)).length === 0) return [];
   const purpose = 'complete an interrupted run';
   const lock = await lockIfPossible(deps.backupFolder, deps.name, purpose, context.log);
-  return runWithLock(lock, context, (c) => finishInterrupted(deps, c));
+  return runWithLock(lock, context, async (c) => {
+    const done = await finishInterrupted(deps, c);
+    const released = site && hasRecords ? await resumeRestores(deps, site, c, keepsFiles) : [];
+    return [...new Set([...done, ...released])];
+  });
 }
 
 /** Runs work under the cluster's lock. If an adapter is given, an interrupted run is finished first. */
@@ -61,7 +85,7 @@ export async function withClusterLock<T>(
 ): Promise<T> {
   const lock = await lockIfPossible(backupFolder, name, purpose, context.log);
   return runWithLock(lock, context, async (c) => {
-    if (adapter !== undefined) await finishInterrupted({ adapter, name }, c);
+    if (adapter !== undefined) await finishInterrupted({ adapter, backupFolder, name }, c);
     return run(c, lock);
   });
 }

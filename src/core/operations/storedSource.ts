@@ -9,6 +9,8 @@ import type { BackupFolder, DataReader, DecryptionSecrets, Encryptor, RunContext
 export interface StoredSource {
   /** For people: the backup's file name or the file's path. */
   name: string;
+  /** The absolute path of a file that is named by its path. */
+  path?: string;
   /** Bytes as stored. */
   size: number;
   /** The file that is read, with its own manifest. */

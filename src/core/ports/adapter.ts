@@ -13,6 +13,7 @@ import type { BackupRequest, BackupSource } from './backup';
 import type { DataReader } from './repositories';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
+import type { DataSite, PlannedData, Replacement } from './places';
 
 export interface RestoreCheck {
   /** E.g. `KVS`. */
@@ -53,6 +54,8 @@ export interface Adapter {
   interrupted?(): Promise<string[]>;
   /** Finishes that work, and returns messages about it. The caller has the cluster's lock. */
   resume?(context: RunContext): Promise<string[]>;
+  /** Set if the type has volumes, folders or claims. */
+  readonly site?: DataSite;
   /** Closes all connections. */
   close(): Promise<void>;
 }
@@ -126,6 +129,8 @@ export interface ItemisedPlan {
   conflictPolicies?: ConflictPolicy[];
   /** The scope of a safety backup that can undo all chosen changes. */
   safety?: BackupScope;
+  /** The places that the changes write. With it, `applyChanges` gets a `replacement`. */
+  data?: PlannedData;
   /** As `RestorePlan.clusterId`. */
   clusterId?: string;
   /** Reads that a plan with other choices can reuse. */
@@ -164,7 +169,11 @@ export interface ItemisedAdapter extends Adapter {
    *   user cancelled
    */
   applyChanges(
-    request: ItemisedRequest & { stream: Readable; changes: readonly PlannedChange[] },
+    request: ItemisedRequest & {
+      stream: Readable;
+      changes: readonly PlannedChange[];
+      replacement?: Replacement | undefined;
+    },
     context: RunContext,
   ): Promise<ChangeResult[]>;
 }

@@ -4,6 +4,7 @@ import type { PlanLine } from '../plan';
 import type { EncryptionRequest } from './encryption';
 import type { Repositories } from './repositories';
 import type { SnapshotReport } from './snapshot';
+import type { Standstill } from './places';
 
 /** The choices as an adapter gets them. */
 export interface BackupRequest extends BackupChoices {
@@ -16,6 +17,8 @@ export interface BackupRequest extends BackupChoices {
   repositories?: Repositories | undefined;
   /** Set if Cluster Backup needs the backup for itself: before a restore, or to compare with the cluster. */
   purpose?: 'safety' | 'comparison';
+  /** Set for the safety backup of data. Each of its places that is not stored completely is `incomplete`. */
+  standstill?: Standstill;
 }
 
 /** The stream of a backup from a cluster, with what the cluster reported about it. */
@@ -38,6 +41,8 @@ export interface BackupSource {
    * note.
    */
   incomplete?: string[];
+  /** The stored places that a `RestoreRecord` marks. May grow until the stream has ended. */
+  halfRestored?: string[];
   coverage?: Manifest['coverage'];
   gaps?: Manifest['gaps'];
   /**

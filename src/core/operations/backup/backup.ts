@@ -13,6 +13,7 @@ import type {
   RunContext,
   SystemDefinition,
   BackupRequest,
+  Standstill,
 } from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
@@ -29,6 +30,7 @@ export interface BackupOptions extends BackupChoices {
   knownPassphrase?: boolean | undefined;
   /** The user has confirmed that this is another cluster than that of the previous backup. */
   newCluster?: boolean | undefined;
+  standstill?: Standstill | undefined;
   /** Default: manual. */
   origin?: Manifest['origin'] | undefined;
 }
@@ -76,7 +78,10 @@ export async function backUpLocked(
   const knownFolders = await readKnownFolders(deps, context);
   const purpose = options.origin?.kind === 'safety' ? ('safety' as const) : undefined;
   const openSource = () =>
-    deps.adapter.backup?.({ ...request, ...defined({ knownFolders, purpose }) }, context);
+    deps.adapter.backup?.(
+      { ...request, ...defined({ knownFolders, purpose, standstill: options.standstill }) },
+      context,
+    );
   const making = streamToBackupFolder(deps, { ...options, mode }, openSource, context);
   const backup = await making.catch(async (error: unknown) => {
     await deps.repositories?.finish({ error }, context);
@@ -169,6 +174,7 @@ async function writeAndCommit(
       ...defined({ incremental: report.incremental }),
       ...(source.notes.length > 0 && { notes: source.notes.map(maskSharePasswords) }),
       ...(source.incomplete?.length && { incomplete: source.incomplete }),
+      ...(source.halfRestored?.length && { halfRestored: source.halfRestored }),
       ...(source.gaps?.length && { gaps: source.gaps }),
       ...defined({ coverage: source.coverage }),
       ...(source.readLive?.length && { readLive: source.readLive }),

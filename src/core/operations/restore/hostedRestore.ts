@@ -60,7 +60,8 @@ export async function prepareHostedRestore(
     });
   }
   const restore = hostedAction(deps, 'restore');
-  const run = async (safetyHint: string | undefined) => {
+  const run = async (save: (() => Promise<{ previous: string }>) | undefined) => {
+    const safetyHint = (await save?.())?.previous;
     if (safetyHint !== undefined) throwIfCancelled(context.signal);
     try {
       return { checks: [], hosted: await restore.run(deps.adapter.connections, request, context) };

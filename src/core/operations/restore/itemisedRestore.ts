@@ -4,11 +4,22 @@ import { defined } from '../../util/defined';
 import { coreErrors, isCancellation, rewordError, toErrorInfo } from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyPlan, PlannedChange, RestorePlan } from '../../plan';
-import type { ItemisedAdapter, RunContext, RestoreCheck } from '../../ports';
+import type {
+  ItemisedAdapter,
+  RunContext,
+  RestoreCheck,
+  Replacement,
+  Standstill,
+} from '../../ports';
 import { notableResults } from '../../restoreChoices';
 import type { ClusterDependencies } from '../clusterDependencies';
+import { dataLines } from '../replace/dataLines';
+import { keepNeededBackups } from '../replace/neededBackups';
+import { replaceData, type ReplaceRequest } from '../replace/replaceData';
+import { finishChoices } from '../replace/waysOut';
 import { hasWork, openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
+import { overwrittenObjects } from './revert';
 
 /** A backup's bytes. The stream ends only after they are verified. */
 export interface VerifiedStream {
@@ -42,18 +53,23 @@ export async function prepareItemisedRestore(
     });
   }
   assertChangesUnchanged(plan, now.changes);
-  const blocker = now.items.find((item) => item.severity === 'blocker');
+  const manifest = source.backup?.manifest ?? source.manifest;
+  const items = [...now.items, ...(await dataLines(deps, now, { ...request, manifest }))];
+  const blocker = items.find((item) => item.severity === 'blocker');
   if (blocker !== undefined || !hasWork(now.changes)) {
     throw coreErrors.notRestorable({
       message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${blocker?.title ?? 'none of the chosen objects needs a change'}.`,
       ...defined({ next: blocker?.detail }),
     });
   }
-  const run: PreparedRestore['run'] = async (safetyHint) => {
+  const apply = async (safetyHint: string | undefined, replacement?: Replacement) => {
     const { stream, close } = await openVerified();
     let results: ChangeResult[];
     try {
-      results = await adapter.applyChanges({ ...request, stream, changes: now.changes }, context);
+      results = await adapter.applyChanges(
+        { ...request, stream, changes: now.changes, replacement },
+        context,
+      );
     } catch (error) {
       // An adapter's own message says what was done.
       if (!isCancellation(error) || toErrorInfo(error).message !== 'Cancelled.') throw error;
@@ -71,7 +87,27 @@ export async function prepareItemisedRestore(
     assertRestoreComplete(plan, results, safetyHint);
     return { checks: [], changes: results };
   };
-  return { safety: { scope: plan.safetyScope }, run };
+  const run: PreparedRestore['run'] = async (save) => {
+    if (adapter.site === undefined || now.data === undefined)
+      return apply((await save?.())?.previous);
+    const { places } = now.data;
+    let made: SafetyBackup | undefined;
+    const replacing: ReplaceRequest<RestoreResult> = {
+      ...now.data,
+      cluster: deps.name,
+      finish: {
+        backup: manifest?.id ?? source.name,
+        ...defined({ path: source.inFolder ? undefined : (source.backup?.path ?? source.path) }),
+        choices: finishChoices(request.choices, now.changes, places),
+      },
+      objects: overwrittenObjects(now.changes, places),
+      save: save && (async (standstill) => (made = await save(standstill)).id),
+      write: (replacement) => apply(made?.previous, replacement),
+      keepBackups: (ids) => keepNeededBackups(deps, ids, context),
+    };
+    return replaceData(adapter.site, replacing, context);
+  };
+  return { safety: { scope: now.safety }, run };
 }
 
 /** Only confirmed changes are carried out: another action, name, target or version needs a new confirmation. */
@@ -126,12 +162,17 @@ function assertRestoreComplete(
 export interface PreparedRestore {
   /** What the safety backup contains, and how it is made. */
   safety: BackupChoices;
-  /**
-   * Changes the cluster.
-   * @param safetyHint a sentence for errors that names the safety backup
-   */
-  run(safetyHint: string | undefined): Promise<RestoreResult>;
+  /** Calls `save` for the safety backup, and then changes the cluster. */
+  run(save: MakeSafetyBackup | undefined): Promise<RestoreResult>;
 }
+
+export interface SafetyBackup {
+  id: string;
+  /** A sentence for errors that names it. */
+  previous: string;
+}
+
+export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup>;
 
 export interface RestoreOptions<Plan = AnyPlan> {
   /** The plan that the user confirmed. */

@@ -21,6 +21,7 @@ import type {
   WholeRestorePlan,
 } from '../../ports';
 import type { ClusterDependencies } from '../clusterDependencies';
+import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
@@ -279,17 +280,20 @@ async function planBySystem(
   const { adapter } = deps;
   if (!restoresFromBackupFolder(adapter)) throw notRestorableFromBackupFolderError(deps);
   const request = { content, choices: choices ?? {}, payloads: payloads ?? {} };
-  if (!isItemised(adapter, choices)) {
-    const manifest = source.backup?.manifest ?? source.manifest;
-    return adapter.planRestore({ ...request, manifest }, context);
-  }
+  const manifest = source.backup?.manifest ?? source.manifest;
+  if (!isItemised(adapter, choices)) return adapter.planRestore({ ...request, manifest }, context);
   // The contents of a damaged backup can't be trusted, so they are not read.
   if (damaged) return { items: [], changes: [] };
   const open = () => openHead(source, deps, context);
   const safety = safetyBackup && { safetyBackup: { encryption: deps.encryption } };
   const cachedReads = known?.cachedReads;
   const data = content.incremental && (await source.openData?.(deps));
-  return adapter.planChanges({ ...request, ...safety, open, data, cachedReads }, context);
+  const plan = await adapter.planChanges(
+    { ...request, ...safety, open, data, cachedReads },
+    context,
+  );
+  const lines = await dataLines(deps, plan, { ...request, manifest });
+  return { ...plan, items: [...lines, ...plan.items] };
 }
 
 /** The error for a cluster type that restores only backups on its platform. */

@@ -3,7 +3,7 @@ import { defined } from '../../util/defined';
 import type { ClusterBackupError } from '../../errors';
 import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../../errors';
 import { missingObjectsText } from '../../model';
-import type { BackupFile, BackupChoices, HostedRef, MadeBackup } from '../../model';
+import type { BackupFile, HostedRef, MadeBackup } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { RestorePlan } from '../../plan';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
@@ -14,10 +14,14 @@ import type {
   WholeRestoreRequest,
   Progress,
 } from '../../ports';
-import { backUpLocked } from '../backup/backup';
+import { backUpLocked, type BackupOptions } from '../backup/backup';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { prepareHostedRestore } from './hostedRestore';
-import { prepareItemisedRestore } from './itemisedRestore';
+import {
+  prepareItemisedRestore,
+  type MakeSafetyBackup,
+  type SafetyBackup,
+} from './itemisedRestore';
 import type {
   VerifiedStream,
   PreparedRestore,
@@ -50,12 +54,15 @@ export async function restore(
   return withClusterLock(deps, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
     const prepared = await prepareRestore(source, deps, options, locked);
-    if (!plan.safetyBackup) return prepared.run(undefined);
-    const { id, previous } = await makeSafetyBackupOrFail(deps, prepared.safety, locked);
+    let made: SafetyBackup | undefined;
+    const save: MakeSafetyBackup = async (standstill) =>
+      (made = await makeSafetyBackupOrFail(deps, { ...prepared.safety, standstill }, locked));
     try {
-      return { ...(await prepared.run(previous)), safetyBackup: id };
+      const result = await prepared.run(plan.safetyBackup ? save : undefined);
+      return { ...result, ...defined({ safetyBackup: made?.id }) };
     } catch (error) {
-      throw rewordError(error, () => ({ safetyBackup: id }));
+      const safetyBackup = made?.id;
+      throw safetyBackup === undefined ? error : rewordError(error, () => ({ safetyBackup }));
     }
   });
 }
@@ -102,7 +109,8 @@ async function prepareWholeRestore(
   const { items, removesFirst } = await adapter.planRestore(request, context);
   assertRestorable(plan, items);
   assertPlanUnchanged(plan, items);
-  const run: PreparedRestore['run'] = async (previous) => {
+  const run: PreparedRestore['run'] = async (save) => {
+    const previous = (await save?.())?.previous;
     if (removesFirst === true) await assertSourceUnchanged(source, deps, plan, context);
     let opened = await openVerifiedStream(source, deps, plan, context);
     const reopen = async () => {
@@ -129,12 +137,11 @@ async function prepareWholeRestore(
   return { safety: { scope: plan.safetyScope }, run };
 }
 
-/** Makes the safety backup. Returns its ID, and a sentence that names it. */
 export async function makeSafetyBackupOrFail(
   deps: ClusterDependencies,
-  choices: BackupChoices,
+  choices: BackupOptions,
   context: RunContext,
-) {
+): Promise<SafetyBackup> {
   const { backup, hosted } = await backUpWithFallback(deps, choices, context).catch(
     (error: unknown) => {
       throw isUnwritable(error) ? safetyBackupError(error) : error;
@@ -163,7 +170,8 @@ function safetyBackupError(cause: unknown): ClusterBackupError {
 }
 
 /** Errors after which the cluster has at least some of the backup's content. */
-const PARTIAL_RESTORE_CODES = /^core\.(restoreIncomplete|checkAfterRestore)$|\.restoreSealed$/;
+const PARTIAL_RESTORE_CODES =
+  /^core\.(restoreIncomplete|restoreUnfinished|checkAfterRestore)$|\.restoreSealed$/;
 
 /**
  * Runs a restore and records it in the backup's manifest, so that the backup is not pruned. An incomplete restore is
@@ -205,7 +213,7 @@ export async function withRestoreRecorded<T>(
  */
 export async function backUpWithFallback(
   deps: ClusterDependencies,
-  choices: BackupChoices,
+  choices: BackupOptions,
   context: RunContext,
 ): Promise<MadeBackup> {
   // A backup on the platform may be lost in the restore.

@@ -1,8 +1,8 @@
 import type { ErrorInfo } from '../../errors';
-import type { ChangeResult, RestoreChoices } from '../../model';
+import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { AnyPlan, PlannedChange } from '../../plan';
-import type { Capabilities } from '../../ports';
+import type { Capabilities, Place } from '../../ports';
 import { destructiveLines, isActiveChange, selectorOf } from '../../restoreChoices';
 
 /** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
@@ -52,6 +52,19 @@ export function revertOf(
   const only = updated.map((change) => selectorOf({ ...change, id: writtenId(change) }));
   const choices = { conflict: 'replace', ...(!hasOthers && { only }) } as const;
   return { by: 'restore', safetyBackup, stays: created.map(writtenId), choices };
+}
+
+/** Selects the objects that these changes overwrite, except for places and the files in them. */
+export function overwrittenObjects(
+  changes: readonly PlannedChange[],
+  places: readonly Place[],
+): ItemSelector[] {
+  const placeKinds = new Set(places.flatMap(({ id, paths }) => (paths ? id.split('/', 1) : [])));
+  const written = new Set(places.map(({ change }) => change));
+  return writtenChanges(changes)
+    .filter(({ action, revertedBy }) => action === 'update' && revertedBy !== 'nothing')
+    .filter(({ id, kind }) => !written.has(id) && !placeKinds.has(kind))
+    .map((change) => selectorOf({ ...change, id: writtenId(change) }));
 }
 
 function mayHaveChanged(plan: AnyPlan, { category, code = '', safetyBackup }: RestoreEnd): boolean {

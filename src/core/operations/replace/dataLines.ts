@@ -1,0 +1,95 @@
+import { bytesText, truncatedListText } from '../../../text/figures';
+import type { Manifest } from '../../manifest';
+import type { RestoreChoices } from '../../model';
+import type { PlanLine, PlannedChange } from '../../plan';
+import { applicableLines, blocker, info, warning } from '../../planLines';
+import type { ItemisedPlan, Place } from '../../ports';
+import { isActiveChange } from '../../restoreChoices';
+import type { ClusterDependencies } from '../clusterDependencies';
+import { concerns, overwrites } from './marks';
+import { withEndedRuns } from './records';
+import { OTHER_RESTORE_CODE, unfinishedOf, unfinishedText, waysOutText } from './waysOut';
+
+/** The checks before any data is replaced, as lines of the plan. */
+export async function dataLines(
+  { name, adapter: { site } }: Pick<ClusterDependencies, 'name' | 'adapter'>,
+  { data, changes }: ItemisedPlan,
+  { choices, manifest }: { choices: RestoreChoices; manifest: Manifest | undefined },
+): Promise<PlanLine[]> {
+  if (site === undefined || data === undefined) return [];
+  const records = await withEndedRuns(site, data.records);
+  const running = records.find((one) => !one.hasEnded && concerns(data, one));
+  const staying = records
+    .filter(({ marks }) => marks.some((mark) => !data.places.some((one) => overwrites(one, mark))))
+    .map(unfinishedOf);
+  const lines = applicableLines(
+    ...spaceLines(data.places),
+    halfRestoredBackupLine(manifest, changes),
+    running &&
+      blocker(
+        OTHER_RESTORE_CODE,
+        'Another restore of this data may still be running',
+        `It began at ${running.since}, in another process or on another machine. Wait for it, or accept this if it has ended.`,
+        { acceptable: true },
+      ),
+    staying.length > 0 &&
+      warning(
+        'core.unfinishedRestore',
+        'An earlier restore did not finish, and this one does not complete it',
+        `${unfinishedText(staying)} ${waysOutText(name, staying)}`,
+      ),
+  );
+  return lines.map((line) =>
+    line.acceptable && choices.accept?.includes(line.code)
+      ? { ...line, severity: 'warning' }
+      : line,
+  );
+}
+
+/** Places are written one by one, so what a later one frees does not help an earlier one. */
+function spaceLines(places: readonly Place[]): PlanLine[] {
+  const disks = new Map<string, { ids: string[]; free: number; growth: number }>();
+  const unknown = new Map<string, string[]>();
+  for (const { id, space } of places) {
+    if (space === undefined) continue;
+    if ('because' in space) unknown.set(space.because, [...(unknown.get(space.because) ?? []), id]);
+    else if (space.growth > 0) {
+      const { ids = [], growth = 0 } = disks.get(space.disk) ?? {};
+      disks.set(space.disk, { ids: [...ids, id], free: space.free, growth: growth + space.growth });
+    }
+  }
+  const full = [...disks.values()].filter(({ free, growth }) => growth > free);
+  return [
+    ...full.map(({ ids, free, growth }) =>
+      blocker(
+        'core.noSpace',
+        `There is not enough space for ${truncatedListText(ids)}`,
+        `The restore needs ${bytesText(growth)} more, and ${bytesText(free)} is free. Free up space or enlarge the disk. Accept this only if the disk compresses files or grows.`,
+        { acceptable: true },
+      ),
+    ),
+    ...[...unknown].map(([because, ids]) =>
+      info(
+        'core.spaceUnknown',
+        `The free space for ${truncatedListText(ids)} was not checked`,
+        `It is not known, because ${because}.`,
+      ),
+    ),
+  ];
+}
+
+function halfRestoredBackupLine(manifest: Manifest | undefined, changes: readonly PlannedChange[]) {
+  const active = changes.filter(isActiveChange);
+  const mixed = (manifest?.halfRestored ?? []).filter((place) =>
+    active.some(({ id }) => `${id}/`.startsWith(`${place}/`)),
+  );
+  return (
+    mixed.length > 0 &&
+    blocker(
+      'core.halfRestoredBackup',
+      `This backup was made during an unfinished restore of ${truncatedListText(mixed)}`,
+      'Its files may be a mix of two states. Select another backup, or accept this to get exactly these files.',
+      { acceptable: true },
+    )
+  );
+}

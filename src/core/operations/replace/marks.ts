@@ -1,0 +1,50 @@
+import type { Place, PlannedData } from '../../ports';
+import type { Mark, RestoreRecord, User } from '../../restoreRecord';
+
+/** Whether writing a place replaces all that a mark is about. */
+export function overwrites({ id, paths }: Place, mark: Mark): boolean {
+  if (id !== mark.id) return false;
+  if (paths === undefined) return true;
+  const isWritten = (path: string) => paths.some((one) => `${path}/`.startsWith(`${one}/`));
+  return mark.paths?.every(isWritten) ?? false;
+}
+
+/** Whether a restore writes a place of a record, or stops one of its users. */
+export function concerns({ places, users }: PlannedData, record: RestoreRecord): boolean {
+  const recorded = new Set([
+    ...record.marks.map(({ id }) => id),
+    ...record.users.flatMap((user) => [user.id, ...user.places]),
+  ]);
+  return [...places, ...users].some(({ id }) => recorded.has(id));
+}
+
+/** Groups the places that are used together. One of them in the old state and another in the new one is a mix too. */
+export function groupsOf(places: readonly Place[], users: readonly User[]): Place[][] {
+  let groups: { places: Place[]; links: string[] }[] = [];
+  for (const place of places) {
+    const own = users.filter((user) => user.places.includes(place.id)).map(({ id }) => id);
+    const links = [...own, ...(place.applications ?? [])];
+    const linked = groups.filter((group) => group.links.some((one) => links.includes(one)));
+    groups = groups.filter((group) => !linked.includes(group));
+    groups.push({
+      places: [...linked.flatMap((group) => group.places), place],
+      links: [...new Set([...linked.flatMap((group) => group.links), ...links])],
+    });
+  }
+  return groups.map((group) => group.places);
+}
+
+/** A later entry has the newer state, and a user waits for the places of all its entries. */
+export function mergeUsers(users: readonly User[]): User[] {
+  const byId = new Map<string, User>();
+  for (const user of users) {
+    const places = new Set([...(byId.get(user.id)?.places ?? []), ...user.places]);
+    byId.set(user.id, { ...user, places: [...places] });
+  }
+  return [...byId.values()];
+}
+
+/** Leaves out values that equal an earlier one. */
+export function distinct<T>(values: readonly T[]): T[] {
+  return [...new Map(values.map((one) => [JSON.stringify(one), one])).values()];
+}

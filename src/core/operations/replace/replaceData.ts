@@ -1,0 +1,93 @@
+import { coreErrors, messageOf, rewordError } from '../../errors';
+import type { DataSite, PlannedData, Replacement, RunContext, Standstill } from '../../ports';
+import type { RestoreRecord } from '../../restoreRecord';
+import { concerns } from './marks';
+import { Records } from './records';
+import { ReplacementRun } from './replacementRun';
+import { unfinishedOf, unfinishedText, waysOutText, type Writing } from './waysOut';
+
+export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' | 'objects'> {
+  cluster: string;
+  /** Makes the safety backup, and returns its ID. Absent if the user wants none. */
+  save: ((standstill: Standstill) => Promise<string>) | undefined;
+  write(replacement: Replacement): Promise<T>;
+  /** Keeps exactly these backups from being pruned. */
+  keepBackups(ids: readonly string[]): Promise<void>;
+}
+
+/**
+ * The only procedure that replaces data under programs:
+ *
+ *     read ahead → hold the users → complete the safety backup → mark → write → verify → remove the marks → release
+ *
+ * If it ends while a place is marked, the place's users stay held, and the error names the ways out.
+ */
+export async function replaceData<T>(
+  site: DataSite,
+  request: ReplaceRequest<T>,
+  context: RunContext,
+): Promise<T> {
+  const records = await Records.of(site, request.records);
+  const run = new ReplacementRun(site, records, request, context);
+  const writesData = request.places.length > 0;
+  const work = async () => {
+    await holdAndSave(run, request);
+    const own = [request.finish?.backup, run.safetyBackup].filter((id) => id !== undefined);
+    if (writesData) await request.keepBackups([...backupsOf(records.all), ...own]);
+    return request.write(run);
+  };
+  const outcome = await work().then(
+    (value) => ({ value }),
+    (error: unknown) => ({ error }),
+  );
+  const problems = await run.end().catch((error: unknown) => [messageOf(error)]);
+  if (writesData) await request.keepBackups(backupsOf(records.all));
+
+  const left = records.all.filter((one) => one === run.record || concerns(request, one));
+  if (left.length === 0) {
+    if ('error' in outcome) throw outcome.error;
+    return outcome.value;
+  }
+  const unfinished = left.map((one) => unfinishedOf({ ...one, hasEnded: true }));
+  const cause =
+    'error' in outcome
+      ? outcome.error
+      : coreErrors.restoreUnfinished({
+          message: `The chosen objects of "${request.cluster}" were restored, but not everything can run.`,
+        });
+  throw rewordError(cause, ({ message }) => ({
+    message: [message, ...problems, unfinishedText(unfinished)].join(' '),
+    next: waysOutText(request.cluster, unfinished),
+    unfinished,
+  }));
+}
+
+async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>): Promise<void> {
+  const { places, users, save } = request;
+  if (save === undefined) return run.hold(users);
+  const unsaved = places.find(({ isReplaced, savedAs }) => isReplaced && savedAs === undefined);
+  if (unsaved !== undefined) {
+    throw coreErrors.notRestorable({
+      message: `A safety backup can't contain ${unsaved.id}, so nothing was changed.`,
+      next: 'Leave it out, or restore without a safety backup.',
+    });
+  }
+  const saved = places.flatMap(({ savedAs }) => savedAs ?? []);
+  let holding: Promise<void> | undefined;
+  const begin = () => (holding ??= run.hold(users));
+  try {
+    run.safetyBackup = await save({ places: saved, begin });
+  } finally {
+    // A cancelled backup can end while the users are being stopped, and they can be released only after that.
+    await holding?.catch(() => undefined);
+  }
+  if (holding === undefined && saved.length > 0)
+    throw coreErrors.unexpected({ message: 'The safety backup did not wait for the stop.' });
+  await begin();
+}
+
+/** The backups that the ways out of these records need. */
+export function backupsOf(records: readonly RestoreRecord[]): string[] {
+  const marked = records.filter(({ marks }) => marks.length > 0);
+  return marked.flatMap(({ finish, back }) => [...finish, ...back].map(({ backup }) => backup));
+}

@@ -1,0 +1,204 @@
+import { truncatedListText } from '../../../text/figures';
+import { coreErrors, throwIfCancelled } from '../../errors';
+import type {
+  DataSite,
+  LocalRuns,
+  Place,
+  PlaceAccess,
+  PlaceWrite,
+  PlannedData,
+  Replacement,
+  RunContext,
+} from '../../ports';
+import type { Mark, RestoreRecord, User } from '../../restoreRecord';
+import { defined } from '../../util/defined';
+import { concerns, distinct, groupsOf, mergeUsers, overwrites } from './marks';
+import type { Records } from './records';
+import { waysOutOf, type Writing } from './waysOut';
+
+/** Programs are started again also after a cancel. Each may first wait for the health of another. */
+const RELEASE_TIMEOUT_MS = 600_000;
+
+interface Opened {
+  run: Awaited<ReturnType<LocalRuns['begin']>>;
+  /** The unfinished restores that this one continues, as one record. */
+  inherited: RestoreRecord;
+}
+
+/** Keeps the record of one restore: it is written before a user is held or a place is changed. */
+export class ReplacementRun implements Replacement {
+  safetyBackup: string | undefined;
+  private opened: Opened | undefined;
+  private readonly states = new Map<string, 'begun' | 'complete' | 'skipped'>();
+  /** Whether the stored record marks every place that may still be written. */
+  private isMarked = false;
+
+  constructor(
+    private readonly site: DataSite,
+    private readonly records: Records,
+    private readonly plan: PlannedData & Pick<Writing, 'finish' | 'objects'>,
+    private readonly context: RunContext,
+  ) {}
+
+  /** Undefined if nothing is held or half restored. */
+  get record(): RestoreRecord | undefined {
+    return this.opened && this.records.get(this.opened.run.id);
+  }
+
+  async hold(users: readonly User[]): Promise<void> {
+    if (users.length === 0) return;
+    throwIfCancelled(this.context.signal);
+    await this.update((record) => ({ users: mergeUsers([...record.users, ...users]) }));
+    await this.site.hold(users, this.context);
+  }
+
+  async begin(id: string, access: PlaceAccess): Promise<PlaceWrite> {
+    const place = this.plan.places.find((one) => one.id === id);
+    if (place === undefined) throw coreErrors.planChanged({ message: `${id} is not in the plan.` });
+    await assertUnused(id, access, 'before it was written');
+    if (!place.isReplaced) await assertNoFiles(id, access);
+    throwIfCancelled(this.context.signal);
+    if (!this.isMarked) await this.mark();
+    this.states.set(id, 'begun');
+    return {
+      complete: async () => {
+        await assertUnused(id, access, 'while it was written');
+        this.states.set(id, 'complete');
+      },
+      revert: () => void this.states.delete(id),
+    };
+  }
+
+  skip(id: string): void {
+    this.states.set(id, 'skipped');
+  }
+
+  async settle(): Promise<void> {
+    if (!this.isMarked) return;
+    const { complete, mixed } = this.sortPlaces();
+    const done = complete.flatMap(({ id, change }) => (change === undefined ? [] : { id, change }));
+    await this.update((record, inherited) => ({
+      marks: this.marksOf(mixed, inherited),
+      completed: distinct([...record.completed, ...done]),
+    }));
+    this.isMarked = false;
+  }
+
+  waitsFor(user: Pick<User, 'id' | 'places'>): string[] {
+    return this.records.waitsFor(user);
+  }
+
+  async release(ids?: readonly string[]): Promise<Map<string, string>> {
+    if (this.record === undefined) return new Map();
+    const context = { ...this.context, signal: AbortSignal.timeout(RELEASE_TIMEOUT_MS) };
+    return (await this.records.release(this.record.id, context, ids)).problems;
+  }
+
+  async forget(id: string): Promise<void> {
+    if (this.record?.users.some((one) => one.id === id) !== true) return;
+    await this.update(({ users }) => ({ users: users.filter((one) => one.id !== id) }));
+  }
+
+  /** Releases what may start. What fails here is tried again by the next run. @returns why users did not start */
+  async end(): Promise<string[]> {
+    let isClean = false;
+    try {
+      await this.settle();
+      const problems = await this.release();
+      // This also corrects a record that was stored although saving it reported an error.
+      if (this.opened !== undefined) await this.update(() => ({ hasEnded: true }));
+      isClean = problems.size === 0;
+      return [...problems.values()];
+    } finally {
+      await this.opened?.run.end(isClean);
+    }
+  }
+
+  /** Marks all open places at once, because a crash between two of them leaves a mix too. */
+  private async mark(): Promise<void> {
+    const { mixed, untouched } = this.sortPlaces();
+    const writing = { ...this.plan, safetyBackup: this.safetyBackup };
+    await this.update((_, inherited) => ({
+      marks: this.marksOf([...mixed, ...untouched], inherited),
+      ...waysOutOf(writing, inherited),
+    }));
+    this.isMarked = true;
+  }
+
+  private marksOf(places: readonly Place[], inherited: RestoreRecord): Mark[] {
+    const { complete } = this.sortPlaces();
+    const earlier = inherited.marks.filter((mark) => !complete.some((p) => overwrites(p, mark)));
+    const own = places.map(({ id, paths, savedAs }) => {
+      const before = earlier.find((mark) => mark.id === id);
+      const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
+      return { id, ...defined({ paths, isSaved }) };
+    });
+    return distinct([...earlier, ...own]);
+  }
+
+  /** Sorts the places by the state of their groups. */
+  private sortPlaces(): Record<'complete' | 'mixed' | 'untouched', Place[]> {
+    const sorted = { complete: [] as Place[], mixed: [] as Place[], untouched: [] as Place[] };
+    const places = this.plan.places.filter(({ id }) => this.states.get(id) !== 'skipped');
+    for (const group of groupsOf(places, this.plan.users)) {
+      const states = group.map(({ id }) => this.states.get(id));
+      if (states.every((state) => state === 'complete')) sorted.complete.push(...group);
+      else if (states.every((state) => state === undefined)) sorted.untouched.push(...group);
+      else sorted.mixed.push(...group);
+    }
+    return sorted;
+  }
+
+  private async update(
+    change: (record: RestoreRecord, inherited: RestoreRecord) => Partial<RestoreRecord>,
+  ): Promise<void> {
+    const { inherited } = this.opened ?? (await this.open());
+    const record = this.record ?? { ...inherited, users: [], marks: [] };
+    await this.records.save({ ...record, ...change(record, inherited) });
+  }
+
+  /** Takes over the records about the same places and users, so that each has one pair of ways out. */
+  private async open(): Promise<Opened> {
+    const earlier = this.records.all.filter((one) => concerns(this.plan, one));
+    const marked = earlier.filter(({ marks }) => marks.length > 0);
+    const run = await this.site.runs.begin(this.context);
+    const inherited: RestoreRecord = {
+      version: 1,
+      id: run.id,
+      since: marked[0]?.since ?? this.context.clock.now().toISOString(),
+      hasEnded: false,
+      users: mergeUsers(earlier.flatMap(({ users }) => users)),
+      marks: distinct(marked.flatMap(({ marks }) => marks)),
+      completed: distinct(marked.flatMap(({ completed }) => completed)),
+      finish: distinct(marked.flatMap(({ finish }) => finish)),
+      back: distinct(marked.toReversed().flatMap(({ back }) => back)),
+    };
+    try {
+      if (earlier.length > 0) await this.records.save(inherited);
+      for (const { id } of earlier) await this.records.delete(id);
+    } catch (error) {
+      await run.end(false);
+      throw error;
+    }
+    return (this.opened = { run, inherited });
+  }
+}
+
+async function assertNoFiles(id: string, access: PlaceAccess): Promise<void> {
+  const found = await access.look();
+  if (found === 'missing' || found === 'empty') return;
+  throw coreErrors.placeHasFiles({
+    message:
+      found === 'hasData'
+        ? `${id} has files that the plan did not show, so they were kept.`
+        : `${id} was kept. It is not known whether it has files, because ${found.because}.`,
+  });
+}
+
+async function assertUnused(id: string, access: PlaceAccess, when: string): Promise<void> {
+  const running = await access.runningUsers();
+  if (running.length === 0) return;
+  throw coreErrors.placeInUse({
+    message: `${truncatedListText(running)} began to use ${id} ${when}.`,
+  });
+}

@@ -1,0 +1,50 @@
+import { capitalised } from '../../../text/figures';
+import type { DataSite, RunContext } from '../../ports';
+import type { UnfinishedRestore } from '../../restoreRecord';
+import type { ClusterDependencies } from '../clusterDependencies';
+import { keepNeededBackups } from './neededBackups';
+import { Records } from './records';
+import { backupsOf } from './replaceData';
+import { unfinishedOf } from './waysOut';
+
+type Cluster = Pick<ClusterDependencies, 'adapter' | 'backupFolder' | 'name'>;
+
+/** Changes nothing. */
+export async function listUnfinished(
+  { adapter: { site } }: Pick<Cluster, 'adapter'>,
+  { signal }: Pick<RunContext, 'signal'>,
+): Promise<UnfinishedRestore[]> {
+  return site === undefined ? [] : (await Records.read(site, signal)).all.map(unfinishedOf);
+}
+
+/**
+ * Releases the users of ended restores, except those of half-restored places. The caller has the cluster's lock.
+ *
+ * @param keepsFiles the user has decided that the files are good as they are, and that no restore runs elsewhere
+ * @returns messages about what was done
+ */
+export async function resumeRestores(
+  cluster: Cluster,
+  site: DataSite,
+  context: RunContext,
+  keepsFiles = false,
+): Promise<string[]> {
+  const interrupted = await site.runs.interrupted();
+  const records = await Records.read(site, context.signal);
+  for (const record of records.all) {
+    if (keepsFiles) await records.save({ ...record, marks: [], hasEnded: true });
+    // Tells other machines that it has ended.
+    else if (interrupted.includes(record.id)) await records.save(record);
+  }
+  const messages: string[] = [];
+  const failed = new Set<string>();
+  for (const { id } of records.all.filter(({ hasEnded }) => hasEnded)) {
+    const { released, problems } = await records.release(id, context);
+    messages.push(...released.map(({ name }) => `${capitalised(name)} is no longer kept stopped.`));
+    messages.push(...problems.values());
+    if (problems.size > 0) failed.add(id);
+  }
+  await keepNeededBackups(cluster, backupsOf(records.all), context);
+  for (const id of interrupted) if (!failed.has(id)) await site.runs.forget(id);
+  return messages;
+}

@@ -1,0 +1,121 @@
+import { shellWord } from '../../../text/escape';
+import { truncatedListText } from '../../../text/figures';
+import type { ItemSelector, RestoreChoices } from '../../model';
+import type { PlannedChange } from '../../plan';
+import type { Place } from '../../ports';
+import { conflictPolicyOf, withBlockerAccepted } from '../../restoreChoices';
+import {
+  markedPlaces,
+  type RestoreRecord,
+  type UnfinishedRestore,
+  type WayOut,
+} from '../../restoreRecord';
+import { overwrites } from './marks';
+
+/** The code of the blocker for a restore that another machine has begun. */
+export const OTHER_RESTORE_CODE = 'core.otherRestore';
+
+/** The choices that run a restore again over what it has written. Other conflicts stay as the user has decided. */
+export function finishChoices(
+  choices: RestoreChoices,
+  changes: readonly PlannedChange[],
+  places: readonly Place[],
+): RestoreChoices {
+  const conflicts = { ...choices.conflicts };
+  const rename = { ...choices.rename };
+  const written = new Set(places.map(({ change }) => change));
+  // Single files can be too many to name, so the conflicts that stay are named instead.
+  const hasFiles = written.has(undefined);
+  for (const { id, action, target } of changes) {
+    if (hasFiles && action === 'conflict') conflicts[id] = 'skip';
+    if (!written.has(id)) continue;
+    conflicts[id] = 'replace';
+    if (target !== undefined && conflictPolicyOf(choices, id) === 'rename') rename[id] = target;
+  }
+  return { ...choices, conflicts, rename, ...(hasFiles && { conflict: 'replace' }) };
+}
+
+/** A restore that is about to write. */
+export interface Writing {
+  places: readonly Place[];
+  finish: WayOut | undefined;
+  safetyBackup: string | undefined;
+  /** The objects other than places that it overwrites. */
+  objects: readonly ItemSelector[];
+}
+
+/** Adds a restore to the ways out of the unfinished ones that it continues. */
+export function waysOutOf(
+  { places, finish, safetyBackup, objects }: Writing,
+  earlier: RestoreRecord,
+): Pick<RestoreRecord, 'finish' | 'back'> {
+  const isGoingBack = earlier.back.some(({ backup }) => backup === finish?.backup);
+  if (isGoingBack) return { finish: earlier.finish, back: earlier.back };
+
+  const isSuperseded = earlier.marks.every((mark) => places.some((one) => overwrites(one, mark)));
+  // This safety backup has a mix of what was marked before, so those places go back to the earlier one.
+  const marked = markedPlaces([earlier]);
+  const saved = places.flatMap(({ id, savedAs }) => (marked.has(id) ? [] : (savedAs ?? [])));
+  const choices: RestoreChoices = {
+    only: [...saved.map(selectorOfPlace), ...objects],
+    except: [...marked],
+    conflict: 'replace',
+  };
+  const back = safetyBackup && saved.length > 0 ? [{ backup: safetyBackup, choices }] : [];
+  return {
+    finish: [...(isSuperseded ? [] : earlier.finish), ...(finish ? [finish] : [])],
+    back: [...back, ...earlier.back],
+  };
+}
+
+function selectorOfPlace(id: string): ItemSelector {
+  const slash = id.indexOf('/');
+  return { kind: id.slice(0, slash), name: id.slice(slash + 1) };
+}
+
+export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
+  const { since, hasEnded, marks, users, completed } = record;
+  const marked = markedPlaces([record]);
+  const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
+  const prepared = (way: WayOut, leftOut: readonly string[]): WayOut => {
+    const choices = { ...way.choices, except: [...(way.choices.except ?? []), ...leftOut] };
+    return { ...way, choices: withBlockerAccepted(choices, OTHER_RESTORE_CODE, !hasEnded) };
+  };
+  return {
+    since,
+    halfRestored: [...marked],
+    stopped: users.map(({ name }) => name),
+    mayBeRunning: !hasEnded,
+    finish: marks.length > 0 ? record.finish.map((way) => prepared(way, inUse)) : [],
+    back: marks.some(({ isSaved }) => isSaved) ? record.back.map((way) => prepared(way, [])) : [],
+  };
+}
+
+/** Says what is half restored and what is stopped. */
+export function unfinishedText(all: readonly UnfinishedRestore[]): string {
+  const places = [...new Set(all.flatMap(({ halfRestored }) => halfRestored))];
+  const users = [...new Set(all.flatMap(({ stopped }) => stopped))];
+  return [
+    places.length > 0 && `Half restored: ${truncatedListText(places)}.`,
+    users.length > 0 && `Kept stopped: ${truncatedListText(users)}.`,
+    all.some(({ mayBeRunning }) => mayBeRunning) && 'That restore may still be running.',
+  ]
+    .filter(Boolean)
+    .join(' ');
+}
+
+/** Gives one command for each way out. */
+export function waysOutText(cluster: string, all: readonly UnfinishedRestore[]): string {
+  const command = (flag: string) => `"cluster-backup resume ${shellWord(cluster)}${flag}"`;
+  if (all.every(({ halfRestored }) => halfRestored.length === 0)) {
+    const flag = all.some(({ mayBeRunning }) => mayBeRunning) ? ' --keep' : '';
+    return `No data is half restored. To start the programs, run ${command(flag)}.`;
+  }
+  const finish = all.some((one) => one.finish.length > 0)
+    ? `To finish the restore, run ${command(' --finish')}.`
+    : 'Restore this data again with "replace".';
+  const back = all.some((one) => one.back.length > 0)
+    ? `To go back to the state before it, run ${command(' --go-back')}.`
+    : `No safety backup has an earlier state. To use the files as they are, run ${command(' --keep')}.`;
+  return `${finish} ${back}`;
+}

@@ -1,0 +1,115 @@
+import type { RestoreRecord, User } from '../restoreRecord';
+import type { RunContext } from './run';
+
+/** The answer to a question that could not be answered. */
+export interface Unknown {
+  /** Completes "not known, because". */
+  because: string;
+}
+
+/** In bytes. */
+export interface Space {
+  /** Equal for places that share their free space. */
+  disk: string;
+  free: number;
+  /** How much more than now the place takes at the worst moment of the restore. */
+  growth: number;
+}
+
+/** A volume, mounted folder or claim that a restore writes, as a whole or in part. */
+export interface Place {
+  /** As `Mark.id`. */
+  id: string;
+  /** As `Mark.paths`. */
+  paths?: string[] | undefined;
+  /** The ID of the change that writes all of it. */
+  change?: string | undefined;
+  /** The plan says that its files are replaced. Otherwise it is written only if it has none. */
+  isReplaced: boolean;
+  /** Its ID in the safety backup. Only a place that is not replaced may lack one. */
+  savedAs?: string | undefined;
+  /** Names what will use it, for programs that do not exist yet. Places that share a name or a user belong together. */
+  applications?: string[] | undefined;
+  space?: Space | Unknown | undefined;
+}
+
+/** The data that a plan writes. */
+export interface PlannedData {
+  places: Place[];
+  /** In the order in which they are stopped. It includes those that an earlier restore holds. */
+  users: User[];
+  /** The cluster's records when the plan was made. */
+  records: RestoreRecord[];
+}
+
+/** Looks at the storage and the running programs themselves, never at records. */
+export interface PlaceAccess {
+  /** For a part of a place: whether one of the files that are written exists. */
+  look(): Promise<'missing' | 'empty' | 'hasData' | Unknown>;
+  /** The names of the programs that run on the place now, although they should not. */
+  runningUsers(): Promise<string[]>;
+}
+
+export interface RecordStore {
+  /** Oldest first. Throws if it is not known whether there are any. */
+  list(signal: AbortSignal): Promise<RestoreRecord[]>;
+  /** Replaces the record with the same ID. After a crash, `list` returns the old one or the new one. */
+  save(record: RestoreRecord, signal: AbortSignal): Promise<void>;
+  delete(id: string, signal: AbortSignal): Promise<void>;
+}
+
+/** The restores of this machine. It needs no connection to the cluster. */
+export interface LocalRuns {
+  /** A run that is killed, or ends with `false`, counts as interrupted. */
+  begin(context: RunContext): Promise<{ id: string; end(isClean: boolean): Promise<void> }>;
+  interrupted(): Promise<string[]>;
+  forget(id: string): Promise<void>;
+}
+
+/** What a cluster type supplies to have data replaced. Each call can be repeated. */
+export interface DataSite {
+  records: RecordStore;
+  runs: LocalRuns;
+  /** Stops them, so that no restart of an engine or machine starts them, and waits until they have ended. */
+  hold(users: readonly User[], context: RunContext): Promise<void>;
+  /**
+   * Returns them to their `state`. One that is gone, was never held or was replaced meanwhile is left alone.
+   *
+   * @returns why a user could not be released, by its ID
+   */
+  release(users: readonly User[], context: RunContext): Promise<Map<string, string>>;
+}
+
+/** Lets a safety backup read ahead while the programs still run. */
+export interface Standstill {
+  /** The places that the backup must contain, also if the configuration excludes them. */
+  places: readonly string[];
+  /** Stops the programs. What the backup stores of a place must be read after this. It can be called repeatedly. */
+  begin(): Promise<void>;
+}
+
+/** The writing of one place. If neither function is called, the place stays half restored. */
+export interface PlaceWrite {
+  /** Call it when the data is written and verified. @throws `core.placeInUse` */
+  complete(): Promise<void>;
+  /** Call it if the place is provably as it was, for example because a new volume was deleted again. */
+  revert(): void;
+}
+
+/** What an adapter gets to write data with. The users are held by then, and the safety backup is complete. */
+export interface Replacement {
+  /** Call it before the first change to a place. @throws `core.placeHasFiles`, `core.placeInUse` */
+  begin(place: string, access: PlaceAccess): Promise<PlaceWrite>;
+  /** The place keeps its files on purpose, so the places that belong with it do not wait for it. */
+  skip(place: string): void;
+  /** Holds further users, for changes that write no data. */
+  hold(users: readonly User[]): Promise<void>;
+  /** Removes the marks of what is complete. Call it after writing, and before `waitsFor`. */
+  settle(): Promise<void>;
+  /** Returns the half-restored places that keep a program from being created or started. */
+  waitsFor(user: Pick<User, 'id' | 'places'>): string[];
+  /** Releases these users before the restore ends, unless they wait. @returns as `DataSite.release` */
+  release(ids: readonly string[]): Promise<Map<string, string>>;
+  /** The restore has given this user its final state, so it is not released. */
+  forget(id: string): Promise<void>;
+}

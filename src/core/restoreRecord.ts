@@ -1,0 +1,83 @@
+import * as z from 'zod';
+
+const text = z.string().max(8192);
+const texts = z.array(text);
+const conflictPolicy = z.enum(['skip', 'replace', 'rename']);
+
+const choicesSchema = z.object({
+  only: z.array(z.object({ kind: text, name: text })).optional(),
+  except: texts.optional(),
+  conflict: conflictPolicy.optional(),
+  conflicts: z.record(text, conflictPolicy).optional(),
+  rename: z.record(text, text).optional(),
+  accept: texts.optional(),
+  answers: z.record(text, text).optional(),
+});
+
+const wayOutSchema = z.object({
+  /** The ID of a backup, or the name of a file that is in no backup folder. */
+  backup: text,
+  /** The path or address that was read, if it is not in the backup folder. */
+  path: text.optional(),
+  choices: choicesSchema,
+});
+/** An ordinary restore that ends an unfinished one. */
+export type WayOut = z.infer<typeof wayOutSchema>;
+
+const markSchema = z.object({
+  /** As `ls` would print it for a backup of the target: `volume/node1/data`. */
+  id: text,
+  /** The files and folders in it that are written. Absent if all of it is. */
+  paths: texts.optional(),
+  /** A safety backup has its previous state. */
+  isSaved: z.boolean().optional(),
+});
+/** Says that a place may have a mix of two states. It never says that its files are worthless. */
+export type Mark = z.infer<typeof markSchema>;
+
+const userSchema = z.object({
+  /** Stable in the cluster: `service/shop_db`. */
+  id: text,
+  /** For people: `service shop_db`. */
+  name: text,
+  /** The places that it uses or is stopped for, also those that this restore does not write. */
+  places: texts,
+  /** What its cluster type needs to release it, such as the replicas before any restore held it. */
+  state: z.record(text, z.union([text, z.number(), z.boolean(), z.null()])),
+});
+/** A container, service or workload that uses places. */
+export type User = z.infer<typeof userSchema>;
+
+export const restoreRecordSchema = z.object({
+  version: z.literal(1),
+  id: z.string().regex(/^[0-9a-z]{26}$/),
+  since: z.iso.datetime(),
+  /** Without this, only the machine that ran the restore can tell whether it still runs. */
+  hasEnded: z.boolean(),
+  /** Those that may be held. */
+  users: z.array(userSchema),
+  marks: z.array(markSchema),
+  /** The places that were written and are in use again, with the IDs of their changes. Finishing leaves them out. */
+  completed: z.array(z.object({ id: text, change: text })),
+  /** Each list is run in order. It has several restores if different ones were interrupted on the same place. */
+  finish: z.array(wayOutSchema),
+  back: z.array(wayOutSchema),
+});
+/** What a restore has stopped and begun to write. It is stored in the cluster, so that every machine finds it. */
+export type RestoreRecord = z.infer<typeof restoreRecordSchema>;
+
+/** A record as callers show it. */
+export interface UnfinishedRestore {
+  since: string;
+  halfRestored: string[];
+  stopped: string[];
+  /** Another machine began it, and may still be running it. */
+  mayBeRunning: boolean;
+  finish: WayOut[];
+  /** Empty if no safety backup has the previous state. */
+  back: WayOut[];
+}
+
+export function markedPlaces(records: readonly Pick<RestoreRecord, 'marks'>[]): Set<string> {
+  return new Set(records.flatMap(({ marks }) => marks.map(({ id }) => id)));
+}
