@@ -115,7 +115,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
     },
     resume: {
       summary: 'complete an interrupted run',
-      load: async () => (await import('./commands/restore/recover')).resumeCommand,
+      load: async () => (await import('./commands/restore/resume')).resumeCommand,
     },
     recover: {
       summary: 'recover a cluster that has lost its quorum',

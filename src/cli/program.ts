@@ -4,6 +4,7 @@ import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS } from './commandGroups';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
+import { COMMANDS_WITH_ADVICE, withGivenOptions } from './terminal/resumeAdvice';
 
 export interface ProgramHooks {
   /** Creates the `Cli` for the actions, once the options are parsed. */
@@ -50,6 +51,10 @@ export async function createProgram(
     async (...params) => {
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
+      if (COMMANDS_WITH_ADVICE.includes(command.name())) {
+        const given = command.optsWithGlobals();
+        cli.out.rewriteTexts((text) => withGivenOptions(text, given, cli.terminal));
+      }
       const args =
         backupArgumentCount(command) > 0
           ? await (await import('./lookup/backupArguments')).argumentsWithIds(cli, command)
@@ -119,6 +124,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'restore 7f3k2a --to prod --only kv/config/limits',
   ],
   undo: ['undo 7f3k2a now --dry-run', 'undo 7f3k2a 9k2m4c --to prod --only kv/config/'],
+  resume: ['resume prod', 'resume prod --finish', 'resume prod --go-back --dry-run'],
   rehearse: ['rehearse prod'],
   refill: ['refill', 'refill prod --from s3://backups/consul --dry-run'],
   sheet: ['sheet > recovery.md'],

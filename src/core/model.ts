@@ -1,6 +1,7 @@
 import type { ErrorInfo } from './errors';
 import { truncatedListText } from '../text/figures';
 import type { Manifest } from './manifest';
+import type { UnfinishedRestore } from './restoreRecord';
 
 const MAX_LABEL_LENGTH = 200;
 
@@ -69,6 +70,8 @@ export interface ClusterStatus {
   storage?: { bytes: number; quota?: number };
   /** Shown in the tree, e.g. that TLS is not verified. */
   warnings: string[];
+  /** Absent if none was found. */
+  unfinished?: UnfinishedRestore[];
 }
 
 /** The cluster's current object counts, by the record types of its format. */

@@ -1,9 +1,10 @@
-import { coreErrors } from '../../core/errors';
+import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import { listHosted } from '../../core/operations/clusterDependencies';
-import { resumeInterrupted } from '../../core/operations/interruptedRuns';
+import { interruptedWork, resumeInterrupted } from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
+import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext } from '../../core/ports';
 import type { RetentionChange, RetentionPlan } from '../../core/retention/settings';
 import type { ResolvedCluster } from '../config/resolvedCluster';
@@ -16,11 +17,21 @@ interface StatusParams {
   mode?: string | undefined;
 }
 
+interface ResumeParams extends ActivityParams {
+  cluster: ResolvedCluster;
+  /** Accepts half-restored files as they are, and releases their programs. */
+  keepsFiles?: boolean;
+}
+
 /** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
-  const interrupted = onCluster(async ({ adapter }) => (await adapter.interrupted?.()) ?? []);
+  const hasLeftovers = onCluster(
+    async (deps, _, c) =>
+      (await interruptedWork(deps.adapter)).length > 0 ||
+      (await listUnfinished(deps, c)).length > 0,
+  );
   const resume = asActivity(
-    (deps, _, c) => resumeInterrupted(deps, c),
+    (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),
     () => ({ kind: 'resume' }),
   );
   return {
@@ -31,7 +42,15 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
       if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
       const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
       const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
-      return { ...status, warnings: [...status.warnings, ...warningTexts] };
+      const warnings = [...status.warnings, ...warningTexts];
+      if (status.health === 'noLeader') return { ...status, warnings };
+      // An account that only makes backups may not read the records. `doctor` reports that.
+      const unfinished = await listUnfinished(deps, c).catch((error: unknown) => {
+        throwIfCancelled(c.signal);
+        c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
+        return [];
+      });
+      return { ...status, warnings, ...(unfinished.length > 0 && { unfinished }) };
     }),
 
     /** Lists the cluster's objects. Empty if its system can't list them. */
@@ -60,8 +79,11 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
     ),
 
     /** Completes an interrupted run, and returns what was done. */
-    resume: async (p: ActivityParams & { cluster: ResolvedCluster }, c: RunContext) =>
-      (await interrupted(p, c)).length === 0 ? [] : resume(p, c),
+    resume: async (p: ResumeParams, c: RunContext) =>
+      (await hasLeftovers(p, c)) ? resume(p, c) : [],
+
+    /** Lists the restores that have left data half restored or programs stopped. */
+    unfinished: onCluster((deps, _, c) => listUnfinished(deps, c)),
 
     /** Returns the status of the recovery from a lost quorum. */
     recovery: onCluster(({ adapter, definition }, _, c) => {

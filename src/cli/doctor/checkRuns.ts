@@ -1,5 +1,8 @@
 import { dirname, join } from 'node:path';
 import type { ClusterConfig } from '../../core/config/parse';
+import { interruptedWork } from '../../core/operations/interruptedRuns';
+import { listUnfinished } from '../../core/operations/replace/resumeRestores';
+import { unfinishedText, waysOutText } from '../../core/operations/replace/waysOut';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { backupDueOf } from '../../core/schedule/backupDue';
@@ -75,12 +78,19 @@ export async function checkInterruptedRuns(
     env: terminal.env,
   };
   const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
-  const leftovers = await withClusterDependencies(
+  const [leftovers, unfinished] = await withClusterDependencies(
     resolvedCluster,
     options,
     context.log,
-    async ({ adapter }) => (await adapter.interrupted?.()) ?? [],
+    (deps) => Promise.all([interruptedWork(deps.adapter), listUnfinished(deps, context)]),
   );
+  if (unfinished.length > 0) {
+    return {
+      state: unfinished.every(({ mayBeRunning }) => mayBeRunning) ? 'warning' : 'bad',
+      message: `A restore is unfinished. ${unfinishedText(unfinished)}`,
+      next: waysOutText(cluster.name, unfinished),
+    };
+  }
   if (leftovers.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
   const message = `An interrupted run left: ${leftovers.join('; ')}`;
   return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };

@@ -26,6 +26,7 @@ export class Output {
   private readonly progressBar: TerminalProgress | undefined;
   private readonly colour: boolean;
   private members: object | undefined;
+  private rewrite: ((text: string) => string) | undefined;
 
   constructor(
     private readonly terminal: Terminal,
@@ -49,6 +50,11 @@ export class Output {
     this.secrets.add(secret);
   }
 
+  /** Passes all later texts through a function, which may see the same text twice. */
+  rewriteTexts(rewrite: (text: string) => string): void {
+    this.rewrite = rewrite;
+  }
+
   /** Prints a result as text. Does nothing with --json. */
   text(text: string): void {
     if (!this.options.json) this.write(this.terminal.stdout, printable(this.mask(text)));
@@ -69,7 +75,8 @@ export class Output {
   /** Renders a sheet at the terminal's width. Secrets are masked first, because wrapping could split them. */
   sheetText(sheet: Partial<Sheet>, now = new Date()): string {
     const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
-    const masked = this.secrets.size === 0 ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
+    const isUnchanged = this.secrets.size === 0 && this.rewrite === undefined;
+    const masked = isUnchanged ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
     return renderSheet(masked, { width, now });
   }
 
@@ -133,7 +140,7 @@ export class Output {
   error(info: ErrorInfo): void {
     const detail = this.options.verbose ? info.detail : undefined;
     if (this.options.json) {
-      const { code, category } = info;
+      const { code, category, unfinished } = info;
       const message = this.mask(info.message);
       const next = this.mask(info.next);
       this.writeJsonLine({
@@ -142,7 +149,7 @@ export class Output {
         category,
         message,
         next,
-        ...defined({ detail: detail && this.mask(detail) }),
+        ...defined({ detail: detail && this.mask(detail), unfinished }),
       });
       return;
     }
@@ -198,6 +205,6 @@ export class Output {
   }
 
   private mask(text: string): string {
-    return redact(text, this.secrets);
+    return redact(this.rewrite?.(text) ?? text, this.secrets);
   }
 }

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { withEarlierSecrets } from '../../app/earlierSecrets';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { SourceRef } from '../../app/createClusterDependencies';
 import type { ShownPlan } from '../../app/messages/planMessages';
@@ -16,7 +17,7 @@ import { staysLine } from '../../sheets/restoreOutcome';
 import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
 import type { PlanSession } from '../panels/planSession';
 import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
-import { configuredDecryption, withDecryption, withEarlierSecrets } from '../secrets/decryption';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
 import type { Services } from '../services';
 import { isSafetyBackupEnabled } from '../settings';
 import type { ClusterEntry } from '../store/clusterStore';

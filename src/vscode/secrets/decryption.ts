@@ -1,6 +1,5 @@
 import { defined } from '../../core/util/defined';
 import type { DecryptionSecrets } from '../../core/ports';
-import { applicableEntries } from '../../core/sheet';
 import { readKeyFile } from '../../app/config/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
@@ -106,14 +105,4 @@ export async function withDecryption<T>(
       if (secrets === undefined) return undefined;
     }
   }
-}
-
-/** Adds entered secrets to the earlier ones, because the backups of a cluster may have different passphrases. */
-export function withEarlierSecrets(
-  entered: DecryptionSecrets,
-  earlier: DecryptionSecrets,
-): DecryptionSecrets {
-  if (entered === earlier) return entered;
-  const passphrases = [earlier.passphrase, ...(earlier.previousPassphrases ?? [])];
-  return { ...earlier, ...entered, previousPassphrases: applicableEntries(passphrases) };
 }

@@ -15,7 +15,7 @@ import { readSecretVariable } from '../../secrets';
 import { printNewBackup } from '../../terminal/backupOutput';
 import { confirmAndDeleteBackup } from './delete';
 import { restoreHostedBackup } from '../restore/restore';
-import type { RestoreOptions } from '../restore/restore';
+import type { RestoreOptions } from '../restore/confirmAndRestore';
 
 interface ListOptions extends GroupOptions {
   label?: string;

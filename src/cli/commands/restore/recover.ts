@@ -161,23 +161,3 @@ function printRecovery({ out }: Cli, recovery: Recovery): void {
   const notices = [state, ...recoveryStepNotices(recovery)];
   out.text(notices.map((verdict) => out.sheetText({ verdict })).join('\n'));
 }
-
-export function resumeCommand(program: Command, withCli: WithCli): void {
-  program
-    .command('resume')
-    .description('complete an interrupted run, e.g. start stopped services again')
-    .argument('<cluster>', 'name of a cluster of the configuration')
-    .action(
-      withCli<object>(async (cli, [name = '']) => {
-        const cluster = await resolveClusterSecrets(
-          cli,
-          requireCluster(await cli.configuration(), name),
-        );
-        const done = await (await cli.operations()).resume({ cluster }, cli.context);
-        cli.out.document({ cluster: name, done });
-        if (done.length === 0)
-          cli.out.note(`There is no interrupted run to complete in "${name}".`);
-        else cli.out.text(done.map((line) => `${line}\n`).join(''));
-      }),
-    );
-}

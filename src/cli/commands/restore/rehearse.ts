@@ -15,7 +15,7 @@ import {
   withDecryptionOptions,
 } from '../../lookup/source';
 import type { ResolvedSource, DecryptionOptions } from '../../lookup/source';
-import { assertRestorePossible } from './restore';
+import { assertRestorePossible } from './confirmAndRestore';
 
 interface RehearseOptions extends DecryptionOptions, KeyOptions {
   dryRun?: boolean;

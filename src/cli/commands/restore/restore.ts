@@ -1,42 +1,18 @@
 import type { Command } from 'commander';
-import type { SourceRef } from '../../../app/createClusterDependencies';
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { STDIN } from '../../../app/stdinSource';
-import { coreErrors, toErrorInfo } from '../../../core/errors';
-import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
-import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
+import { toErrorInfo } from '../../../core/errors';
 import { rememberKeys } from '../../../core/operations/restore/rememberKeys';
-import { defined } from '../../../core/util/defined';
-import type { AnyPlan } from '../../../core/plan';
-import type { DecryptionSecrets } from '../../../core/ports';
-import { countActions, secondPlanChoices } from '../../../core/restoreChoices';
 import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
-import { statusCountsText } from '../../../sheets/restoreChanges';
-import {
-  isAlreadyRestored,
-  restoreConfirmation,
-  restoredNotice,
-  restoreSheet,
-  restoreResultSheet,
-} from '../../../sheets/restore';
-import { askPlanQuestions } from '../../terminal/planQuestions';
-import {
-  givenAnswerFlags,
-  toRestoreChoices,
-  assertChoicesMatchPlan,
-  withChoiceOptions,
-} from '../../options/restoreChoices';
-import type { ChoiceOptions } from '../../options/restoreChoices';
+import { givenAnswerFlags, withChoiceOptions } from '../../options/restoreChoices';
 import { withKeyOptions, withKeys } from '../../options/keys';
 import type { KeyOptions } from '../../options/keys';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { copyNewBackups } from '../../copyNewBackups';
-import { confirmByTyping, assertCanConfirm, promptLine } from '../../terminal/prompt';
+import { assertCanConfirm } from '../../terminal/prompt';
 import { findHostedInCluster, hostedRefOf } from '../../lookup/hostedBackups';
 import type { FoundHosted } from '../../lookup/hostedBackups';
-import { hostedProblems } from '../../../sheets/hosted';
 import { readSecretValues, withSecretValueOptions } from '../../options/secretValues';
 import type { SecretValueOptions } from '../../options/secretValues';
 import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
@@ -48,30 +24,12 @@ import {
   sourceDocument,
   withDecryptionOptions,
 } from '../../lookup/source';
-import type { DecryptionOptions, SourceDocument } from '../../lookup/source';
-import { counted, truncatedListText } from '../../../text/figures';
-
-/** The options that all restores have. */
-export interface RestoreOptions extends ChoiceOptions {
-  dryRun?: boolean;
-  yes?: boolean;
-  safetyBackup: boolean;
-}
+import type { DecryptionOptions } from '../../lookup/source';
+import { confirmAndRestore, type RestoreOptions } from './confirmAndRestore';
 
 interface Options extends RestoreOptions, DecryptionOptions, SecretValueOptions, KeyOptions {
   to?: string;
   checkTokenEnv?: string;
-}
-
-/** What to restore into which cluster, and how the source appears in the `--json` output. */
-interface RestoreRequest {
-  source: SourceRef;
-  cluster: ResolvedCluster;
-  decryption?: DecryptionSecrets;
-  payloads?: Record<string, string>;
-  document?: { source: SourceDocument };
-  /** The token for the check after the restore, if the backup replaces the cluster's tokens. */
-  checkToken?: string | undefined;
 }
 
 export function restoreCommand(program: Command, withCli: WithCli): void {
@@ -183,70 +141,6 @@ export async function restoreHostedBackup(
   );
 }
 
-/** Plans a restore, asks for confirmation, and runs it. Returns undefined if there was only a plan. */
-async function confirmAndRestore(
-  cli: Cli,
-  request: RestoreRequest,
-  options: RestoreOptions,
-  choices = toRestoreChoices(options),
-): Promise<RestoreResult | undefined> {
-  const { document, checkToken, ...target } = request;
-  const { out, context, services } = cli;
-  const { dryRun, yes, safetyBackup } = options;
-  const operations = await cli.operations();
-  const { answers = {} } = choices;
-  const planWith = (given: Readonly<Record<string, string>>) => {
-    const all = Object.keys(given).length === 0 ? choices : { ...choices, answers: given };
-    const choiceParams = Object.keys(all).length === 0 ? {} : { choices: all };
-    return operations.planRestore({ ...target, ...choiceParams, safetyBackup }, context);
-  };
-  const initialPlan = await planWith(answers);
-  assertChoicesMatchPlan(choices, Object.keys(target.payloads ?? {}), initialPlan);
-  const canAsk = !dryRun && !yes;
-  const { plan } = canAsk
-    ? await askPlanQuestions(cli, initialPlan, answers, planWith)
-    : { plan: initialPlan };
-  out.sheet(restoreSheet(plan), services.clock.now());
-  const baseDocument = { ...document, plan: planDocument(plan) };
-  if (dryRun || !plan.possible) {
-    out.document({ ...baseDocument, restored: false });
-    if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
-    assertChosenRestorable(plan);
-    if (plan.possible) out.note('To restore, run the same command without --dry-run.');
-    return undefined;
-  }
-  if (yes) assertRoomForSafetyBackup(plan);
-  const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);
-  const { question, losses } = restoreConfirmation(plan);
-  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
-  await confirmByTyping(cli, yes, prompt, plan.cluster);
-  let result: RestoreResult;
-  try {
-    result = await operations.restore({ ...target, plan, checkSecrets }, context);
-  } catch (error) {
-    const { changes, code, message } = toErrorInfo(error);
-    const second = secondPlanChoices(plan, code);
-    // --yes confirms only the first plan.
-    if (second !== undefined && !yes) {
-      out.alert(`${message} A second plan follows.`);
-      return confirmAndRestore(cli, request, options, second);
-    }
-    if (changes !== undefined) {
-      out.document({ ...baseDocument, restored: false, changes });
-      out.text('\n');
-      out.sheet(restoreResultSheet(plan, changes));
-    }
-    throw error;
-  }
-  out.document({ ...baseDocument, restored: true, ...result });
-  out.text('\n');
-  const verdict = restoredNotice(plan, result);
-  out.sheet({ ...restoreResultSheet(plan, result.changes, result.checks), verdict });
-  warnOfSkippedObjects(cli, plan);
-  for (const problem of result.hosted ? hostedProblems(result.hosted) : []) out.warn(problem);
-  return result;
-}
-
 /** The options that have no effect if a platform restores its own backups. */
 const BACKUP_FOLDER_ONLY_OPTIONS = {
   only: '--only',
@@ -276,106 +170,4 @@ function assertNoBackupFolderOptions(system: string, options: Options): void {
     message: `${system} restores its backups itself: ${flag} has no effect on it.`,
     next: 'Remove this option.',
   });
-}
-
-/**
- * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
- * state.
- */
-export function assertRoomForSafetyBackup({
-  cluster,
-  items,
-}: Pick<AnyPlan, 'cluster' | 'items'>): void {
-  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
-  if (noRoom === undefined) return;
-  throw coreErrors.notRestorable({
-    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
-    next: 'Free up space for the backup folder. To restore without a safety backup, add --no-safety-backup.',
-  });
-}
-
-const REPLACE_ADVICE = 'To overwrite what differs, add --conflict replace.';
-
-/** Warns about chosen objects that were not restored. */
-function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyPlan): void {
-  const { conflict, cannot } = countActions(changes);
-  if (conflict > 0) {
-    const ids = changes.flatMap(({ id, chosen, action }) =>
-      chosen && action === 'conflict' ? id : [],
-    );
-    cli.out.warn(
-      `Not restored because of a conflict: ${counted(conflict, 'object')} (${truncatedListText(ids, 5)}). ${REPLACE_ADVICE}`,
-    );
-  }
-  if (cannot > 0) {
-    cli.out.warn(
-      `Not restored because of a blocker: ${counted(cannot, 'object')}. For the reason, see the plan.`,
-    );
-  }
-}
-
-/** Gets the token for the check after a restore that replaces the tokens. Without one, the current token is tried. */
-async function askCheckSecrets(
-  cli: Cli,
-  plan: AnyPlan,
-  given: string | undefined,
-  yes: boolean | undefined,
-): Promise<Record<string, string> | undefined> {
-  const { asksForSecret } = plan;
-  if (asksForSecret === undefined) return undefined;
-  const { field, reason } = asksForSecret;
-  let value = given;
-  if (value === undefined && !yes) {
-    cli.out.clearProgress();
-    value = await promptLine(
-      cli.terminal,
-      `${reason}. Enter the ${field} to check the restore with (empty: the current ${field}): `,
-      { hidden: true, signal: cli.context.signal },
-    );
-    if (value) cli.out.maskSecret(value);
-  } else if (value === undefined) {
-    cli.out.warn(
-      `${reason}. The check after the restore uses the current ${field}. To use another one, add --check-token-env.`,
-    );
-  }
-  return value ? { [field]: value } : undefined;
-}
-
-/**
- * A restore that leaves out chosen objects fails, so its dry run fails too.
- *
- * @throws `core.notRestorable`
- */
-function assertChosenRestorable({ cluster, source, changes = [] }: AnyPlan): void {
-  const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
-  if (missing.length === 0) return;
-  const names = missing.map(({ id }) => id);
-  throw coreErrors.notRestorable({
-    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${truncatedListText(names, 5)}.`,
-    next: 'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
-  });
-}
-
-export function assertRestorePossible(plan: AnyPlan): void {
-  if (plan.possible) return;
-  const [first, ...more] = plan.items.filter((i) => i.severity === 'blocker');
-  const reason =
-    first?.title ??
-    `none of the chosen objects can be restored (${statusCountsText(plan.changes ?? [])})`;
-  const seePlan = 'For the reason and your options for each object, see the plan.';
-  const hasConflicts = countActions(plan.changes ?? []).conflict > 0;
-  const advice = hasConflicts ? `${REPLACE_ADVICE} ${seePlan}` : seePlan;
-  const next = first ? first.detail : advice;
-  const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
-  throw coreErrors.notRestorable({
-    message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,
-    ...defined({ next }),
-  });
-}
-
-/** Returns a plan with its released member names. */
-function planDocument(plan: AnyPlan): object {
-  if (!('cachedReads' in plan)) return plan;
-  const { cachedReads, ...rest } = plan;
-  return { ...rest, looks: cachedReads };
 }

@@ -26,7 +26,7 @@ import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { ChoiceOptions } from '../../options/restoreChoices';
 import { resolveClusterSecrets } from '../../secrets';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
-import { assertRoomForSafetyBackup } from './restore';
+import { assertRoomForSafetyBackup } from './confirmAndRestore';
 
 interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'answer'> {
   to?: string;

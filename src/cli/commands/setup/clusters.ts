@@ -4,6 +4,7 @@ import { defined } from '../../../core/util/defined';
 import { fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterStatus } from '../../../core/model';
+import { unfinishedText, waysOutText } from '../../../core/operations/replace/waysOut';
 import { isStored } from '../../../core/backups/backup';
 import { verdictReport, verdictText } from '../../../core/backups/verdictReport';
 import type { VerdictReport } from '../../../core/backups/verdictReport';
@@ -96,6 +97,11 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
         for (const { name, verdict, status, error } of documents) {
           if (verdict.state !== 'restorable') cli.out.note(`${name}: ${verdictText(verdict)}`);
           for (const warning of status?.warnings ?? []) cli.out.note(`${name}: ${warning}`);
+          if (status?.unfinished !== undefined) {
+            cli.out.note(
+              `${name}: A restore is unfinished. ${unfinishedText(status.unfinished)}\n  ${waysOutText(name, status.unfinished)}`,
+            );
+          }
           if (error !== undefined)
             cli.out.note(`${name}: ${error.message} [${error.code}]\n  ${error.next}`);
         }
@@ -154,12 +160,13 @@ function clusterTable(clusters: readonly ClusterRow[], withStatus: boolean, now:
   return { id: 'clusters', title: '', noun: ['cluster', 'clusters'], columns, rows };
 }
 
-function healthCell({ health, quorum, storage }: ClusterStatus): string {
+function healthCell({ health, quorum, storage, unfinished }: ClusterStatus): string {
   const { word, tone } = HEALTH_DISPLAY[health];
   const voters = quorum ? ` (${quorum.alive}/${quorum.total} voters)` : '';
   return (
     (tone === 'good' ? word : word.toUpperCase()) +
     voters +
-    (storage ? `, ${storageText(storage)}` : '')
+    (storage ? `, ${storageText(storage)}` : '') +
+    (unfinished ? ', RESTORE UNFINISHED' : '')
   );
 }

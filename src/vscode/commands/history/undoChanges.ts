@@ -1,4 +1,5 @@
 import * as vscode from 'vscode';
+import { withEarlierSecrets } from '../../../app/earlierSecrets';
 import { backupSourceOf } from '../../../app/clusterEntry';
 import { newerFirst } from '../../../core/backups/backup';
 import { selectExactly } from '../../../core/operations/undo/selection';
@@ -9,7 +10,7 @@ import { undoableChanges } from '../../editors/comparisonTabs';
 import type { BackupChanges } from '../../editors/comparisonTabs';
 import { UndoPanel } from '../../panels/undoPanel';
 import type { UndoRequest } from '../../panels/undoPanel';
-import { configuredDecryption, withDecryption, withEarlierSecrets } from '../../secrets/decryption';
+import { configuredDecryption, withDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName, hasFile } from '../../tree/backupItem';

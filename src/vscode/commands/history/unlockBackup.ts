@@ -1,6 +1,7 @@
+import { withEarlierSecrets } from '../../../app/earlierSecrets';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { timeText } from '../../../text/localTime';
-import { askDecryption, withEarlierSecrets } from '../../secrets/decryption';
+import { askDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import type { ListedBackup } from '../../store/clusterStore';
 
