@@ -1,5 +1,6 @@
+import { utimesSync } from 'node:fs';
 import { createHash } from 'node:crypto';
-import { mkdir, readdir, stat, utimes } from 'node:fs/promises';
+import { mkdir, readdir, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ulid } from 'ulid';
 import * as z from 'zod';
@@ -100,7 +101,11 @@ export class Journal<E extends { id: string }> {
     this.#heartbeat?.stop();
     // Backdate the file, so that the next run need not wait for the heartbeat to expire.
     const past = new Date(0);
-    utimes(this.#path, past, past).catch(() => undefined);
+    try {
+      utimesSync(this.#path, past, past);
+    } catch {
+      // The next run then waits.
+    }
   }
 
   async #write(): Promise<void> {
