@@ -35,6 +35,8 @@ const contentSchema = z.object({
   bytes: count,
   /** It was flushed and read while nothing wrote to it. So every later write changes the time of its file. */
   flushed: z.boolean().optional(),
+  /** As `flushed`, without a pause: the times of its files show that nothing wrote to it, and so did its parent's. */
+  quiet: z.boolean().optional(),
 });
 export type DataContent = z.infer<typeof contentSchema>;
 

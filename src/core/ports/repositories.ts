@@ -87,6 +87,13 @@ export type HelperShell = (request: {
 
 export const DATA_ROOT = '/data';
 
+export interface SaveStop {
+  /** Programs run, so the data is read once before they stop. After that, only what may have changed is read. */
+  readsAhead: boolean;
+  /** Stops the programs. It is called once, when restic is ready for the last pass. */
+  begin: () => Promise<void>;
+}
+
 export interface SaveRequest {
   contents: readonly Pick<DataContent, 'id' | 'path'>[];
   /** Patterns of restic. */
@@ -99,6 +106,8 @@ export interface SaveRequest {
    * upload.
    */
   around?: ((read: () => Promise<void>) => Promise<void>) | undefined;
+  /** For a safety backup, which must have every write. It replaces `parent` and `around`. */
+  stop?: SaveStop | undefined;
   /** Gets each entry of the new snapshot. */
   onEntry?: ((id: string, entry: DataEntry) => void) | undefined;
 }

@@ -3,6 +3,7 @@ import type { SaveRequest } from '../../core/ports';
 import { DATA_ROOT } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
 import { reasonOf } from '../output';
+import { FLUSHING } from './helperScripts';
 
 const count = z.number().int().nonnegative().default(0);
 
@@ -12,6 +13,9 @@ const summarySchema = z.object({
   backup_start: z.iso.datetime({ offset: true }),
   data_added_packed: count,
   total_files_processed: count,
+  dirs_new: count,
+  dirs_changed: count,
+  dirs_unmodified: count,
 });
 export type BackupSummary = z.infer<typeof summarySchema>;
 
@@ -52,6 +56,8 @@ export class BackupOutput {
   /** The first error of each content, by its ID. */
   readonly problems = new Map<string, string>();
   hasErrors = false;
+  /** When the flush before restic began, in milliseconds by the node's clock. 0 if that is not known. */
+  flushedAt = 0;
   /** What restic said last. */
   reason = '';
 
@@ -62,7 +68,9 @@ export class BackupOutput {
 
   readonly read = (line: string): void => {
     const { data } = messageSchema.safeParse(tryParse((): unknown => JSON.parse(line)));
-    if (data === undefined) {
+    if (line.startsWith(FLUSHING))
+      this.flushedAt ||= Number(line.slice(FLUSHING.length)) * 1000 || 0;
+    else if (data === undefined) {
       this.reason = reasonOf(line);
       this.listener.text?.(line);
     } else if (data.message_type === 'summary') this.summary = data;

@@ -54,10 +54,7 @@ export class HelperBackup {
   /** @throws `restic.failed`, `vault.*`, and the errors of the shell */
   async run(): Promise<BackupOutput> {
     this.context.progress({ phase: this.request.phase });
-    this.#stall = setTimeout(
-      () => this.#stop.abort(this.#failure(`it made no progress for ${STALL_MINUTES} minutes`)),
-      STALL_MINUTES * 60_000,
-    );
+    this.#watchProgress();
     const stop = (error: unknown) => this.#stop.abort(error);
     const backup = this.#runRestic().catch(stop);
     await this.#runGate(backup).catch(stop);
@@ -68,6 +65,13 @@ export class HelperBackup {
     throwIfCancelled(this.context.signal);
     if (this.#stop.signal.aborted) throw asError(this.#stop.signal.reason);
     return this.#output;
+  }
+
+  #watchProgress(): void {
+    this.#stall = setTimeout(
+      () => this.#stop.abort(this.#failure(`it made no progress for ${STALL_MINUTES} minutes`)),
+      STALL_MINUTES * 60_000,
+    );
   }
 
   async #runRestic(): Promise<void> {
@@ -115,7 +119,10 @@ export class HelperBackup {
       throw this.#failure('its container could not flush the data');
     };
     await expect(READY);
+    // The wait for other nodes is no stall.
+    clearTimeout(this.#stall);
     await around(async () => {
+      this.#watchProgress();
       const allRead = once(this.#events, 'allRead');
       input.write('\n');
       await expect(FLUSHED);

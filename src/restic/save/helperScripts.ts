@@ -3,6 +3,8 @@ import { DATA_ROOT } from '../../core/ports';
 /** The lines that the scripts print for us, among restic's. */
 export const READY = 'cluster-backup: ready';
 export const FLUSHED = 'cluster-backup: flushed';
+/** Followed by the node's time in seconds. */
+export const FLUSHING = 'cluster-backup: flushing at ';
 
 export const CA_FILE = '/tmp/ca.pem';
 
@@ -48,6 +50,7 @@ while IFS= read -r line && [ -n "$line" ]; do export "$line"; done
 echo 'cat <&3 & cat >&4; kill $!' > /tmp/tunnel
 mkfifo ${GATE} 2>/dev/null
 grep -qE ' ${DATA_ROOT}/folder/[^ ]+ (tmpfs|ramfs) ' /proc/mounts && set -- "$@" --force
+case " $* " in *" backup "*) echo "${FLUSHING}$(date +%s)" >&2 ;; esac
 flush
 exec restic "$@" 3<&0 4>&1 >&2 </dev/null
 `;

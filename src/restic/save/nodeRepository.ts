@@ -7,13 +7,18 @@ import type {
   RunContext,
   SavedSnapshot,
   SaveRequest,
+  SaveStop,
 } from '../../core/ports';
+import { untilCancelled } from '../../core/util/untilCancelled';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
 import { listEntries } from '../read/entries';
 import type { Repository } from '../repository';
+import { listSnapshots } from '../upkeep/storedFiles';
 import { BackupOutput } from './backupOutput';
 import { HelperBackup } from './helperBackup';
+import { copyWithout } from './helperRewrite';
+import { RecentFiles } from './recentFiles';
 
 /** restic 0.18.0 can't put its input into a folder. */
 const STREAM_NAME = 'dump';
@@ -27,17 +32,83 @@ export class ResticNodeRepository implements NodeRepository {
   ) {}
 
   async save(shell: HelperShell, request: SaveRequest, context: RunContext) {
+    if (request.stop !== undefined) return this.saveAtStop(shell, request, request.stop, context);
+    const output = await this.read(shell, request, context);
+    const { saved } = await this.list(output, request, context);
+    const inParent = this.earlier.filter(({ snapshot }) => snapshot === request.parent);
+    // A parent can contain more than its backup names, and nothing is known about that.
+    const isParentExact = (id: string) =>
+      request.parent === undefined || inParent.some((one) => one.id === id && isExact(one));
+    for (const one of saved.contents) if (!isParentExact(one.id)) delete one.quiet;
+    return saved;
+  }
+
+  private async saveAtStop(
+    shell: HelperShell,
+    request: SaveRequest,
+    { readsAhead, begin }: SaveStop,
+    context: RunContext,
+  ): Promise<SavedSnapshot> {
+    const { signal } = context;
+    const first = { ...request, parent: this.exactParentOf(request), around: undefined };
+    const ahead = readsAhead ? await this.readAhead(shell, first, context) : undefined;
+    const parent = ahead?.parent ?? first.parent;
+    const around = (read: () => Promise<void>) => untilCancelled(begin(), signal).then(read);
+    const output = await this.read(shell, { ...request, parent, around }, context);
+    const { summary } = output;
+    // Listing the same files again would only make the stop longer.
+    const saved =
+      ahead?.saved.problems.size === 0 && parent === ahead.saved.snapshot && equalsParent(output)
+        ? ahead.saved
+        : (await this.list(output, request, context)).saved;
+    const made = [ahead?.saved.snapshot, ahead?.parent, summary?.snapshot_id];
+    for (const one of new Set(made))
+      if (one !== undefined && one !== saved.snapshot) await this.discard(one, signal);
+    return { ...saved, added: (ahead?.saved.added ?? 0) + (summary?.data_added_packed ?? 0) };
+  }
+
+  /** Reads while programs run. The parent for the last pass lacks the files that may hide a write. */
+  private async readAhead(shell: HelperShell, request: SaveRequest, context: RunContext) {
+    const output = await this.read(shell, request, context);
+    const { saved, recent } = await this.list(output, request, context);
+    if (recent.patterns.size === 0) return { saved, parent: saved.snapshot };
+    const { repository } = this;
+    const { signal } = context;
+    const copy = await copyWithout({ repository, shell }, saved.snapshot, recent.patterns, signal);
+    const all = [...(await listSnapshots(repository.place, signal))];
+    const [parent, other] = all.filter((id) => copy !== undefined && id.startsWith(copy));
+    return { saved, parent: other === undefined ? parent : undefined };
+  }
+
+  /** Returns a snapshot that hides no write to any of the contents. */
+  private exactParentOf({ contents }: SaveRequest): string | undefined {
+    const ids = contents.map(({ id }) => id);
+    const exact = this.earlier.filter((one) => ids.includes(one.id) && isExact(one));
+    const hasAll = ({ snapshot }: DataContent) =>
+      ids.every((id) => exact.some((one) => one.id === id && one.snapshot === snapshot));
+    return exact.find(hasAll)?.snapshot;
+  }
+
+  private read(shell: HelperShell, request: SaveRequest, context: RunContext) {
     const target = { repository: this.repository, node: this.ref.node, shell };
-    const output = await new HelperBackup(target, request, context).run();
+    return new HelperBackup(target, request, context).run();
+  }
+
+  /** Sets `quiet` as if the parent hid no write. */
+  private async list(output: BackupOutput, request: SaveRequest, context: RunContext) {
     const phase = `Listing the new data of ${this.ref.node}`;
     const total = output.summary?.total_files_processed ?? 0;
+    const recent = new RecentFiles(output.flushedAt);
     let done = 0;
     const onEntry = (id: string, entry: DataEntry) => {
       request.onEntry?.(id, entry);
+      recent.add(id, entry);
       if (entry.type === 'file' && done++ % 1000 === 0)
         context.progress({ phase, done, total, unit: 'records' });
     };
-    return this.readBack(output, DATA_ROOT, { ...request, onEntry }, context.signal);
+    const saved = await this.readBack(output, DATA_ROOT, { ...request, onEntry }, context.signal);
+    for (const one of saved.contents) if (!recent.contents.has(one.id)) one.quiet = true;
+    return { saved, recent };
   }
 
   async saveStream(id: string, bytes: AsyncIterable<Buffer>, signal: AbortSignal) {
@@ -99,6 +170,17 @@ export class ResticNodeRepository implements NodeRepository {
     }
     return { snapshot, contents, problems, added: summary.data_added_packed };
   }
+}
+
+/** Whether every write that a content lacks has changed the time of its file. */
+function isExact({ flushed, quiet }: DataContent): boolean {
+  return flushed === true || quiet === true;
+}
+
+/** Any change counts for all folders above it. */
+function equalsParent({ summary, hasErrors }: BackupOutput): boolean {
+  if (summary === undefined || hasErrors) return false;
+  return summary.dirs_unmodified > 0 && summary.dirs_new + summary.dirs_changed === 0;
 }
 
 function addEntry(content: DataContent, { type, size }: DataEntry): void {

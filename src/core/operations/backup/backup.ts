@@ -186,7 +186,8 @@ async function writeAndCommit(
         ...defined({ notUnderstood: report.notUnderstood }),
       },
     });
-    await index.save(backup);
+    // Stopped programs must not wait for this. The index gets the backup when it is next used.
+    if (!options.standstill?.places.length) await index.save(backup);
     return backup;
   } catch (error) {
     await writer.abort();

@@ -2,6 +2,7 @@ import { assertContentCount } from '../../../core/incremental/contentCount';
 import { defined } from '../../../core/util/defined';
 import type { Manifest } from '../../../core/model';
 import type { BackupRequest, RunContext } from '../../../core/ports';
+import { hasCode, messageOf } from '../../../core/errors';
 import { unknownDumps } from '../data/dumps/dumpCommands';
 import {
   INCREMENTAL_VERSION,
@@ -24,6 +25,7 @@ import {
 } from '../readDefinitions';
 import { swarmErrors } from '../cluster/errors';
 import { stoppedServiceWarnings } from '../cluster/stoppedServices';
+import { ensureHelperImage } from '../data/incremental/backup/helperImage';
 import { leftOutNotes } from './leftOut';
 import { engineLookupOf, planContents, type ContentsPlan } from './planContents';
 import { isAutolocked, manifestHead, buildStackFiles } from './manifest';
@@ -71,7 +73,8 @@ export async function planBackup(
   const { signal, log, clock } = context;
   const { mode, scope } = request;
   const incremental = incrementalPlanOf(connections, request);
-  await incremental?.repositories.assertReady(incremental.bucket, signal);
+  const isSafety = request.purpose === 'safety';
+  if (!isSafety) await incremental?.repositories.assertReady(incremental.bucket, signal);
   const reached = await connections.reach(signal, log);
   const parts = requestedParts(scope);
   const notes = await checkClusterType(connections, reached.main, signal);
@@ -133,7 +136,13 @@ export async function planBackup(
   if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
   const dataCount = read.size + serviceParts.dumps.length;
-  const isIncremental = incremental !== undefined && dataCount > 0;
+  let isIncremental = incremental !== undefined && dataCount > 0;
+  if (incremental !== undefined && isIncremental && isSafety) {
+    const nodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
+    const problem = await incrementalProblem(incremental, nodes, context);
+    if (problem !== undefined) notes.push(`This safety backup is not incremental. ${problem}`);
+    isIncremental = problem === undefined;
+  }
   if (isIncremental) assertContentCount(dataCount, 'excludeVolumes');
   return {
     manifest: {
@@ -164,6 +173,22 @@ export async function planBackup(
     version: reached.main.info.ServerVersion,
     size: () => size,
   };
+}
+
+/** Says what is missing for an incremental backup of these nodes. A restore must work without it. */
+async function incrementalProblem(
+  { repositories, bucket, image }: IncrementalPlan,
+  nodes: readonly [string, DockerEngine][],
+  context: RunContext,
+): Promise<string | undefined> {
+  try {
+    await repositories.assertReady(bucket, context.signal);
+    for (const [node, engine] of nodes) await ensureHelperImage({ node, engine, image }, context);
+    return undefined;
+  } catch (error) {
+    if (!hasCode(error, /^restic\./)) throw error;
+    return messageOf(error);
+  }
 }
 
 /** Empty parts are not listed in the manifest, so that released versions can read the backup. */

@@ -7,12 +7,14 @@ import {
 } from '../../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
-import { streamArchive } from '../archive/archiveWriter';
+import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
+import { isMountedFile } from '../compose/files/mountedFiles';
 import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
 import { startColdBackup } from '../swarm/raftState';
 import { requestedParts } from '../scope';
 import type { DockerConnections } from '../connections';
 import { writeContents } from './writeContents';
+import { containsPlace, withFilesReadAgain, type ArchiveHead } from './stoppedData';
 
 /**
  * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
@@ -75,27 +77,44 @@ function safetyBackupError(cause: Error): ClusterBackupError {
 function streamBackup(
   connections: DockerConnections,
   plan: BackupPlan,
-  { encryption, purpose }: BackupRequest,
+  { encryption, purpose, standstill }: BackupRequest,
   context: RunContext,
 ): BackupSource {
   const notes = [...plan.manifest.notes];
   const incomplete = [...plan.incomplete];
+  const lose = (id: string, reason: string) => {
+    incomplete.push(id);
+    notes.push(`Left out: ${id}. ${reason}`);
+  };
+  for (const place of new Set(standstill?.places)) {
+    if (!containsPlace(plan, place) && !incomplete.includes(place))
+      lose(place, 'It is excluded, or was not found.');
+  }
+  // No restore follows an incomplete safety backup, so nothing is stopped for it.
+  const needsStop =
+    incomplete.length === 0 && (plan.groups.length > 0 || plan.definitions.some(isMountedFile));
   const readLive: string[] = [];
   const { stream, report, done, uncompressedBytes } = streamArchive(
     context,
     async (archive, run) => {
-      await archive.manifest(plan.manifest);
-      for (const definition of plan.definitions) await archive.definition(definition);
-      for (const [id, value] of plan.serviceParts.secrets) await archive.secret(id, value);
-      for (const { name, yaml } of plan.stacks) await archive.stack(name, yaml);
-      const { dumps, images } = plan.serviceParts;
-      if (plan.groups.length + dumps.length + images.length > 0 || plan.raft !== undefined) {
+      const { dumps, images, secrets } = plan.serviceParts;
+      const stop =
+        standstill && needsStop
+          ? {
+              begin: () => standstill.begin(),
+              writeHead: async () =>
+                writeHead(archive, plan, await withFilesReadAgain(connections, plan, lose, run)),
+            }
+          : undefined;
+      if (stop === undefined) await writeHead(archive, plan, { ...plan, secrets });
+      if (stop || plan.raft || plan.groups.length + dumps.length + images.length > 0) {
         const { failed, live, keyFiles } = await writeContents(
           connections,
           plan,
           archive,
           run,
           (text) => notes.push(text),
+          stop,
         );
         if (encryption?.kind === 'none' && keyFiles.length > 0) notes.push(keyFilesNote(keyFiles));
         readLive.push(...live);
@@ -125,6 +144,17 @@ function streamBackup(
     incomplete,
     readLive,
   };
+}
+
+async function writeHead(
+  archive: SwarmArchiveWriter,
+  { manifest, stacks }: BackupPlan,
+  { definitions, secrets }: ArchiveHead,
+): Promise<void> {
+  await archive.manifest(manifest);
+  for (const definition of definitions) await archive.definition(definition);
+  for (const [id, value] of secrets) await archive.secret(id, value);
+  for (const { name, yaml } of stacks) await archive.stack(name, yaml);
 }
 
 function keyFilesNote(files: readonly string[]): string {

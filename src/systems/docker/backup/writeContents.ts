@@ -10,12 +10,21 @@ import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan
 import { saveData } from '../data/incremental/backup/saveData';
 import { ContentSpool } from '../data/pause/contentSpool';
 import { PausingReader } from '../data/pause/pausingReader';
+import { isUnnamedVolume } from '../data/unnamedVolumes';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from './contents';
 import { writeServiceParts } from './serviceParts';
 
+/** How a safety backup reads data that programs use. */
+export interface SafetyStop {
+  begin: () => Promise<void>;
+  /** Call it after the stop, because the head has the files of projects. */
+  writeHead: () => Promise<void>;
+}
+
 interface Writing {
+  stop: SafetyStop | undefined;
   connections: DockerConnections;
   plan: BackupPlan;
   archive: SwarmArchiveWriter;
@@ -34,6 +43,7 @@ export async function writeContents(
   archive: SwarmArchiveWriter,
   context: RunContext,
   note: (text: string) => void,
+  stop?: SafetyStop,
 ): Promise<{
   /** The errors of the contents that could not be read, by ID. */
   failed: ReadonlyMap<string, Error>;
@@ -62,7 +72,7 @@ export async function writeContents(
     for (const volume of volumes) archive.readLive(contentFolderOf(volume), reason);
     note(`Read live: ${contentsText(volumes)}. ${reason}`);
   };
-  const writing = { connections, plan, archive, reader, quiet, note, markLive };
+  const writing = { connections, plan, archive, reader, quiet, note, markLive, stop };
   try {
     if (incremental === undefined) await copyToArchive(writing, context);
     else await saveToRepositories(writing, incremental, context);
@@ -84,9 +94,19 @@ export async function writeContents(
 }
 
 async function copyToArchive(
-  { connections, plan: { groups, engineOf }, archive, reader, quiet, markLive }: Writing,
+  { connections, plan: { groups, engineOf }, archive, reader, quiet, markLive, stop }: Writing,
   context: RunContext,
 ): Promise<void> {
+  if (stop !== undefined) {
+    for (const one of groups.flatMap(({ volumes }) => volumes)) {
+      // The engine deletes an unnamed volume with its task, unless another container has it too.
+      if (one.kind === 'volume' && isUnnamedVolume(one.name))
+        await reader.helpersOn(engineOf(one)).create({ volume: one.name }, context.signal);
+      await reader.prepare(engineOf(one), one);
+    }
+    await stop.begin();
+    await stop.writeHead();
+  }
   for await (const group of quiet?.split(groups) ?? groups) {
     if (quiet === undefined) {
       await reader.copyVolumes(group.volumes, engineOf);
@@ -107,14 +127,17 @@ async function copyToArchive(
 }
 
 async function saveToRepositories(
-  { connections, plan, archive, reader, quiet, note, markLive }: Writing,
+  { connections, plan, archive, reader, quiet, note, markLive, stop }: Writing,
   incremental: IncrementalPlan,
   context: RunContext,
 ): Promise<void> {
   const helpers = (engine: DockerEngine) => reader.helpersOn(engine);
   const { name: cluster } = connections.cluster;
   const pausing = quiet && { reader: quiet, limitSeconds: incremental.pauseSeconds, cluster, note };
-  const { stored, failed, live } = await saveData({ plan, incremental, helpers, pausing }, context);
+  const backup = { plan, incremental, helpers, pausing, stopPrograms: stop?.begin };
+  const { stored, failed, live } = await saveData(backup, context);
+  await stop?.begin();
+  await stop?.writeHead();
   for (const [id, error] of failed) reader.failed.set(id, error);
   for (const error of new Set(failed.values())) {
     const ids = [...failed].flatMap(([id, one]) => (one === error ? id : []));

@@ -8,7 +8,7 @@ import type { HelperHost } from './resticHelper';
 
 /** Pulls the image if the engine lacks it. @throws `restic.noHelper` */
 export async function ensureHelperImage(
-  { engine, node, image }: HelperHost,
+  { engine, node, image }: Pick<HelperHost, 'engine' | 'node' | 'image'>,
   context: RunContext,
 ): Promise<void> {
   if ((await inspectImage(engine, image, context.signal)) !== undefined) return;

@@ -7,6 +7,7 @@ import type {
   RunContext,
   SavedSnapshot,
   SaveRequest,
+  SaveStop,
 } from '../../../../../core/ports';
 import { counted, listText } from '../../../../../text/figures';
 import { EngineStatusError } from '../../../engine/errors';
@@ -67,6 +68,14 @@ export class NodeBackup {
       for (const group of pausing === undefined ? [{ volumes: all }] : groups) {
         await this.orRecordFailure(group.volumes, () => this.saveWhatMounts(group, pausing));
       }
+    });
+  }
+
+  /** For a safety backup. It needs everything, so any failure ends it, if possible before programs are stopped. */
+  async runWithStop(groups: readonly VolumeGroup[], stop: SaveStop): Promise<void> {
+    const all = { volumes: groups.flatMap(({ volumes }) => volumes) };
+    await withResticHelper(this.host, all.volumes, this.context.signal, async (shell) => {
+      this.keep(all, await this.save(shell, all, [], { stop }));
     });
   }
 
@@ -164,7 +173,7 @@ export class NodeBackup {
     shell: HelperShell,
     { volumes }: VolumeGroup,
     earlier: readonly DataContent[],
-    options: Pick<SaveRequest, 'around' | 'onEntry'> = {},
+    options: Pick<SaveRequest, 'around' | 'onEntry' | 'stop'> = {},
   ): Promise<SavedSnapshot> {
     const subject = volumes.length > 2 ? `the data on ${this.host.node}` : contentsText(volumes);
     const ids = volumes.map(({ id }) => id);

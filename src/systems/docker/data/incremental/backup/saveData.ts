@@ -7,9 +7,11 @@ import type {
   RunContext,
 } from '../../../../../core/ports';
 import { asError } from '../../../../../core/util/catchErrors';
+import { afterAll } from '../../../../../core/util/afterAll';
 import type { HelperContainers } from '../../../cluster/helperContainers';
 import type { DockerEngine } from '../../../engine/engine';
 import type { BackupPlan } from '../../../backup/backupPlan';
+import { isDataInUse } from '../../../backup/stoppedData';
 import { dumpOutput, dumpTaskOf } from '../../dumps/dumpOutput';
 import type { IncrementalPlan } from './incrementalPlan';
 import { NodeBackup, type Pausing, type SavedData } from './nodeBackup';
@@ -19,6 +21,8 @@ interface DataBackup {
   incremental: IncrementalPlan;
   helpers: (engine: DockerEngine) => HelperContainers;
   pausing: Pausing | undefined;
+  /** Stops the programs for a safety backup. */
+  stopPrograms: (() => Promise<void>) | undefined;
 }
 
 type RepositoryOf = (node: string) => Promise<NodeRepository>;
@@ -40,8 +44,12 @@ export async function saveData(
     opened.set(node, repository);
     return repository;
   };
-  await saveNodes(backup, repositoryOf, data, context);
-  await saveDumps(backup.plan, repositoryOf, data, context);
+  const steps = [
+    () => saveNodes(backup, repositoryOf, data, context),
+    () => saveDumps(backup.plan, repositoryOf, data, context),
+  ];
+  // A stopped program makes no dump.
+  for (const step of backup.stopPrograms ? steps.toReversed() : steps) await step();
   const { failed, live, added } = data;
   const contents = [...data.contents.values()];
   const failure = [...failed.values()].find((error) => hasCode(error, /^restic\./));
@@ -54,7 +62,7 @@ export async function saveData(
 
 /** All nodes work at once. An error that concerns the whole backup stops the others. */
 async function saveNodes(
-  { plan, incremental: { image, bucket }, helpers, pausing }: DataBackup,
+  { plan, incremental: { image, bucket }, helpers, pausing, stopPrograms }: DataBackup,
   repositoryOf: RepositoryOf,
   data: SavedData,
   context: RunContext,
@@ -62,9 +70,15 @@ async function saveNodes(
   const stop = new AbortController();
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const progressOf = jointProgress(context.progress);
-  const saveNode = async ([node, engine]: [string, DockerEngine]) => {
+  const nodes = [...plan.engines].flatMap(([node, engine]) => {
     const groups = plan.groups.filter(({ volumes: [one] }) => one && plan.engineOf(one) === engine);
-    if (groups.length === 0) return;
+    return groups.length === 0 ? [] : { node, engine, groups };
+  });
+  const jointStop = stopPrograms && {
+    readsAhead: await isDataInUse(plan, signal),
+    begin: afterAll(nodes.length, stopPrograms),
+  };
+  const saveNode = async ({ node, engine, groups }: (typeof nodes)[number]) => {
     const host = {
       node,
       engine,
@@ -73,11 +87,10 @@ async function saveNodes(
       needsNetwork: bucket !== undefined,
     };
     const own = { ...context, signal, progress: progressOf(node) };
-    await new NodeBackup(host, await repositoryOf(node), data, own).run(groups, pausing);
+    const backup = new NodeBackup(host, await repositoryOf(node), data, own);
+    await (jointStop ? backup.runWithStop(groups, jointStop) : backup.run(groups, pausing));
   };
-  await Promise.all(
-    [...plan.engines].map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))),
-  );
+  await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));
   throwIfCancelled(context.signal);
   if (stop.signal.aborted) throw asError(stop.signal.reason);
 }

@@ -1,0 +1,86 @@
+import type { RunContext } from '../../../core/ports';
+import { definitionId, type Definition } from '../archive/layout';
+import { containersSchema } from '../cluster/apiSchemas';
+import { isHelperContainer, RunHelpers } from '../cluster/helperContainers';
+import { MachineFiles, unreadText } from '../compose/files/machineFiles';
+import { isMountedFile, mountedFileSchema } from '../compose/files/mountedFiles';
+import type { DockerConnections } from '../connections';
+import { isPlannedFolder } from '../data/folders/backup/planFolders';
+import { isWithin, machinePathOf } from '../data/folders/folder';
+import { PathReader } from '../data/folders/pathReader';
+import { isLeftOutOf } from '../data/folders/pathRules';
+import type { BackupPlan } from './backupPlan';
+
+/** Whether a backup is planned to contain a place: `volume/node1/data`, `folder/node1/srv/app`, or a project's file. */
+export function containsPlace(plan: BackupPlan, place: string): boolean {
+  const hasValue = ({ id, kind }: Definition) =>
+    kind === 'config' || plan.serviceParts.secrets.has(id);
+  const files = plan.definitions.filter(isMountedFile).filter(hasValue);
+  return [...plan.groups.flatMap(({ volumes }) => volumes), ...files].some((one) => {
+    if (one.id === place) return true;
+    const prefix = definitionId('folder', '', one.node);
+    if (one.kind === 'volume' || !place.startsWith(prefix)) return false;
+    const path = `/${place.slice(prefix.length)}`;
+    if (!isPlannedFolder(one)) return path === machinePathOf(one);
+    const isInside = one.paths.some((own) => isWithin(path, own));
+    return isInside && !isLeftOutOf(one.source.folder)(path, true);
+  });
+}
+
+/** Whether a running container mounts one of the backup's volumes or folders, also if only to read it. */
+export async function isDataInUse(plan: BackupPlan, signal: AbortSignal): Promise<boolean> {
+  const contents = plan.groups.flatMap(({ volumes }) => volumes);
+  for (const engine of new Set(contents.map(plan.engineOf))) {
+    const request = { purpose: 'see who uses its volumes', signal };
+    const mounts = (await engine.json('/containers/json', request, containersSchema))
+      .filter(({ Labels }) => !isHelperContainer(Labels))
+      .flatMap(({ Mounts }) => Mounts ?? []);
+    const isMounted = (one: Definition) =>
+      mounts.some(({ Name, Source }) =>
+        isPlannedFolder(one) && Source
+          ? one.paths.some((path) => isWithin(path, Source) || isWithin(Source, path))
+          : Name === one.name,
+      );
+    if (contents.some((one) => plan.engineOf(one) === engine && isMounted(one))) return true;
+  }
+  return false;
+}
+
+/** The beginning of an archive. */
+export interface ArchiveHead {
+  definitions: readonly Definition[];
+  secrets: ReadonlyMap<string, Buffer>;
+}
+
+/** Reads the files of projects again, because a container may have written to them until it stopped. */
+export async function withFilesReadAgain(
+  connections: DockerConnections,
+  plan: BackupPlan,
+  onLost: (id: string, reason: string) => void,
+  { signal, log }: RunContext,
+): Promise<ArchiveHead> {
+  const definitions = [...plan.definitions];
+  const secrets = new Map(plan.serviceParts.secrets);
+  const run = new RunHelpers(connections.journals, 'backup', log);
+  try {
+    for (const [at, one] of definitions.entries()) {
+      if (!isMountedFile(one) || (one.kind === 'secret' && !secrets.has(one.id))) continue;
+      const helpers = await run.on(plan.engineOf(one));
+      const path = machinePathOf(one);
+      const files = new MachineFiles(new PathReader(helpers, signal), helpers, signal);
+      const file = await files.read(path);
+      if (file.state !== 'read') {
+        if (file.state !== 'missing') onLost(one.id, unreadText(path, file));
+        continue;
+      }
+      const { Spec } = mountedFileSchema.parse(one.value);
+      if (one.kind === 'secret') secrets.set(one.id, file.bytes);
+      else Spec.Data = file.bytes.toString('base64');
+      const Modified = file.modified.getTime() / 1000;
+      definitions[at] = { ...one, value: { ...one.value, Spec, File: file.header, Modified } };
+    }
+  } finally {
+    await run.close();
+  }
+  return { definitions, secrets };
+}
