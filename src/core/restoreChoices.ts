@@ -34,6 +34,12 @@ export function selectorMatches(selector: ItemSelector, change: Selectable): boo
   );
 }
 
+/** Returns `volume:node1/data` for `volume/node1/data`. */
+export function selectorOfId(id: string): ItemSelector {
+  const slash = id.indexOf('/');
+  return { kind: id.slice(0, slash), name: id.slice(slash + 1) };
+}
+
 export function selectorPath({ kind, name }: ItemSelector): string {
   return `${kind}/${name}`.replace(/\/$/, '');
 }

@@ -32,7 +32,8 @@ import { verifyData } from './data/incremental/restore/neededData';
 import { planChanges } from './restore/plan/planChanges';
 import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './swarm/undo/replaceConfig';
-import { interruptedStops, resumeStops } from './compose/projects/stoppedContainers';
+import { dockerSite } from './data/places/site';
+import { interruptedStops, migrateStops } from './data/places/earlierJournals';
 
 /** Creates the adapter for Docker and Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createDockerAdapter(
@@ -50,8 +51,10 @@ export function createDockerAdapter(
     backupFolder,
     openTempFile,
   );
+  const site = dockerSite(swarm);
   return {
     connections: swarm,
+    site,
     status: (context) => readStatus(swarm, context),
     testAccess: (_mode, context) => assertHelperImage(swarm, context),
     inventory: (context) => countDefinitions(swarm, context),
@@ -62,12 +65,14 @@ export function createDockerAdapter(
       ...(await interruptedStops(swarm)),
       ...(await interruptedConfigs(swarm)),
     ],
-    resume: async (context) => [
-      ...(await resumeRuns(swarm, context)),
-      ...(await resumeReplacements(swarm, context)),
-      ...(await resumeStops(swarm, context)),
-      ...(await resumeConfigs(swarm, context)),
-    ],
+    async resume(context) {
+      await migrateStops(swarm, site, context);
+      return [
+        ...(await resumeRuns(swarm, context)),
+        ...(await resumeReplacements(swarm, context)),
+        ...(await resumeConfigs(swarm, context)),
+      ];
+    },
     planChanges: (request, context) => planChanges(swarm, request, context),
     verifyData,
     comparesContent: true,

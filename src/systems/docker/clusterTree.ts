@@ -5,7 +5,7 @@ import type { Definition } from './archive/layout';
 import { containerFacts, containerState, containerUserLabels } from './containers/facts';
 import { containerVolumes } from './containers/references';
 import type { ReachedEngines } from './cluster/engines';
-import { readDefinitions } from './readDefinitions';
+import { readCurrentDefinitions } from './readDefinitions';
 import { STOPPED_LABEL } from './cluster/stoppedServices';
 import {
   readVolumeSizes,
@@ -30,7 +30,7 @@ export async function readClusterTree(
   { signal, log }: RunContext,
 ): Promise<ContentsGroup[]> {
   const reached = await connections.reach(signal, log);
-  const cluster = await readDefinitions(reached, signal);
+  const cluster = await readCurrentDefinitions(reached, signal);
   const [sizes, states, unreached, folders] = await Promise.all([
     readVolumeSizes(reached, cluster.nodes, VOLUME_SIZES_TIMEOUT_SECONDS, signal),
     serviceStates(reached, signal),

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { defined } from '../../core/util/defined';
+import type { RestoreRecord } from '../../core/restoreRecord';
 import { isNewerEngineVersion, type NodeEngine, type ReachedEngines } from './cluster/engines';
 import { nodeNames } from './cluster/nodes';
 import {
@@ -25,6 +26,8 @@ import { ON_NODES } from './archive/portable';
 import { VXLAN_IDS } from './archive/references';
 import { containerLabels, containerNameOf } from './containers/order';
 import { readContainers, readLocalNetworks } from './containers/read';
+import { asReleased } from './data/places/heldState';
+import { isRecordVolume, recordsIn } from './data/places/recordVolumes';
 
 /** Docker creates these networks on every node, and reserves their names (moby `runconfig`, `daemon/network`). */
 const PREDEFINED_NETWORKS: ReadonlySet<string> = new Set([
@@ -86,13 +89,23 @@ export interface ClusterDefinitions {
   networks: readonly Value[];
   /** False if there is no swarm, or no manager was reached. */
   swarm: boolean;
+  records: RestoreRecord[];
+}
+
+/** As `readCurrentDefinitions`, but what a restore holds appears with its real replicas, state and restart policy. */
+export async function readDefinitions(
+  reached: ReachedEngines,
+  signal: AbortSignal,
+): Promise<ClusterDefinitions> {
+  const cluster = await readCurrentDefinitions(reached, signal);
+  return { ...cluster, definitions: asReleased(cluster.definitions, cluster.records) };
 }
 
 /**
  * Reads all definitions: the swarm's from a manager, and volumes, standalone containers and their networks from each
  * engine. The JSON is kept complete except for join tokens. Engines never return secret values.
  */
-export async function readDefinitions(
+export async function readCurrentDefinitions(
   reached: ReachedEngines,
   signal: AbortSignal,
 ): Promise<ClusterDefinitions> {
@@ -105,9 +118,9 @@ export async function readDefinitions(
   const nodes = shared?.nodes ?? new Map<string, string>();
   const volumes = perEngine.flatMap(({ engine, values }) => {
     const node = engineNodeName(engine, nodes);
-    return values.map((value) =>
-      toDefinition('volume', parseName(value.Name), value, value.Labels, node),
-    );
+    return values
+      .filter((value) => !isRecordVolume(value))
+      .map((value) => toDefinition('volume', parseName(value.Name), value, value.Labels, node));
   });
   const isConfigOnly = ({ ConfigOnly }: Value) => manager !== undefined && ConfigOnly === true;
   const settings = mergeNodeNetworks(
@@ -135,7 +148,8 @@ export async function readDefinitions(
     ...dedupeClusterVolumes(volumes),
   ]);
   const networks = shared?.networks ?? [];
-  return { definitions, nodes, networks, swarm: shared !== undefined };
+  const records = recordsIn(perEngine.flatMap(({ values }) => values));
+  return { definitions, nodes, networks, records, swarm: shared !== undefined };
 }
 
 /** Returns definitions in the order in which a restore creates them. */

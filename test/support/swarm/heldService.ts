@@ -1,8 +1,8 @@
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { StoppedService } from '../../../src/systems/docker/cluster/runJournal';
 import { stopService } from '../../../src/systems/docker/cluster/stoppedServices';
 import type { DockerConnections } from '../../../src/systems/docker/connections';
+import { serviceSchema } from '../../../src/systems/docker/cluster/apiSchemas';
 
 const RUN = '01maddya8f3fa485mrj7fdhcqm';
 const SINCE = '2026-11-22T12:00:00.000Z';
@@ -15,12 +15,12 @@ export async function leaveScaledToZero(
   const { signal } = new AbortController();
   const engine = await swarm.engine();
   const entries: string[] = [];
-  const record = ({ id, name, replicas }: StoppedService) => {
-    entries.push(`{"id":"${id}","name":"${name}","replicas":${String(replicas)}}`);
-    return Promise.resolve();
-  };
   for (const service of services) {
-    await stopService(engine, service, { since: SINCE, by: RUN }, record, signal);
+    const request = { purpose: 'look at a service', signal };
+    const { Spec } = await engine.json(`/services/${service}`, request, serviceSchema);
+    const replicas = Spec.Mode?.Replicated?.Replicas ?? null;
+    entries.push(JSON.stringify({ id: service, name: Spec.Name, replicas }));
+    await stopService(engine, service, { since: SINCE, by: RUN }, signal);
   }
   const path = join(swarm.journals, `${RUN}.json`);
   await mkdir(swarm.journals, { recursive: true });

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { tryParse } from '../../../core/util/catchErrors';
 import { fixedPauses, retry } from '../../../core/util/retry';
 import { counted } from '../../../text/figures';
+import { textAt } from '../../shared/jsonValues';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
 import { swarmErrors } from './errors';
@@ -57,19 +58,16 @@ const MAX_ATTEMPTS = 20;
 const UPDATE_TIMEOUT_MS = 60_000;
 
 /** Returns the new spec of a service, or undefined to leave it unchanged. */
-type SpecChange = (
-  spec: JsonObject,
-  value: JsonObject,
-) => Promise<JsonObject | undefined> | JsonObject | undefined;
+type SpecChange = (spec: JsonObject, value: JsonObject) => JsonObject | undefined;
 
 /**
  * Rejects a service that another run has stopped, because that run would restart it during this one.
  *
  * @throws `swarm.busy`
  */
-function assertNotStopped({ Spec }: SwarmService): void {
-  if (Spec.Labels?.[STOPPED_LABEL] === undefined) return;
-  const since = parseStopLabel(Spec.Labels)?.since;
+function assertNotStopped({ Spec }: SwarmService, holder: string): void {
+  const { since, by } = parseStopLabel(Spec.Labels) ?? {};
+  if (Spec.Labels?.[STOPPED_LABEL] === undefined || by === holder) return;
   throw swarmErrors.busy({
     message: `Service ${Spec.Name} has been stopped by another run${since === undefined ? '' : ` that began at ${since}`}.`,
   });
@@ -78,7 +76,6 @@ function assertNotStopped({ Spec }: SwarmService): void {
 /**
  * Scales a service to zero and labels it, in one update. A global service gets a constraint that no node meets.
  *
- * @param before called with the previous state before anything is changed
  * @returns false if the service no longer exists or is already at zero
  * @throws `swarm.busy` if another run has stopped it
  */
@@ -86,24 +83,24 @@ export async function stopService(
   engine: DockerEngine,
   id: string,
   stopLabel: Omit<StopLabel, 'replicas'>,
-  before: (entry: StoppedService) => Promise<void>,
   signal: AbortSignal,
 ): Promise<boolean> {
   return updateService(
     engine,
     id,
-    async (spec, value) => {
+    (spec, value) => {
       const service = serviceSchema.parse(value);
       const { Spec } = service;
-      assertNotStopped(service);
+      assertNotStopped(service, stopLabel.by);
       const isGlobal = Spec.Mode?.Global !== undefined;
       const replicas = isGlobal ? null : Number(Spec.Mode?.Replicated?.Replicas ?? 1);
       if (replicas === 0) return undefined;
-      await before({ id, name: Spec.Name, replicas });
       const label = JSON.stringify({ ...stopLabel, replicas } satisfies StopLabel);
       const labelled = { ...spec, Labels: { ...Spec.Labels, [STOPPED_LABEL]: label } };
       return isGlobal
-        ? withConstraints(labelled, (all) => [...all, STOP_CONSTRAINT])
+        ? withConstraints(labelled, (all) =>
+            all.includes(STOP_CONSTRAINT) ? all : [...all, STOP_CONSTRAINT],
+          )
         : withReplicas(labelled, 0);
     },
     signal,
@@ -119,7 +116,7 @@ export async function stopService(
  */
 export async function restartService(
   engine: DockerEngine,
-  entry: StoppedService,
+  entry: Pick<StoppedService, 'id'> & Partial<StoppedService>,
   run: string,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -128,15 +125,7 @@ export async function restartService(
     entry.id,
     (spec, value) => {
       const { Spec } = serviceSchema.parse(value);
-      if (!isStoppedBy(Spec.Labels, run)) return undefined;
-      const { [STOPPED_LABEL]: _, ...labels } = Spec.Labels;
-      let restored = withConstraints({ ...spec, Labels: labels }, (all) =>
-        all.filter((constraint) => constraint !== STOP_CONSTRAINT),
-      );
-      const replicated = Spec.Mode?.Replicated;
-      const stopped = replicated !== undefined && Number(replicated.Replicas ?? 1) === 0;
-      if (stopped && entry.replicas !== null) restored = withReplicas(restored, entry.replicas);
-      return restored;
+      return isStoppedBy(Spec.Labels, run) ? restartedSpec(spec, Spec, entry.replicas) : undefined;
     },
     signal,
   );
@@ -151,6 +140,28 @@ export async function restartService(
     signal,
   );
   return released;
+}
+
+function restartedSpec(
+  spec: JsonObject,
+  { Labels, Mode }: SwarmService['Spec'],
+  replicas = parseStopLabel(Labels)?.replicas,
+): JsonObject {
+  const { [STOPPED_LABEL]: _, ...labels } = Labels ?? {};
+  const restarted = withConstraints({ ...spec, Labels: labels }, (all) =>
+    all.filter((constraint) => constraint !== STOP_CONSTRAINT),
+  );
+  const isAtZero = Number(Mode?.Replicated?.Replicas ?? 1) === 0;
+  return isAtZero && typeof replicas === 'number' ? withReplicas(restarted, replicas) : restarted;
+}
+
+/** Returns a service as it is after `restartService`. */
+export function asRestarted(service: JsonObject): JsonObject {
+  if (textAt(service, 'Spec', 'Labels', STOPPED_LABEL) === undefined) return service;
+  return {
+    ...service,
+    Spec: restartedSpec(service.Spec as JsonObject, serviceSchema.parse(service).Spec),
+  };
 }
 
 const previousSchema = z.looseObject({ PreviousSpec: labelledSchema.nullish() });
@@ -177,7 +188,7 @@ async function updateService(
     const request = { purpose: 'look at a service', signal };
     const value = await engine.json(path, request, objectSchema);
     const { Version } = serviceSchema.parse(value);
-    const spec = await change(value.Spec as JsonObject, value);
+    const spec = change(value.Spec as JsonObject, value);
     if (spec === undefined) return false;
     await engine.json(`${path}/update`, {
       method: 'POST',

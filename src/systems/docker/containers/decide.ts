@@ -20,6 +20,7 @@ import {
   type TargetNode,
 } from '../restore/model';
 import { blockedFiles, nodePathKey } from '../compose/files/decideFile';
+import { halfRestoredBlockers } from '../restore/plan/halfRestored';
 import { bindMounts } from './facts';
 import { mountedFileName } from '../compose/files/mountedFiles';
 import { isTransient, containerLabels } from './order';
@@ -70,6 +71,7 @@ export function decideContainer(definition: Definition, planning: Planning): Dec
     ...takenPorts(definition, target, node, planning),
     ...missingPaths(definition, node, planning),
     ...blockedFiles(definition, planning),
+    ...halfRestoredBlockers(definition, planning),
     ...imageBlockers(definition, planning),
   ];
   const existing = planning.findLive('container', name, node.name);
@@ -112,6 +114,7 @@ export function decideContainer(definition: Definition, planning: Planning): Dec
   const writer = secondWriterReason(definition, name, naming, planning);
   if (writer !== undefined) return { ...decision, code: SECOND_WRITER, reason: writer };
   const obstacles = [
+    ...halfRestoredBlockers(definition, planning),
     ...takenPorts(definition, name, node, planning),
     ...blockedFiles(definition, planning),
   ];

@@ -1,5 +1,7 @@
-import type { DockerEngine } from '../engine/engine';
 import { textAt, valueAt } from '../../shared/jsonValues';
+import type { ContainerState } from '../data/places/heldState';
+import type { NodeEngine } from '../cluster/engines';
+import { unlessNotFound } from '../engine/errors';
 import { isContainerRunning } from './createRequest';
 
 /**
@@ -15,16 +17,22 @@ export function policyToStayStopped(container: unknown): string | undefined {
   return policy === 'on-failure' && mayHaveFailed ? 'no' : undefined;
 }
 
+/** The request is not cancellable, because its result would be unknown. */
+const UPDATE_TIMEOUT_MS = 60_000;
+
+/** It is no error if the container is gone. Podman before 5.1 lacks this call, and responds in the same way. */
 export async function setRestartPolicy(
-  engine: DockerEngine,
-  name: string,
-  policy: string,
-  signal: AbortSignal,
+  { engine }: NodeEngine,
+  { container, name, policy, retries }: ContainerState,
 ): Promise<void> {
-  await engine.json(`/containers/${encodeURIComponent(name)}/update`, {
-    method: 'POST',
-    body: { RestartPolicy: { Name: policy } },
-    purpose: `change the restart policy of the container ${name}`,
-    signal,
-  });
+  await unlessNotFound(
+    engine.json(`/containers/${container}/update`, {
+      method: 'POST',
+      body: {
+        RestartPolicy: { Name: policy, MaximumRetryCount: policy === 'on-failure' ? retries : 0 },
+      },
+      purpose: `change the restart policy of the container ${name}`,
+      signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
+    }),
+  );
 }

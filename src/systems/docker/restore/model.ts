@@ -3,6 +3,7 @@ import { defined } from '../../../core/util/defined';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import { conflictPolicyOf } from '../../../core/restoreChoices';
+import type { RestoreRecord } from '../../../core/restoreRecord';
 import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../archive/portable';
 import type { ImageLocation } from '../images/imageLocation';
@@ -64,6 +65,7 @@ export interface RestoreTarget {
   volumeUsers: ReadonlyMap<string, readonly string[]>;
   /** The unnamed volumes that tasks use now, by service name. The engine deletes them with their containers. */
   unnamedVolumes?: ReadonlyMap<string, readonly LiveVolume[]>;
+  records?: RestoreRecord[];
   /** The configured engines that were not reached, as text for messages. */
   unreached: readonly string[];
 }
@@ -82,8 +84,8 @@ export interface TargetFacts {
   /** Where the images of containers come from, by the containers' IDs. `images` is about those of services. */
   containerImages?: ReadonlyMap<string, ImageLocation>;
   /**
-   * How each target volume's content compares with the backup, by its ID on the target. `begun`: an earlier restore
-   * created it and did not finish. `restored`: an earlier restore of this content finished, but the volume now differs
+   * How each target volume's content compares with the backup, by its ID on the target.
+   * `restored`: an earlier restore of this content finished, but the volume now differs
    * or was not compared.
    */
   contents: ReadonlyMap<string, VolumeState>;
@@ -112,7 +114,7 @@ export interface FileFact {
   unsaved?: string | undefined;
 }
 
-export type VolumeState = 'same' | 'differs' | 'empty' | 'unknown' | 'begun' | 'restored';
+export type VolumeState = 'same' | 'differs' | 'empty' | 'unknown' | 'restored';
 
 export interface FolderFacts {
   /** `empty`: it has only folders, and files that are left out. */
@@ -177,6 +179,7 @@ export const BLOCKER_CODES = {
   unsafeContent: 'unsafeContent',
   pathMissing: 'pathMissing',
   otherKind: 'otherKind',
+  halfRestored: 'halfRestored',
   notInSafetyBackup: 'notInSafetyBackup',
 } as const;
 

@@ -8,6 +8,8 @@ import { engineNodeName, readDefinitions } from '../readDefinitions';
 import { isHelperContainer } from '../cluster/helperContainers';
 import { isUnnamedVolume } from '../data/unnamedVolumes';
 import { specLabels } from '../swarm/restore/decideSwarm';
+import { DockerConnections } from '../connections';
+import { buildPauseRules } from '../data/pause/pauseRules';
 import type { LiveVolume, RestoreTarget, TargetNode } from './model';
 import { subnetsOf } from './plan/decideNetwork';
 
@@ -23,7 +25,7 @@ export async function readTarget(
   reached: ReachedEngines,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<LiveTarget> {
-  const { definitions, nodes, networks, swarm } = await readDefinitions(reached, signal);
+  const { definitions, nodes, networks, swarm, records } = await readDefinitions(reached, signal);
   const engines = new Map(reached.all.map((engine) => [engineNodeName(engine, nodes), engine]));
   const users = await Promise.all(
     [...engines].map(([node, engine]) => containerUsages(node, engine, signal)),
@@ -55,11 +57,18 @@ export async function readTarget(
     networkUsers,
     volumeUsers,
     unnamedVolumes,
+    records,
     unreached: reached.unreached.map(({ where, node, reason }) =>
       node === undefined ? `${where}: ${reason}` : `${node} (${where}): ${reason}`,
     ),
   };
   return { target, reached, engines };
+}
+
+/** As `TargetFacts.ownPorts`. */
+export async function ownPortsOf(docker: DockerConnections, { all }: ReachedEngines) {
+  const targets = all.flatMap(({ engine }) => docker.targetOf(engine) ?? []);
+  return (await buildPauseRules(targets, docker.backupFolder, [], [])).ports;
 }
 
 function swarmNodes(

@@ -78,14 +78,10 @@ describe('Docker Swarm: a service that is stopped and started again', function (
     };
     try {
       const before = await specOf(machine, ID);
-      const entries: StoppedService[] = [];
-      const note = (entry: StoppedService) => Promise.resolve(void entries.push(entry));
       const held = { since: new Date().toISOString(), by: 'run' };
-      assert.equal(await stopService(engine, ID, held, note, signal), true);
+      assert.equal(await stopService(engine, ID, held, signal), true);
       const between = await specOf(machine, ID);
-      const [entry] = entries;
-      assert.ok(entry);
-      assert.equal(await restartService(engine, entry, 'run', signal), true);
+      assert.equal(await restartService(engine, { id: ID }, 'run', signal), true);
       return [before, between, await specOf(machine, ID)];
     } finally {
       await untilTasksAreGone(ID);

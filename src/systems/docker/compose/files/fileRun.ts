@@ -17,6 +17,9 @@ export class FileRun {
   /** Where the paths of files and folders led before anything was written, by the ID of their changes. */
   private readonly plannedPaths = new Map<string, string>();
 
+  /** The changes whose paths had a file then. A restored folder may bring one along. */
+  private readonly existing = new Set<string>();
+
   constructor(private readonly run: RunState) {}
 
   /** Call this before folders are restored: their symbolic links must not lead a file to a path outside of the plan. */
@@ -28,7 +31,10 @@ export class FileRun {
       if (!isMountedFileId(id) && kind !== 'folder') continue;
       const definition = run.definition(id);
       const { paths } = await machineOf(definition);
-      this.plannedPaths.set(id, await paths.realPath(machinePathOf(definition)));
+      const path = await paths.realPath(machinePathOf(definition));
+      this.plannedPaths.set(id, path);
+      const status = await paths.status(path);
+      if (status.state === 'exists' && status.type === 'file') this.existing.add(id);
     }
   }
 
@@ -39,6 +45,8 @@ export class FileRun {
     for (const change of run.active.filter(({ id }) => isMountedFileId(id))) {
       await run.applyChange(change, async () => {
         const definition = run.definition(change.id);
+        const found = this.existing.has(change.id) ? 'hasData' : 'missing';
+        await run.beginWriting(change, () => Promise.resolve(found));
         return this.write(definition, await machineOf(definition));
       });
     }

@@ -1,10 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
+import type { User } from '../../../../core/restoreRecord';
+import { defined } from '../../../../core/util/defined';
+import { isActiveChange } from '../../../../core/restoreChoices';
 import { objectAt } from '../../../shared/jsonValues';
 import { takenAddressText } from '../../containers/addresses';
 import { applyContainer, type NodeChangeTask } from '../../containers/apply';
-import { referencedContainers } from '../../containers/references';
+import { referencedContainers, containerVolumes } from '../../containers/references';
 import {
   beginReplaceJournal,
   inspectContainer,
@@ -13,45 +16,69 @@ import {
 } from '../../containers/replace';
 import { neededToRun } from '../../containers/scope';
 import type { RunState } from '../../restore/apply/runState';
+import { containerStateOf } from '../../data/places/heldState';
+import { containerUser } from '../../containers/hold';
+import { isTransient, sortByDependencies } from '../../containers/order';
+import { policyToStayStopped } from '../../containers/restartPolicy';
+import { removeEngineObject } from '../../cluster/helperContainers';
+import { usersToHold } from '../../data/places/plannedData';
 import {
   changesOnlyState,
   DATA_NOT_RESTORED,
   displacesContainer,
   isHeldBack,
   SECOND_WRITER,
+  NOT_IN_BACKUP,
 } from './changeKinds';
-import { StartConditions } from './conditions';
+import { StartConditions, type Member } from './conditions';
 import { isAwaitedBy, keepsRunning } from './dependsOn';
-import { plannedMembers, type PlannedMember } from './members';
-import { Standstill } from './standstill';
+import { plannedMembers, type PlannedMember, liveMembers } from './members';
+import { knownContainerNames } from './users';
 
 /** Most containers that can't start have exited after this time. */
 const START_CHECK_DELAY_MS = 500;
 
 /** The part of a restore that concerns containers that belong to no service. */
 export class ContainerRun {
-  readonly standstill: Standstill;
+  /** The containers before the restore. */
+  private before: Member[] = [];
+  /** The IDs of those that ran, and are held. */
+  private readonly stopped = new Set<string>();
   private members: PlannedMember[] = [];
   /** The containers that have a new ID. */
   private readonly displaced: PlannedMember[] = [];
   private readonly started: PlannedMember[] = [];
   private replacing: Promise<ReplaceJournal> | undefined;
 
-  constructor(private readonly run: RunState) {
-    this.standstill = new Standstill(run);
+  constructor(private readonly run: RunState) {}
+
+  /** Call it before anything is changed. */
+  begin(): void {
+    const { run } = this;
+    this.members = plannedMembers(run);
+    this.before = sortByDependencies(liveMembers(run.live, knownContainerNames(run.planning)));
+    this.noteStopped(
+      usersToHold(
+        run.active.filter(({ kind }) => kind !== 'container'),
+        run.planning,
+        run.live,
+      ),
+    );
   }
 
-  /** Stops the containers that use the data and networks that change. Call it before any of these is written. */
-  async stop(): Promise<void> {
-    this.members = plannedMembers(this.run);
-    await this.standstill.begin();
+  /** The plan replaces the containers of a volume that is created again. */
+  async removeUsersOf(volume: PlannedChange): Promise<void> {
+    const node = this.run.nodeOf(this.run.definition(volume.id));
+    for (const { name, value, on, node: from } of this.before.toReversed()) {
+      if (from !== node || !containerVolumes(value).includes(volume.name)) continue;
+      await removeEngineObject(on.engine, `/containers/${name}`, { force: true, v: false });
+    }
   }
 
   /** Restores the chosen containers and starts the stopped ones, each after those that it needs. */
   async restore(): Promise<void> {
-    const { run, standstill } = this;
-    await standstill.stopForContainers();
-    if (this.members.some(({ change }) => change !== undefined)) await run.readTargetAgain();
+    const { run } = this;
+    await this.makeWay();
     const conditions = new StartConditions(this.members, run.context);
     for (const member of this.members) {
       try {
@@ -59,7 +86,7 @@ export class ContainerRun {
       } catch (error) {
         if (run.context.signal.aborted || isCancellation(error)) throw error;
         conditions.markUnstarted(member);
-        await standstill.giveUp(member, messageOf(error));
+        await this.giveUp(member, messageOf(error));
       }
     }
     // Reported last, so that the containers that need these are created too.
@@ -70,18 +97,72 @@ export class ContainerRun {
     await this.reportEarlyExits();
   }
 
+  /** Stops what is in the way of the containers that are replaced, and those that the backup lacks. */
+  private async makeWay(): Promise<void> {
+    const { run } = this;
+    const changes = run.active.filter(
+      ({ id, kind }) => kind === 'container' && !run.results.has(id),
+    );
+    const users = usersToHold(changes, run.planning, run.live);
+    await run.request.replacement.hold(users);
+    this.noteStopped(users);
+    const surplus = run.request.changes.filter((one) => one.code === NOT_IN_BACKUP);
+    for (const change of surplus.filter(isActiveChange)) {
+      const found = this.existing(change.id);
+      // Going back must find it as it was.
+      if (found && run.waitsForData(found, undefined))
+        run.results.notReached(change.id, 'Its data is half restored.');
+      await run.applyChange(change, async () => {
+        await this.keepStopped(change.id, policyToStayStopped(found?.value));
+        return 'Stopped, because it is not in the backup.';
+      });
+    }
+  }
+
+  private noteStopped(users: readonly User[]): void {
+    for (const user of users) if (containerStateOf(user)?.running) this.stopped.add(user.id);
+  }
+
+  private existing(id: string): Member | undefined {
+    return this.before.find((one) => one.id === id);
+  }
+
+  /** Stops a container, so that its release does not start it. @param policy default: its own restart policy */
+  private async keepStopped(id: string, policy?: string): Promise<void> {
+    const found = this.existing(id);
+    if (found === undefined) return;
+    const user = containerUser(found, found.on, []);
+    const state = { ...user.state, running: false, ...defined({ policy }) };
+    await this.run.request.replacement.hold([{ ...user, state }]);
+    this.stopped.delete(id);
+  }
+
+  /** Reports a container that does not start, as a failure of its change or of one that stopped it. */
+  private async giveUp({ id, name, change }: PlannedMember, reason: string): Promise<void> {
+    const { results, active, context } = this.run;
+    context.log.error(`${name} was not started: ${reason}`);
+    if (change !== undefined && !results.has(change.id)) {
+      results.failed(change.id, `It was not started: ${reason}`);
+      // The existing one may be a newer version, which does not fit the restored data.
+      if (this.stopped.has(id)) await this.keepStopped(id);
+      return;
+    }
+    const cause = active.find(
+      (one) => one.stopsContainers?.includes(name) && results.isDone(one.id),
+    );
+    if (cause !== undefined)
+      results.failed(cause.id, `It was restored, but ${name} did not start again: ${reason}`);
+  }
+
   /** @throws if the container should run, and does not */
   private async bringBack(member: PlannedMember, conditions: StartConditions): Promise<void> {
-    const { run, standstill } = this;
-    const { id, name, on, change } = member;
+    const { run } = this;
+    const { id, on, change } = member;
     const failed = change && this.failedDependency(change);
     if (change && failed !== undefined) run.results.notReached(change.id, failed);
     const isPending = change !== undefined && !run.results.has(change.id);
-    const starts = isPending
-      ? keepsRunning(member) && !isHeldBack(change)
-      : standstill.isStopped(id);
-    if (standstill.waitsForData(id)) {
-      if (change) run.results.notReached(change.id, 'Its data may be half restored.');
+    const starts = isPending ? keepsRunning(member) && !isHeldBack(change) : this.stopped.has(id);
+    if (run.waitsForData(member, change)) {
       conditions.markUnstarted(member);
       return;
     }
@@ -97,12 +178,13 @@ export class ContainerRun {
     }
     if (isPending) {
       await run.applyChange(change, () => this.apply(member, change, starts));
-      if (run.results.isDone(change.id)) return standstill.release(id);
+      if (run.results.isDone(change.id)) return;
     }
     if (this.isDetached(member)) await this.attachAgain(member);
-    else if (standstill.isStopped(id)) await startContainer(on.engine, name, name);
-    else if (change !== undefined && change.action === 'create') conditions.markUnstarted(member);
-    await standstill.release(id);
+    else if (this.stopped.has(id)) {
+      const problem = (await run.request.replacement.release([id])).get(id);
+      if (problem !== undefined) throw new Error(problem);
+    } else if (change?.action === 'create') conditions.markUnstarted(member);
   }
 
   /** Only failed changes count: the plan has found that the container works without what can't be restored. */
@@ -130,20 +212,22 @@ export class ContainerRun {
   /** Whether an existing container refers to one that was replaced. The engine has stored that one's ID. */
   private isDetached({ id, node, value }: PlannedMember): boolean {
     const references = referencedContainers(value, new Map());
+    const found = this.existing(id);
     return (
-      this.standstill.canRecreate(id) &&
+      found !== undefined &&
+      !isTransient(found.value) &&
       this.displaced.some((one) => one.node === node && references.includes(one.name))
     );
   }
 
   /** Creates an existing container again, with its own settings. */
   private async attachAgain(member: PlannedMember): Promise<void> {
-    const definition = this.standstill.existing(member.id);
+    const definition = this.existing(member.id);
     if (definition === undefined) return;
     const { id, kind, name } = definition;
     const change = { id, kind, name, action: 'update', chosen: true } as const;
     const task = { ...this.taskBase(), change, definition, on: member.on };
-    await applyContainer({ ...task, changes: [], choices: {} }, this.standstill.isStopped(id));
+    await applyContainer({ ...task, changes: [], choices: {} }, this.stopped.has(id));
     this.displaced.push(member);
   }
 
@@ -158,9 +242,8 @@ export class ContainerRun {
     }
   }
 
-  /** Containers that could not be put back or started stay in the journals for the next run. */
+  /** Containers that could not be put back stay in the journal for the next run. */
   async close(): Promise<void> {
-    await this.standstill.close();
     const journal = await this.replacing?.catch(() => undefined);
     if (journal === undefined) return;
     if (journal.entries.length === 0) await journal.clear();

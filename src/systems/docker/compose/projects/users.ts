@@ -1,4 +1,5 @@
 import type { PlannedChange } from '../../../../core/plan';
+import { valueAt } from '../../../shared/jsonValues';
 import { definitionId, type Definition } from '../../archive/layout';
 import { isTransient } from '../../containers/order';
 import { publishedPorts } from '../../containers/ports';
@@ -6,6 +7,7 @@ import { containerNetworks, referencedContainers } from '../../containers/refere
 import { machinePathOf } from '../../data/folders/folder';
 import { BLOCKER_CODES, type Planning } from '../../restore/model';
 import { isJob } from '../../swarm/restore/decideService';
+import { serviceVolumes } from '../../data/places/placeIds';
 import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from './mountedData';
 import { liveContainers } from './selection';
 import { isContainerRunning } from '../../containers/createRequest';
@@ -64,10 +66,25 @@ function usageTest(
     kind === 'volume'
       ? volumeData(name, planning.findLive('volume', name, node) ?? definition)
       : { path: machinePathOf({ name }) };
-  // A new path does not disturb the containers that mount a folder above it.
+  const { definitions, volumeUsers } = planning.target;
+  // A service without a task may get one on this node at any moment.
+  const awaitsTask = (service: Definition) =>
+    kind === 'volume' &&
+    valueAt(service.value, 'Spec', 'Mode', 'Replicated', 'Replicas') !== 0 &&
+    serviceVolumes(service).includes(name) &&
+    ![...volumeUsers.values()].some((users) => users.includes(`service ${service.name}`));
+  return (user) => isDisturbed(user, data, action, definitions) || awaitsTask(user);
+}
+
+/** Whether writing data concerns a user. A new path does not disturb those that mount a folder above it. */
+export function isDisturbed(
+  user: Definition,
+  data: Data,
+  action: PlannedChange['action'],
+  all: readonly Definition[],
+): boolean {
   const affects = action === 'create' ? isPartOf : dataOverlaps;
-  return (user) =>
-    mountedDataOf(user, planning.target.definitions).some((one) => affects(one, data));
+  return mountedDataOf(user, all).some((one) => affects(one, data));
 }
 
 /** The engine would delete a `--rm` container, and the restore would cut off its own connection. */

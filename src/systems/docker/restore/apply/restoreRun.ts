@@ -1,7 +1,7 @@
 import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import type { ChangeResult } from '../../../../core/model';
-import type { RunContext } from '../../../../core/ports';
+import type { RunContext, ItemisedAdapter } from '../../../../core/ports';
 import type { SwarmHead } from '../../archive/headReader';
 import type { ContentSink } from '../../archive/walkArchive';
 import type { DockerConnections } from '../../connections';
@@ -9,7 +9,8 @@ import { applyLocalNetwork } from '../../containers/apply';
 import { FileRun } from '../../compose/files/fileRun';
 import { isMountedFileId } from '../../compose/files/mountedFiles';
 import { ContainerRun } from '../../compose/projects/containerRun';
-import { RunState, type ApplyRequest } from './runState';
+import { waitUntilUnused } from '../../swarm/restore/holdServices';
+import { RunState } from './runState';
 import { ImageRun } from '../../images/imageRun';
 import { walkBackup } from '../../data/incremental/restore/walkBackup';
 import { applyDumps, areDumpChanges } from '../../data/dumps/restoreDumps';
@@ -31,13 +32,13 @@ import { applyFiles, areVolumeFileChanges } from '../volumes/restoreFiles';
 import { namedServices, nameUnnamedVolumes } from '../volumes/nameVolumes';
 import { checkApplied, reportUnnamedMounts, reportRunningTasks } from './results';
 import { buildRestoreSource } from '../source';
-import { StoppedServices } from './stoppedServices';
 import { readTarget } from '../target';
 import {
   volumeRestoredMessage,
   createTargetVolume,
   VolumeSink,
   type VolumeTask,
+  lookAtVolume,
 } from '../volumes/volumeSink';
 import { VolumeRecords } from '../volumes/volumeState';
 import type { ChangeTask } from './changeTask';
@@ -47,7 +48,6 @@ import { hasChosenSubnet } from '../../compose/projects/subnets';
 /** One run of a restore. */
 class RestoreRun extends RunState {
   private readonly records = new VolumeRecords(this.swarm.state);
-  private readonly stoppedServices = new StoppedServices(this.swarm, this.context);
   private readonly containers = new ContainerRun(this);
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
@@ -59,17 +59,19 @@ class RestoreRun extends RunState {
         content: (folder) => this.openContentSink(folder),
         end: async () => {
           await this.files.restore();
+          await this.completeWrites();
+          await this.request.replacement.settle();
+          await this.readTargetAgain();
           await this.restoreServices();
+          await this.releaseServices();
           await this.containers.restore();
         },
       });
-      await this.restartFreedServices();
       await this.verifyRestored();
     } catch (error) {
-      await this.containers.standstill.abort();
+      await this.completeWrites();
       this.handleAbort(error);
     } finally {
-      await this.stoppedServices.close();
       await this.helpers.close();
       await this.containers.close();
     }
@@ -80,18 +82,16 @@ class RestoreRun extends RunState {
   private handleAbort(error: unknown): void {
     if (this.context.signal.aborted || isCancellation(error)) {
       const done = this.results.doneIds();
-      const { advice } = this.containers.standstill;
       throw coreErrors.cancelled({
         message:
           done.length > 0
             ? `The restore was cancelled. Done before: ${done.join(', ')}.`
-            : `The restore was cancelled${advice === undefined ? ' before anything was changed' : ''}.`,
-        next: advice ?? 'Restored objects stay. To restore the rest, restore again.',
+            : `The restore was cancelled${this.writes.size === 0 ? ' before anything was changed' : ''}.`,
+        next: 'Restored objects stay. To restore the rest, restore again.',
         cause: error,
       });
     }
-    const isUntouched = this.containers.standstill.advice === undefined;
-    if (this.results.doneIds().length === 0 && isUntouched) throw error;
+    if (this.results.doneIds().length === 0 && this.writes.size === 0) throw error;
     this.results.markRestNotReached(messageOf(error));
   }
 
@@ -128,7 +128,7 @@ class RestoreRun extends RunState {
       named,
     );
     await this.files.resolveLinks();
-    await this.stopUsers();
+    this.containers.begin();
     // Otherwise the engine may choose a subnet that another network has to keep.
     const choosesSubnet = ({ id, kind }: PlannedChange) =>
       Number(kind === 'network' && hasChosenSubnet(this.definition(id), this.source.definitions));
@@ -145,7 +145,6 @@ class RestoreRun extends RunState {
       if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
       await this.applyChange(change, async () => {
         const work = this.volumeTask(change);
-        await this.stopVolumeUsers(change, work);
         await createTargetVolume(work);
         return isInMemoryVolume(work.definition)
           ? 'Created. It is in memory, so it is empty.'
@@ -157,14 +156,13 @@ class RestoreRun extends RunState {
   private async openContentSink(folder: string): Promise<ContentSink | undefined> {
     const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
     const change = this.active.find((one) => one.id === id);
-    await this.restartFreedServices();
     const image = this.source.manifest.images?.find((one) => one.folder === folder);
     if (image !== undefined) return this.images.openSink(folder, image.name);
     if (change === undefined || this.results.has(change.id)) return undefined;
     let work: VolumeTask;
     try {
       work = this.volumeTask(change);
-      await this.stopVolumeUsers(change, work);
+      if (!writesFolder(change, this)) await this.beginWriting(change, () => lookAtVolume(work));
     } catch (error) {
       this.fail(change.id, error);
       return undefined;
@@ -177,51 +175,16 @@ class RestoreRun extends RunState {
     return fill.begin();
   }
 
-  /** Stops containers, and the services that use a path. Those of a volume are stopped when its content arrives. */
-  private async stopUsers(): Promise<void> {
-    for (const { id, kind, stops } of this.active) {
-      if (stops === undefined || kind === 'volume' || kind === 'service') continue;
-      try {
-        await this.stoppedServices.stop(stops, this.live);
-        await this.stoppedServices.waitUntilEnded(this.engineOf(this.definition(id)), stops);
-      } catch (error) {
-        this.fail(id, error);
-      }
-    }
-    await this.containers.stop();
-  }
-
-  private async stopVolumeUsers({ stops, target, name }: PlannedChange, work: VolumeTask) {
-    if (stops === undefined) return;
-    await this.stoppedServices.stop(stops, this.live);
-    if (work.isInPlace) await this.stoppedServices.waitUntilEnded(work.on, stops);
-    else await this.stoppedServices.waitUntilUnused(work.on, target ?? name);
-  }
-
-  /**
-   * Restarts the stopped services that no remaining change needs. Services that are updated start with their update.
-   */
-  private async restartFreedServices(): Promise<void> {
-    for (const service of this.stoppedServices.names) {
-      const stoppingChanges = this.active.filter(({ stops }) => stops?.includes(service));
-      const update = this.active.find(
-        ({ kind, name, target }) => kind === 'service' && (target ?? name) === service,
-      );
-      if (
-        [...stoppingChanges, ...(update === undefined ? [] : [update])].some(
-          ({ id }) => !this.results.has(id),
-        )
-      )
-        continue;
-      try {
-        await this.stoppedServices.start(service);
-        for (const { id, kind } of stoppingChanges) {
-          if (kind === 'volume')
-            this.results.appendMessage(id, `The service ${service} was started again.`);
-        }
-      } catch (error) {
-        const message = `The service ${service} could not be started again: ${messageOf(error)}`;
-        for (const { id } of stoppingChanges) this.results.failed(id, message);
+  /** Services that were updated have started with their update. */
+  private async releaseServices(): Promise<void> {
+    const { replacement } = this.request;
+    const names = [...new Set(this.active.flatMap(({ stops = [] }) => stops))];
+    const problems = await replacement.release(names.map((name) => definitionId('service', name)));
+    for (const { id: change, kind, stops = [] } of this.active) {
+      for (const name of kind === 'volume' ? stops : []) {
+        const id = definitionId('service', name);
+        if (problems.has(id) || replacement.waitsFor({ id, places: [] }).length > 0) continue;
+        this.results.appendMessage(change, `The service ${name} was started again.`);
       }
     }
   }
@@ -231,14 +194,34 @@ class RestoreRun extends RunState {
     const { source, records, helpers, context } = this;
     const on = this.engineOf(definition);
     const content = source.contents.get(change.id);
-    const targetId = definitionId('volume', change.name, this.nodeOf(definition));
-    const users = this.live.target.volumeUsers.get(targetId) ?? [];
     const isInPlace =
       change.action === 'update' &&
       change.code === undefined &&
-      isRefilled(change.differences ?? [], users);
+      isRefilled(change.differences ?? []);
     const { names } = source;
-    return { change, definition, names, on, content, records, helpers, context, isInPlace };
+    const removeUsers = async () => {
+      await this.containers.removeUsersOf(change);
+      const limit = { seconds: this.swarm.connection.timeouts.drain, signal: context.signal };
+      if (change.stops !== undefined)
+        await waitUntilUnused(on, change.target ?? change.name, limit);
+    };
+    const onUntouched = () => {
+      this.writes.get(change.id)?.revert();
+      this.writes.delete(change.id);
+    };
+    return {
+      change,
+      definition,
+      names,
+      on,
+      content,
+      records,
+      helpers,
+      context,
+      isInPlace,
+      removeUsers,
+      onUntouched,
+    };
   }
 
   /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
@@ -246,7 +229,6 @@ class RestoreRun extends RunState {
     const { source, request } = this;
     const services = this.active.filter(({ kind }) => kind === 'service');
     if (services.length === 0) return;
-    await this.readTargetAgain();
     const names = new TargetNames(request.changes);
     const ids = targetIds(source, this.live, names, request.choices);
     for (const change of services) {
@@ -262,10 +244,9 @@ class RestoreRun extends RunState {
           `${failed} failed: ${this.results.failure(failed) ?? ''}`,
         );
       }
-      await this.applyChange(change, async () => {
-        if (change.stops !== undefined) await this.stoppedServices.stop(change.stops, this.live);
-        return applyService(this.changeTask(change), ids);
-      });
+      const id = definitionId('service', change.target ?? change.name);
+      if (this.waitsForData({ ...this.definition(change.id), id }, change)) continue;
+      await this.applyChange(change, () => applyService(this.changeTask(change), ids));
     }
   }
 
@@ -274,7 +255,11 @@ class RestoreRun extends RunState {
     context.progress({ phase: 'Checking the restored objects' });
     const live = await readTarget(await swarm.reach(context.signal, context.log), context);
     const { choices, payloads } = request;
-    checkApplied({ source, target: live.target, choices, payloads }, active, results);
+    checkApplied(
+      { source, target: { ...live.target, records: [] }, choices, payloads },
+      active,
+      results,
+    );
     await reportRunningTasks(live.reached, active, results, context);
     reportUnnamedMounts(source, active, results);
   }
@@ -308,10 +293,12 @@ const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promis
  */
 export async function applyChanges(
   swarm: DockerConnections,
-  request: ApplyRequest,
+  { replacement, ...given }: Parameters<ItemisedAdapter['applyChanges']>[0],
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  if (areDumpChanges(request.changes)) return applyDumps(swarm, request, context);
+  if (areDumpChanges(given.changes)) return applyDumps(swarm, given, context);
+  if (replacement === undefined) throw new Error('Data is written only through a replacement');
+  const request = { ...given, replacement };
   if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
   return applyFiles(swarm, request, context);
 }

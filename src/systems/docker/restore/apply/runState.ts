@@ -1,19 +1,31 @@
 import { coreErrors, isCancellation, messageOf } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
-import type { ItemisedAdapter, RunContext } from '../../../../core/ports';
+import type {
+  ItemisedAdapter,
+  RunContext,
+  PlaceAccess,
+  PlaceWrite,
+  Replacement,
+} from '../../../../core/ports';
 import { isActiveChange } from '../../../../core/restoreChoices';
+import { markedPlaces } from '../../../../core/restoreRecord';
 import type { NodeEngine } from '../../cluster/engines';
 import { RunHelpers } from '../../cluster/helperContainers';
 import type { Definition } from '../../archive/layout';
 import type { DockerConnections } from '../../connections';
+import { placeIdOf, placesNeededBy, placesUsedBy } from '../../data/places/placeIds';
+import { runningUsers } from '../../data/places/runningUsers';
+import { writesPlace } from '../../data/places/plannedData';
 import type { LiveSecrets } from '../folders/targetFolders';
-import type { RestoreSource } from '../model';
-import { targetNodeFor } from '../plan/planner';
+import type { RestoreSource, Planning, TargetFacts } from '../model';
+import { targetNodeFor, emptyPlanning } from '../plan/planner';
 import { readTarget, type LiveTarget } from '../target';
 import { RestoreResults } from './results';
 import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
 
-export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0];
+export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0] & {
+  replacement: Replacement;
+};
 
 /** What all parts of a running restore share. */
 export class RunState {
@@ -26,6 +38,8 @@ export class RunState {
   /** Set when the backup's head has been read. */
   source!: RestoreSource;
   live!: LiveTarget;
+  /** The places that were begun, by the IDs of their changes. */
+  readonly writes = new Map<string, PlaceWrite>();
 
   constructor(
     readonly swarm: DockerConnections,
@@ -42,6 +56,55 @@ export class RunState {
   async readTargetAgain(): Promise<void> {
     const { swarm, context } = this;
     this.live = await readTarget(await swarm.reach(context.signal, context.log), context);
+  }
+
+  /** Answers questions about the backup and the target. It has no decisions. */
+  get planning(): Planning {
+    const { choices, payloads } = this.request;
+    const facts: TargetFacts = { images: new Map(), contents: new Map() };
+    return emptyPlanning({
+      source: this.source,
+      target: this.live.target,
+      facts,
+      choices,
+      payloads,
+    });
+  }
+
+  /** Call it before a change touches its volume, folder or file. @throws as `Replacement.begin` */
+  async beginWriting(change: PlannedChange, look: PlaceAccess['look']): Promise<void> {
+    const definition = this.definition(change.id);
+    if (!writesPlace({ change, definition }, this)) return;
+    const id = placeIdOf(definition, change.target, this.planning);
+    const on = this.engineOf(definition);
+    const access = {
+      look,
+      runningUsers: () => runningUsers(on, id, change, this.live.target.definitions),
+    };
+    this.writes.set(change.id, await this.request.replacement.begin(id, access));
+  }
+
+  /** Reports to the core the places whose changes are done. */
+  async completeWrites(): Promise<void> {
+    for (const [id, write] of this.writes) {
+      if (!this.results.isDone(id)) continue;
+      await write.complete().catch((error: unknown) => this.results.failed(id, messageOf(error)));
+      if (this.results.isDone(id)) this.writes.delete(id);
+    }
+  }
+
+  /** Whether a container or a service of the target must not start. @param change the one that restores it */
+  waitsForData(user: Definition, change: PlannedChange | undefined): boolean {
+    const { changes, replacement } = this.request;
+    const { definitions, records = [] } = this.live.target;
+    const marked = markedPlaces(records);
+    if (marked.size === 0) return false;
+    const places = change
+      ? placesNeededBy(this.definition(change.id), marked, changes, this.planning)
+      : placesUsedBy(user, marked, definitions);
+    if (replacement.waitsFor({ id: user.id, places }).length === 0) return false;
+    if (change) this.results.notReached(change.id, 'Its data is half restored.');
+    return true;
   }
 
   /** Applies one change. A failure is recorded, and the other changes continue. */

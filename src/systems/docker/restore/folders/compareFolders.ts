@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { CachedReads, PlannedChange } from '../../../../core/plan';
-import type { RunContext } from '../../../../core/ports';
+import type { RunContext, PlaceAccess } from '../../../../core/ports';
 import { EntryStateReader, normalizeEntryPath } from '../../../shared/tar/entryStates';
 import type { TarEntry } from '../../../shared/tar/tarHeaders';
 import { TarReader } from '../../../shared/tar/tarReader';
@@ -57,7 +57,7 @@ export async function compareFolders(
       folders.set(id, facts);
       const { bytes = Infinity, sha256 } = content;
       const isOpen = facts.state === 'empty' ? bytes <= MAX_EMPTY_BYTES : facts.state !== 'missing';
-      if (!chosen || !isOpen || facts.otherKind !== undefined || facts.state === 'begun') continue;
+      if (!chosen || !isOpen || facts.otherKind !== undefined) continue;
       const key = [engineId(target.machine.on), target.realPath, sha256].join(' ');
       const [known, found] = [previous[key], recentComparisonResult(previous[key], context)];
       if (known !== undefined && found !== undefined) {
@@ -146,36 +146,32 @@ async function examine(
   if (status.type === 'special')
     throw new Error(`${target.path} is a socket or a device. Restore it to another folder.`);
   const facts = { ...place, ...(status.type !== folder.Type && { otherKind: status.type }) };
-  const hasFiles = (count: number, isCounted: (entry: TarEntry) => boolean = () => true) =>
-    hasAtLeast(count, target, signal, (name, entry) => {
-      return entry.type !== 'directory' && !target.isKept(name, entry) && isCounted(entry);
-    });
-  if (status.type === 'folder' && !(await hasFiles(1))) return { ...facts, state: 'empty' };
+  if ((await lookAtFolder(target, signal)) === 'empty') return { ...facts, state: 'empty' };
   const record = await records.read(engineId(machine.on), realPath);
-  if (record?.state === 'begun') {
-    // The record has the machine's time. Only the file that was being written is newer, unless the folder was used since.
-    const begunAt = Date.parse(record.identity) / 1000;
-    const isUsed = await hasFiles(2, ({ mtime }) => !(mtime < begunAt - 1));
-    if (!isUsed) return { ...facts, state: 'begun' };
-  }
   if (facts.otherKind !== undefined) return { ...facts, state: 'differs' };
-  const isRestored = record?.state === 'done' && record.sha256 === sha256;
+  const isRestored = record?.sha256 === sha256;
   return { ...facts, state: isRestored ? 'restored' : 'unknown' };
 }
 
-/** Reads a folder until it has seen enough matching entries. */
-async function hasAtLeast(
-  count: number,
+/** As `PlaceAccess.look`. Folders do not count, and neither do the files that a restore leaves alone. */
+export async function lookAtFolder(
   target: TargetFolder,
   signal: AbortSignal,
-  isMatch: (name: string, entry: TarEntry) => boolean,
-): Promise<boolean> {
-  let seen = 0;
+): ReturnType<PlaceAccess['look']> {
+  const { status } = target;
+  if (status.state === 'unknown') throw status.error;
+  if (status.state === 'missing') return 'missing';
+  if (status.type !== 'folder') return 'hasData';
+  let hasFile = false;
+  const onEntry = (entry: TarEntry) => {
+    hasFile ||=
+      entry.type !== 'directory' && !target.isKept(normalizeEntryPath(entry.rawPath), entry);
+  };
   const reader = new TarReader(
-    { entry: (entry) => (seen += Number(isMatch(normalizeEntryPath(entry.rawPath), entry))) },
+    { entry: onEntry },
     { what: `The tar of ${target.path}`, allowTrailingZeros: true },
   );
-  return !(await readUntil(target, reader, () => seen >= count, signal));
+  return (await readUntil(target, reader, () => hasFile, signal)) ? 'empty' : 'hasData';
 }
 
 /** @returns whether the whole folder was read */

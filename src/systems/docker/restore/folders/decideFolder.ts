@@ -79,17 +79,16 @@ function decideContent(
     return { action: 'update', differences: CONTENT, reason };
   }
   const differences = otherKind === undefined ? CONTENT : ['type'];
-  if (!replaces && state !== 'begun') {
+  if (!replaces) {
     const found = otherKind === undefined ? DIFFERENCE_TEXTS[state] : `is a ${otherKind}`;
     const reason = `${place} ${found ?? 'has other content'}. It stays as it is, unless you choose "replace".`;
     return { action: 'conflict', code: BLOCKER_CODES.differs, differences, reason };
   }
-  if (facts.isExcluded === true && state !== 'begun') {
+  if (facts.isExcluded === true) {
     const reason = `${place} is excluded, so it is not replaced. Remove its pattern from \`folders.exclude\`.`;
     return cannotRestore(BLOCKER_CODES.differs, reason, { differences });
   }
-  const start = state === 'begun' ? 'An earlier restore was interrupted. ' : '';
-  return decideOverwrite(differences, start + replacementText(facts, place, isFile));
+  return decideOverwrite(differences, replacementText(facts, place, isFile));
 }
 
 function replacementText({ otherKind }: FolderFacts, place: string, isFile: boolean) {

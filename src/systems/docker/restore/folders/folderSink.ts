@@ -35,7 +35,6 @@ interface FolderTask {
 
 /**
  * Writes a content over a folder or file of a machine, and then deletes what is newer. It never fails the archive walk.
- * After a failure the written files stay, and a record lets the next run complete them.
  */
 export class FolderSink implements ContentSink {
   private readonly picker: EntryPicker;
@@ -67,7 +66,6 @@ export class FolderSink implements ContentSink {
     }
     const isOtherKind = found !== undefined && found !== folder.Type;
     if (isOtherKind && this.existing.protects('')) throw this.protectedError('');
-    await this.record('begun');
     const parent = posix.dirname(realPath);
     if (isOtherKind)
       await deleteEntries(machine.helpers, { folder: parent }, [this.fileName], context);
@@ -99,7 +97,7 @@ export class FolderSink implements ContentSink {
       await this.upload?.write(this.picker.end());
       await this.upload?.end();
       if (change.destructive === true) await this.deleteNewer();
-      await this.record('done');
+      await this.record();
       this.task.onDone(undefined);
     } catch (error) {
       await this.abort(asError(error));
@@ -192,11 +190,11 @@ export class FolderSink implements ContentSink {
     );
   }
 
-  private record(state: 'begun' | 'done'): Promise<void> {
+  private record(): Promise<void> {
     const { target, content, records } = this.task;
     const { on } = target.machine;
     const identity = textAt(on.info, 'SystemTime') ?? '';
-    const record = { node: on.node, volume: target.realPath, identity, state };
+    const record = { node: on.node, volume: target.realPath, identity };
     return records.write(engineId(on), { ...record, sha256: content?.sha256 ?? '' });
   }
 

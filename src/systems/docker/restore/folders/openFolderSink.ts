@@ -6,6 +6,7 @@ import { createTargetVolume, type VolumeTask } from '../volumes/volumeSink';
 import { FolderSink } from './folderSink';
 import { savedFolderOf } from './savedFolder';
 import { TargetFolders } from './targetFolders';
+import { lookAtFolder } from './compareFolders';
 
 /** Whether a change writes to a path of a machine. A volume that is written while in use keeps its newer files. */
 export function writesFolder({ id, code }: PlannedChange, run: RunState): boolean {
@@ -26,6 +27,7 @@ export async function openFolderSink(
     const from = { swarm, helpers, signal: context.signal };
     const targets = new TargetFolders(input, run.live, from, run.liveSecrets);
     const target = await targets.find(id);
+    await run.beginWriting(change, () => lookAtFolder(target, context.signal));
     const isNew = action === 'create' || differences.some((path) => path !== 'content');
     if (kind === 'volume' && isNew) await createTargetVolume({ ...task, content: undefined });
     if (change.bytes === undefined) {

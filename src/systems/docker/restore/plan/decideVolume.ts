@@ -51,16 +51,8 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
   const explicit = choices.rename?.[definition.id];
   const state = volumeStateOf(definition.name, node, planning);
   const live = planning.findLive('volume', definition.name, node.name);
-  // If the volume has users, they may have written to it since.
-  const isPartial =
-    live !== undefined && state === 'begun' && volumeUsers(definition, node, planning).length === 0;
-  if ((live === undefined || isPartial) && explicit === undefined && user === undefined) {
-    return decideCreation(
-      definition,
-      content,
-      isPartial ? 'An earlier restore was interrupted, so the volume is created again.' : undefined,
-    );
-  }
+  if (live === undefined && explicit === undefined && user === undefined)
+    return decideCreation(definition, content);
   const differences = (other: Definition, has: VolumeState): string[] => {
     const paths = differencesUnderName(definition, other.name, other, planning);
     return content === undefined || has === 'same' ? paths : [...paths, 'content'];
@@ -140,8 +132,8 @@ function decideExistingVolume(
     return cannotRestore(BLOCKER_CODES.noContent, reason, { differences: found });
   }
   if (users.length === 0 || !acceptsBlocker(planning.choices, BLOCKER_CODES.volumeInUse)) {
-    const reason = isRefilled(found, users)
-      ? 'All its data is deleted, and its content is restored.'
+    const reason = isRefilled(found)
+      ? 'Its files are replaced, and newer ones are deleted.'
       : 'The volume and all its data are deleted and created again.';
     return decideOverwrite(found, reason);
   }
@@ -154,12 +146,9 @@ function decideExistingVolume(
   };
 }
 
-/** Whether a volume is emptied instead of deleted. The engine deletes none that a container has, even a stopped one. */
-export function isRefilled(differences: readonly string[], users: readonly string[]): boolean {
-  return (
-    differences.every((path) => path === 'content') &&
-    users.some((user) => user.startsWith('container '))
-  );
+/** Whether a volume is restored in place. The engine can't change a volume's settings, so it must be deleted for those. */
+export function isRefilled(differences: readonly string[]): boolean {
+  return differences.every((path) => path === 'content');
 }
 
 /** Whether a volume's data is in memory, and so is lost as soon as no container uses the volume. */
@@ -168,16 +157,12 @@ export function isInMemoryVolume({ value }: Pick<Definition, 'value'>): boolean 
   return (textAt(value, 'Driver') ?? 'local') === 'local' && (type === 'tmpfs' || type === 'ramfs');
 }
 
-function decideCreation(
-  definition: Definition,
-  content: SourceContent | undefined,
-  reason?: string,
-): Decision {
+function decideCreation(definition: Definition, content: SourceContent | undefined): Decision {
   const text = isInMemoryVolume(definition)
     ? 'It is in memory (tmpfs), so it starts empty.'
     : content === undefined
       ? 'The backup does not contain its content, so the volume starts empty.'
-      : reason;
+      : undefined;
   return { action: 'create', ...defined({ bytes: content?.bytes, reason: text }) };
 }
 
@@ -219,7 +204,7 @@ function externalDataBlocker(
   if (content === undefined || device === undefined || isLive !== undefined) return undefined;
   if (acceptsBlocker(planning.choices, BLOCKER_CODES.mountedElsewhere)) return undefined;
   if (isBoundInProject(definition, planning)) return undefined;
-  const reason = `Its data is stored at ${maskSharePasswords(device)}, outside Docker, and would be overwritten.`;
+  const reason = `Its data is stored at ${maskSharePasswords(device)}, outside Docker. If you accept this, the content is written there, unless there are files.`;
   return cannotRestore(BLOCKER_CODES.mountedElsewhere, reason, { acceptable: true });
 }
 

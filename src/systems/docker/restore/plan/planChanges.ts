@@ -1,7 +1,7 @@
-import type { BackupScope, ItemSelector } from '../../../../core/model';
+import type { BackupScope } from '../../../../core/model';
 import type { CachedReads, PlannedChange } from '../../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
-import { isActiveChange } from '../../../../core/restoreChoices';
+import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
 import { RunHelpers } from '../../cluster/helperContainers';
 import { advertisableAddresses } from '../../cluster/nodes';
 import type { DockerConnections } from '../../connections';
@@ -10,9 +10,11 @@ import { compareMountedFiles } from '../../compose/files/compareFiles';
 import { isMountedFileId } from '../../compose/files/mountedFiles';
 import { secretFilesOf } from '../../compose/files/secretPaths';
 import { selectsOnlyDumps, planDumps } from '../../data/dumps/restoreDumps';
+import { definitionId } from '../../archive/layout';
+import { localChanges } from '../../compose/projects/stops';
+import { plannedData, savedIdOf } from '../../data/places/plannedData';
 import { compareFolders } from '../folders/compareFolders';
 import { moveBlockers, moveFolders, moveNotices } from '../folders/moveFolders';
-import { folderSafetyOf } from '../folders/safetyFolders';
 import { TargetFolders } from '../folders/targetFolders';
 import { serviceImage } from '../../swarm/restore/decideService';
 import { selectsVolumeFiles, planFiles } from '../volumes/restoreFiles';
@@ -29,14 +31,13 @@ import {
 import { nameUnnamedVolumes, servicesToName } from '../volumes/nameVolumes';
 import { emptyPlanning, targetNodeFor, planObjects } from './planner';
 import { buildRestoreSource } from '../source';
-import { readTarget, type LiveTarget } from '../target';
+import { readTarget, type LiveTarget, ownPortsOf } from '../target';
 import { unnamedVolumesByService } from '../volumes/unnamed';
 import { VolumeRecords, compareVolumes } from '../volumes/volumeState';
 import { findImages } from '../../images/findImages';
 import { locateImages } from '../../images/locateImage';
 import { assertDataPresent, withRefusedDevices } from '../../data/incremental/restore/neededData';
 import { openSavedBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
-import { buildPauseRules } from '../../data/pause/pauseRules';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
 import { projectNotices } from '../../compose/projects/notices';
 import { withProjectNeeds } from '../../compose/projects/selection';
@@ -78,13 +79,12 @@ async function planSelection(
   const live = await readTarget(reached, context);
   const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
   const choices = withProjectNeeds(request.choices, source);
-  const targets = reached.all.flatMap(({ engine }) => swarm.targetOf(engine) ?? []);
-  const { ports } = await buildPauseRules(targets, swarm.backupFolder, [], []);
+  const ownPorts = await ownPortsOf(swarm, reached);
   const planned = buildPlan(
     swarm,
     source,
     live,
-    { ...request, choices, ownPorts: ports },
+    { ...request, choices, ownPorts },
     helpers,
     context,
   );
@@ -96,7 +96,8 @@ async function planSelection(
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes),
   ];
-  return { items, changes, safety: safetyBackupScope(changes, input), cachedReads };
+  const data = plannedData(changes, emptyPlanning(input), live);
+  return { items, changes, data, safety: safetyBackupScope(changes, input), cachedReads };
 }
 
 /** Plans in two steps, so that only images and volumes that affect the plan are inspected. */
@@ -213,33 +214,27 @@ export function safetyBackupScope(
   changes: readonly PlannedChange[],
   input: PlanInput,
 ): BackupScope {
-  const { selectors: folders, handled } = folderSafetyOf(changes, input);
-  const touched = changes
-    .filter(({ id }) => !handled.has(id))
+  const planning = emptyPlanning(input);
+  const ofData = ({ id, kind }: PlannedChange) =>
+    kind === 'volume' || kind === 'folder' || isMountedFileId(id);
+  const saved = [
+    ...localChanges(changes.filter(ofData), planning).flatMap(
+      (one) => savedIdOf(one, planning) ?? [],
+    ),
+    ...lostVolumes(changes, input.target).map(({ node, name }) =>
+      definitionId('volume', name, node),
+    ),
+  ].map(selectorOfId);
+  if (saved.length === 0) return { parts: ['definitions'] };
+  const objects = changes
     .filter(
-      (change) => isActiveChange(change) && change.action === 'update' && !changesOnlyState(change),
-    );
-  const lost = lostVolumes(changes, input.target).map(({ node, name }) => ({
-    kind: 'volume',
-    name: `${node}/${name}`,
-  }));
-  const volumes = touched.filter(({ kind }) => kind === 'volume');
-  const hasContents = volumes.length + lost.length + folders.length > 0;
-  // A file that no project has any more is backed up only if it is selected.
-  const hasFiles = touched.some(({ id }) => isMountedFileId(id));
-  if (!hasContents && !hasFiles) return { parts: ['definitions'] };
+      (one) => one.chosen && one.action === 'update' && !ofData(one) && !changesOnlyState(one),
+    )
+    .map(({ kind, name, target }) => ({ kind, name: target ?? name }));
+  const has = (wanted: string) => saved.some(({ kind }) => kind === wanted);
   return {
-    parts: hasContents ? ['definitions', 'volumes'] : ['definitions'],
-    only: [...touched.map((change) => targetSelector(change, input)), ...lost, ...folders],
-    ...(folders.length > 0 && { secretFiles: secretFilesOf(input) }),
+    parts: has('volume') || has('folder') ? ['definitions', 'volumes'] : ['definitions'],
+    only: [...saved, ...objects],
+    ...(has('folder') && { secretFiles: secretFilesOf(input) }),
   };
-}
-
-/** Returns the selector of a change's object on the target. */
-function targetSelector(change: PlannedChange, input: PlanInput): ItemSelector {
-  const { kind, name, id, target } = change;
-  if (kind !== 'volume' && !isMountedFileId(id)) return { kind, name: target ?? name };
-  const definition = input.source.definitions.find((one) => one.id === id);
-  const node = targetNodeFor(definition?.node ?? '', input)?.name ?? '';
-  return { kind, name: `${node}/${target ?? definition?.name ?? name}` };
 }

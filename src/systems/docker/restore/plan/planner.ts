@@ -28,6 +28,7 @@ import {
 import { hasNewName, nameInBackup, withUnnamedNote } from '../volumes/unnamed';
 import { withProjectNeeds } from '../../compose/projects/selection';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
+import { replacedTogether, withMark } from './halfRestored';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
@@ -53,10 +54,13 @@ function hasFixedName(definition: Definition): boolean {
 
 /** Decides how to restore each object of a backup, in creation order. It makes no requests. */
 export function planObjects(input: PlanInput): PlannedChange[] {
-  const planner = new Planner(input).decideAll();
+  const first = new Planner(input).decideAll();
+  const together = replacedTogether(first.changes, first);
+  const planner = together.size === 0 ? first : new Planner(input).decideAll(together);
   // What can't be restored also changes the decisions on the objects that need it.
   const blocked = blockedByUsers(planner.changes, planner);
-  return (blocked.size === 0 ? planner : new Planner(input).decideAll(blocked)).finish();
+  if (blocked.size === 0) return planner.finish();
+  return new Planner(input).decideAll(new Map([...together, ...blocked])).finish();
 }
 
 /** Returns a plan in which nothing is restored yet, to check one object against the target. */
@@ -213,7 +217,9 @@ class Planner implements Planning {
     };
     const decide = isMountedFile(definition) ? decideMountedFile : DECIDE_BY_KIND[kind];
     const decision =
-      skippedInRehearsal(definition, this.choices) ?? blocked ?? decide(definition, this);
+      skippedInRehearsal(definition, this.choices) ??
+      blocked ??
+      withMark(decide(definition, this), definition, this);
     const change = this.resolveDuplicate(definition, {
       ...base,
       chosen: isChosen(this.choices, base),

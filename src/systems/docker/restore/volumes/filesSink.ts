@@ -4,13 +4,16 @@ import { toErrorInfo } from '../../../../core/errors';
 import type { RestoreChoices, ChangeResult } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import { isActiveChange } from '../../../../core/restoreChoices';
+import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
 import { EntryPicker } from '../../../shared/tar/entryPicker';
 import { EntryStateReader, normalizeEntryPath } from '../../../shared/tar/entryStates';
 import type { EntryNames } from '../../../shared/tar/renamedEntry';
 import type { TarEntry } from '../../../shared/tar/tarHeaders';
 import type { ContentSummary } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
+import { stopsUsers } from '../../data/places/filesPlace';
 import { decideFiles } from '../plan/decideFiles';
+import { newerLogs } from '../plan/filesTogether';
 import type { VolumeFiles } from './liveFiles';
 import { BLOCKER_CODES, type SourceContent } from '../model';
 import { fileId, FileSelection, type SavedFiles } from './savedFiles';
@@ -25,6 +28,8 @@ interface FilesTask {
   choices: RestoreChoices;
   checked: SourceContent | undefined;
   files: VolumeFiles;
+  /** Set if files are replaced. Only then does the safety backup have the volume. */
+  deleteFiles: ((paths: string[]) => Promise<void>) | undefined;
 }
 
 /**
@@ -127,14 +132,27 @@ export class FilesSink implements ContentSink {
 
   /** Plans again. Any change that is still needed means that its restore failed. */
   private async verifyRestored(): Promise<void> {
-    const { volume, changes, choices, files } = this.work;
+    const { volume, changes, choices, files, deleteFiles } = this.work;
     const active = changes.filter(isActiveChange);
     try {
-      const { paths } = new FileSelection(volume, choices.only);
-      const live = await files.readCurrent(this.saved, paths.keys());
+      const live = await files.readCurrent(
+        this.saved,
+        new FileSelection(volume, choices.only).withRelated,
+      );
+      const written = new Set(active.map(({ id }) => id));
+      const isOfWritten = (log: string) => written.has(fileId(volume, mainFileOf(log), false));
+      await deleteFiles?.(newerLogs(this.saved, live).filter(isOfWritten));
       const remaining = new Map(
         decideFiles(volume, this.saved, live, choices).map((change) => [change.id, change]),
       );
+      // These matched the backup when the plan was made, but their program could write until it had stopped.
+      const left = stopsUsers(active, choices)
+        ? changes.filter(({ action }) => action === 'leave')
+        : [];
+      const changed = left.find(
+        ({ id }) => !id.endsWith('/') && remaining.get(id)?.action !== 'leave',
+      );
+      if (changed) throw new Error(`${changed.id} has changed since the plan was made.`);
       for (const { id, reason } of active) {
         const {
           action = 'leave',

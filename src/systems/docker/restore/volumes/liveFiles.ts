@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { hasCode } from '../../../../core/errors';
 import { fixedPauses, retry } from '../../../../core/util/retry';
+import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
 import { HELPER_MOUNT } from '../../cluster/helperContainers';
 import type { DockerEngine } from '../../engine/engine';
 import type { HttpReply } from '../../../shared/http/reply';
@@ -85,6 +86,12 @@ export class VolumeFiles {
     await this.engine.send(`/containers/${this.container}/archive`, body, request);
   }
 
+  async exists(path: string): Promise<boolean> {
+    const reply = await this.open(path);
+    reply?.body.destroy();
+    return reply !== undefined;
+  }
+
   /** Reads the type of the entry at a folder's path, without its contents. */
   private async statFolder(path: string): Promise<void> {
     const reply = await this.open(path);
@@ -164,7 +171,7 @@ export class VolumeFiles {
             blockingFolder = path;
             this.inFolders.set(path, { files: 0, bytes: 0 });
           }
-          return before !== undefined;
+          return before !== undefined || saved.has(mainFileOf(path));
         },
       },
     );

@@ -1,27 +1,43 @@
-import { coreErrors, isCancellation, toErrorInfo } from '../../../../core/errors';
+import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../../core/model';
-import type { PlannedChange } from '../../../../core/plan';
+import type { PlannedChange, PlanLine } from '../../../../core/plan';
 import { info } from '../../../../core/planLines';
-import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
-import { isActiveChange } from '../../../../core/restoreChoices';
+import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../../../../core/ports';
+import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
+import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
+import { pathBytes } from '../../../../core/contents/pathName';
 import { swarmErrors } from '../../cluster/errors';
 import { RunHelpers } from '../../cluster/helperContainers';
 import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
 import type { DockerConnections } from '../../connections';
 import { secretFilesOf } from '../../compose/files/secretPaths';
+import {
+  type PlannedFiles,
+  lookAtNewFiles,
+  planFilesPlace,
+  replacesFiles,
+  stoppedForFilesLines,
+  stopsUsers,
+} from '../../data/places/filesPlace';
+import { placeIdOf } from '../../data/places/placeIds';
+import { runningUsers } from '../../data/places/runningUsers';
+import { usersToHold } from '../../data/places/plannedData';
 import { guardFiles } from '../folders/guardFiles';
 import { moveFolders } from '../folders/moveFolders';
 import type { TargetFolder } from '../folders/targetFolder';
 import { TargetFolders } from '../folders/targetFolders';
 import { decideFiles, defaultPolicyOf } from '../plan/decideFiles';
+import type { ApplyRequest } from '../apply/runState';
+import { deleteEntries } from '../folders/deleteEntries';
+import { withRelatedFiles } from '../plan/filesTogether';
 import { FilesSink } from './filesSink';
 import { VolumeFiles } from './liveFiles';
-import type { RestoreSource } from '../model';
-import { targetNodeFor } from '../plan/planner';
+import type { RestoreSource, TargetFacts } from '../model';
+import { targetNodeFor, emptyPlanning } from '../plan/planner';
 import { inactiveResult } from '../apply/results';
 import { fileId, FileSelection, FILE_RESTORE_LIMITS, readSavedFiles } from './savedFiles';
 import { buildRestoreSource } from '../source';
-import { readTarget } from '../target';
+import { readTarget, ownPortsOf } from '../target';
 
 type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
 
@@ -50,19 +66,34 @@ export async function planFiles(
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
   const changes: PlannedChange[] = [];
-  const places: string[] = [];
+  const items: PlanLine[] = [];
+  const planned: PlannedFiles[] = [];
   try {
     for (const [id, saved] of await readSavedFiles(backup, content, choices.only)) {
       if (saved.files.size === 0) continue;
       context.progress({ phase: `Comparing the files of ${id}` });
       try {
-        const { paths } = new FileSelection(id, choices.only);
-        const { files, target } = await volumes.open(id);
-        const live = await files.readCurrent(saved, paths.keys());
-        const decided = decideFiles(id, saved, live, choices);
-        const guarded = target && guardFiles(decided, { id, target, saved, live });
-        for (const change of guarded ?? decided) changes.push(change);
-        if (target !== undefined) places.push(`${target.realPath} on ${target.machine.node}`);
+        const selection = new FileSelection(id, choices.only);
+        const { files, target, definition } = await volumes.open(id);
+        const live = await files.readCurrent(saved, selection.withRelated);
+        const guard = (some: PlannedChange[]) =>
+          target ? guardFiles(some, { id, target, saved, live }) : some;
+        const decided = guard(decideFiles(id, saved, live, choices));
+        const together = withRelatedFiles(decided, { id, saved, live, choices, target });
+        const own = planFilesPlace(together, definition, selection, volumes.planning);
+        const exists = (path: string) =>
+          files.exists(pathBytes(path).toString('latin1')).catch(() => false);
+        if (own.place)
+          items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
+        planned.push(own);
+        for (const change of own.changes) changes.push(change);
+        if (target !== undefined)
+          items.push(
+            info(
+              'swarm.folders',
+              `Files are restored to ${target.realPath} on ${target.machine.node}`,
+            ),
+          );
       } catch (error) {
         if (context.signal.aborted || isCancellation(error)) throw error;
         const reason = toErrorInfo(error).message;
@@ -78,9 +109,13 @@ export async function planFiles(
   } finally {
     await volumes.close();
   }
-  const replaced = changes.filter((change) => isActiveChange(change) && change.action === 'update');
-  const touched = new Set(replaced.map(({ id }) => contentIdOf(id, source)));
-  const only = [...touched].flatMap((id) => volumes.selectorOf(id) ?? []);
+  const places = planned.flatMap(({ place }) => place ?? []);
+  const users = usersToHold(
+    planned.flatMap(({ stopping }) => stopping ?? []),
+    volumes.planning,
+    volumes.live,
+  );
+  const only = places.flatMap(({ savedAs }) => savedAs ?? []).map(selectorOfId);
   const secrets = only.some(({ kind }) => kind === 'folder') && {
     secretFiles: volumes.secretFiles,
   };
@@ -89,13 +124,11 @@ export async function planFiles(
     changes,
     conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
     items: [
-      info(
-        'swarm.rest',
-        'All other files stay as they are',
-        'Restart programs that have one of these files open, because they still use the old file.',
-      ),
-      ...places.map((place) => info('swarm.folders', `Files are restored to ${place}`)),
+      ...stoppedForFilesLines(planned),
+      info('swarm.rest', 'All other files stay as they are'),
+      ...items,
     ],
+    data: { places, users, records: volumes.live.target.records ?? [] },
     safety:
       only.length === 0 ? { parts: ['definitions'] } : { parts: ['volumes'], only, ...secrets },
   };
@@ -117,12 +150,13 @@ function contentIdOf(file: string, source: RestoreSource | undefined): string {
 /** Restores files while the backup is streamed, and reads them back to check the result. */
 export async function applyFiles(
   swarm: DockerConnections,
-  { choices, changes, content, stream, data }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  { choices, changes, content, stream, data, replacement }: ApplyRequest,
   context: RunContext,
 ): Promise<ChangeResult[]> {
   const results = new Map<string, ChangeResult>();
   let source: RestoreSource | undefined;
   let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
+  const writes = new Map<PlaceWrite, PlannedChange[]>();
   let failure = 'It was not in the backup.';
   try {
     await walkBackup({ stream, content, data }, context, {
@@ -142,9 +176,26 @@ export async function applyFiles(
         context.progress({ phase: `Restoring files of ${id}` });
         const report = (result: ChangeResult) => void results.set(result.id, result);
         try {
-          const { files } = await volumes.open(id);
+          const { files, definition, on, deleteFiles } = await volumes.open(id);
+          const active = volumeChanges.filter(isActiveChange);
+          const place = placeIdOf(definition, undefined, volumes.planning);
+          const { definitions } = volumes.live.target;
+          const isStopped = stopsUsers(active, choices);
+          const write = await replacement.begin(place, {
+            look: () => lookAtNewFiles(files, id, active),
+            runningUsers: async () =>
+              isStopped ? runningUsers(on, place, { action: 'update' }, definitions) : [],
+          });
+          writes.set(write, active);
           return new FilesSink(
-            { volume: id, changes: volumeChanges, choices, checked, files },
+            {
+              volume: id,
+              changes: volumeChanges,
+              choices,
+              checked,
+              files,
+              deleteFiles: replacesFiles(active) ? deleteFiles : undefined,
+            },
             report,
           );
         } catch (error) {
@@ -163,6 +214,13 @@ export async function applyFiles(
     failure = toErrorInfo(error).message;
   } finally {
     await volumes?.close();
+    for (const [write, active] of writes) {
+      if (!active.every(({ id }) => results.get(id)?.result === 'done')) continue;
+      await write.complete().catch((error: unknown) => {
+        for (const { id } of active)
+          results.set(id, { id, result: 'failed', message: messageOf(error) });
+      });
+    }
   }
   return changes
     .filter(({ chosen, action }) => chosen && action !== 'leave')
@@ -192,6 +250,11 @@ async function openVolumes(
   const helpers = new RunHelpers(swarm.journals, kind, context.log);
   const { signal } = context;
   const targets = new TargetFolders({ source, choices }, live, { swarm, helpers, signal });
+  const facts: TargetFacts = {
+    images: new Map(),
+    contents: new Map(),
+    ownPorts: await ownPortsOf(swarm, live.reached),
+  };
   const locate = (volume: string) => {
     const definition = source.definitions.find(({ id }) => id === volume);
     const node = targetNodeFor(definition?.node ?? '', { source, target: live.target, choices });
@@ -199,14 +262,9 @@ async function openVolumes(
   };
   return {
     secretFiles: secretFilesOf({ source, target: live.target, choices }),
-    /** Selects a volume or folder on the cluster: `volume:node1/data`. */
-    selectorOf(volume: string): ItemSelector | undefined {
-      const { definition, node } = locate(volume);
-      return (
-        definition && node && { kind: definition.kind, name: `${node.name}/${definition.name}` }
-      );
-    },
-    async open(volume: string): Promise<{ files: VolumeFiles; target: TargetFolder | undefined }> {
+    live,
+    planning: emptyPlanning({ source, target: live.target, choices, payloads: {}, facts }),
+    async open(volume: string) {
       const { definition, node } = locate(volume);
       const on = node && live.engines.get(node.name);
       if (definition === undefined || on === undefined) {
@@ -224,7 +282,14 @@ async function openVolumes(
         { ...store, writable: kind === 'restore' },
         signal,
       );
-      return { files: new VolumeFiles(on.engine, container, signal), target };
+      const deleteFiles = (paths: string[]) => deleteEntries(engineHelpers, store, paths, context);
+      return {
+        files: new VolumeFiles(on.engine, container, signal),
+        target,
+        definition,
+        on,
+        deleteFiles,
+      };
     },
     close: () => helpers.close(),
   };

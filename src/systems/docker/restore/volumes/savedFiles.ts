@@ -1,6 +1,7 @@
 import { pathBytes, pathName } from '../../../../core/contents/pathName';
 import type { ItemSelector } from '../../../../core/model';
 import type { SnapshotReport } from '../../../../core/ports';
+import { relatedFiles } from '../../../../core/operations/replace/relatedFiles';
 import { DEFAULT_ENTRY_LIMITS } from '../../../shared/tar/entryChecker';
 import { EntryStateReader, type EntryState } from '../../../shared/tar/entryStates';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
@@ -27,6 +28,8 @@ export class FileSelection {
   /** The paths without a trailing slash. The value is true if the path matches only a folder. */
   readonly paths = new Map<string, boolean>();
   private readonly above = new Set<string>();
+  /** The names that belong with a chosen one, if they are files. */
+  private readonly related = new Set<string>();
 
   /** @param volume the volume's ID */
   constructor(volume: string, only: readonly ItemSelector[] = []) {
@@ -37,18 +40,24 @@ export class FileSelection {
       const plain = path.replace(/\/$/, '');
       this.paths.set(plain, path.endsWith('/') && this.paths.get(plain) !== false);
       for (const folder of parentFolders(plain)) this.above.add(folder);
+      if (path !== '' && path === plain)
+        for (const one of relatedFiles(path)) this.related.add(one);
     }
+  }
+
+  get withRelated(): string[] {
+    return [...new Set([...this.paths.keys(), ...this.related])];
   }
 
   /** With one character for each byte. */
   get rawPaths(): string[] {
-    return [...this.paths.keys()].map((path) => pathBytes(path).toString('latin1'));
+    return this.withRelated.map((path) => pathBytes(path).toString('latin1'));
   }
 
   /** Whether an entry is chosen, or is a folder above a chosen one. */
   has(raw: string, isFolder: boolean): boolean {
     const path = pathName(Buffer.from(raw, 'latin1'));
-    if (this.paths.has('')) return true;
+    if (this.paths.has('') || (!isFolder && this.related.has(path))) return true;
     const isFolderOnly = this.paths.get(path);
     if (isFolderOnly === false || (isFolder && (isFolderOnly === true || this.above.has(path))))
       return true;

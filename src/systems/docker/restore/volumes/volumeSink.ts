@@ -3,6 +3,7 @@ import type { Readable } from 'node:stream';
 import { coreErrors } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import type { PlannedChange } from '../../../../core/plan';
+import type { PlaceAccess } from '../../../../core/ports';
 import { isFound } from '../../engine/errors';
 import type { ContentSink } from '../../archive/walkArchive';
 import { objectAt } from '../../../shared/jsonValues';
@@ -14,7 +15,8 @@ import {
   removeHelpersAt,
   type RunHelpers,
 } from '../../cluster/helperContainers';
-import { engineId, readVolumeIdentity, type VolumeRecords } from './volumeState';
+import { externalStorageOf } from '../plan/decideVolume';
+import { engineId, readVolumeIdentity, type VolumeRecords, compareVolumeTar } from './volumeState';
 import { BLOCKER_CODES, type SourceContent } from '../model';
 import { FLUSH_TIMEOUT_SECONDS, TarUpload } from './tarUpload';
 import { NO_IDS } from '../../swarm/restore/decideSwarm';
@@ -30,8 +32,12 @@ export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | '
   content: SourceContent | undefined;
   records: VolumeRecords;
   helpers: RunHelpers;
-  /** The existing volume is emptied instead of deleted, because containers have it. */
+  /** The existing volume is kept, because only its content differs. */
   isInPlace: boolean;
+  /** Deletes the containers that keep the engine from deleting the volume. */
+  removeUsers: () => Promise<void>;
+  /** Called if a failed restore has changed no file. */
+  onUntouched: () => void;
 }
 
 /** The time that an engine gets to create a volume. */
@@ -40,8 +46,7 @@ const CREATE_TIMEOUT_MS = 60_000;
 const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
 
 /**
- * Creates a volume to restore into. An existing one is deleted first if the plan says so, or if an earlier run left it
- * incomplete.
+ * Creates a volume to restore into. An existing one is deleted first if the plan says so.
  *
  * @param onCreated called as soon as this run has created the volume, and so may delete it again
  */
@@ -54,7 +59,6 @@ export async function createTargetVolume(
   const { signal } = context;
   const { engine } = on;
   const name = change.target ?? change.name;
-  const record = await records.read(engineId(on), name);
   const request = { purpose: 'look for a volume', signal };
   const exists = await isFound(engine.json(volumeApiPath(name), request));
   if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
@@ -62,22 +66,15 @@ export async function createTargetVolume(
     return;
   }
   if (exists) {
-    const isOurs =
-      record?.state === 'begun' &&
-      record.identity === (await readVolumeIdentity(engine, name, signal));
-    if (change.action === 'create' && !isOurs) throw volumeChangedError(change);
+    if (change.action === 'create') throw volumeChangedError(change);
+    await work.removeUsers();
     await removeHelpersAt(engine, name, signal);
     await removeEngineObject(engine, volumeApiPath(name));
   }
   await records.forget(engineId(on), name);
   const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
   const identity = randomUUID();
-  const begun = { node: on.node, volume: name, identity, state: 'begun' } as const;
   signal.throwIfAborted();
-  // Record it first, so that after a crash the volume is recognized as ours.
-  if (content?.sha256 !== undefined) {
-    await records.write(engineId(on), { ...begun, sha256: content.sha256 });
-  }
   await engine.json('/volumes/create', {
     method: 'POST',
     body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
@@ -91,15 +88,39 @@ export async function createTargetVolume(
   ) {
     throw volumeChangedError(change);
   }
+  // A share can be looked at only through a volume. That volume stays, so the next plan shows the files as a conflict.
+  if (content && externalStorageOf(definition) && (await lookAtVolume(work)) === 'hasData') {
+    if (change.action === 'create') work.onUntouched();
+    throw coreErrors.placeHasFiles({
+      message: `The volume ${name} was created, and its storage has files, which were kept. To replace them, restore again with "replace".`,
+    });
+  }
   onCreated();
 }
 
-async function emptyVolume({ change, on, content, records, helpers, context }: VolumeTask) {
-  const volume = change.name;
-  const identity = await readVolumeIdentity(on.engine, volume, context.signal);
-  const sha256 = content?.sha256 ?? '';
-  await records.write(engineId(on), { node: on.node, volume, identity, state: 'begun', sha256 });
-  await emptyInPlace(await helpers.on(on.engine), { volume }, [], context);
+/** As `PlaceAccess.look`. */
+export async function lookAtVolume({
+  change,
+  on,
+  helpers,
+  context: { signal },
+}: VolumeTask): ReturnType<PlaceAccess['look']> {
+  const volume = change.target ?? change.name;
+  const request = { purpose: 'look for a volume', signal };
+  if (!(await isFound(on.engine.json(volumeApiPath(volume), request)))) return 'missing';
+  const own = await helpers.on(on.engine);
+  const nothing = { folder: '', sha256: undefined, bytes: 0 };
+  const state = await own.use({ volume }, signal, async (container) =>
+    compareVolumeTar(await own.read(container, signal), volume, nothing, () => undefined),
+  );
+  return state === 'empty' ? 'empty' : 'hasData';
+}
+
+async function emptyVolume({ change, on, records, helpers, context }: VolumeTask) {
+  const volume = change.target ?? change.name;
+  await records.forget(engineId(on), volume);
+  if (change.destructive === true)
+    await emptyInPlace(await helpers.on(on.engine), { volume }, [], context);
 }
 
 function volumeChangedError({ name, action }: PlannedChange): Error {
@@ -150,7 +171,7 @@ export class VolumeSink implements ContentSink {
       const signal = AbortSignal.timeout(30_000);
       const identity = await readVolumeIdentity(on.engine, volume, signal);
       const record = { node: on.node, volume, identity, sha256: summary.sha256 };
-      await records.write(engineId(on), { ...record, state: 'done' });
+      await records.write(engineId(on), record);
       this.onDone(undefined);
     } catch (error) {
       await this.abort(asError(error));
@@ -160,15 +181,14 @@ export class VolumeSink implements ContentSink {
   /** Deletes the incomplete volume if this run created it, so that the next run starts over. */
   async abort(error: Error): Promise<void> {
     this.failure ??= (await this.upload?.abort(error)) ?? error;
-    const { change, on, records, context } = this.work;
+    const { change, definition, on, context } = this.work;
     const name = change.target ?? change.name;
     try {
       if (this.isCreated) {
         await removeEngineObject(on.engine, volumeApiPath(name));
-        await records.forget(engineId(on), name);
+        if (change.action === 'create' && !externalStorageOf(definition)) this.work.onUntouched();
       }
     } catch (removeError) {
-      // Its record marks the volume as incomplete, so the next run deletes it.
       context.log.warn(
         `The volume ${name} is incomplete and could not be removed: ${String(removeError)}`,
       );

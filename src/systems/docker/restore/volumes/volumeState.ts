@@ -31,16 +31,16 @@ const recordSchema = z.object({
   volume: z.string(),
   /** Distinguishes the volume from others with the same name. For a folder, its machine's time. */
   identity: z.string(),
-  /** `begun`: the content may be incomplete. */
-  state: z.enum(['begun', 'done']),
+  /** Earlier releases also wrote `begun`, which says nothing about the files that exist now. */
+  state: z.literal('done'),
   /** The checksum of the restored content. */
   sha256: z.string(),
 });
 type VolumeRecord = z.infer<typeof recordSchema>;
 
 /**
- * Records the progress of volume restores, in one file per volume. A volume's labels can't be changed after creation,
- * and its content does not show whether it is complete. A record applies only to the exact volume it was written for.
+ * Remembers which content was restored into a volume, so that a second run makes no second copy under a new name. A
+ * record applies only to the exact volume it was written for.
  */
 export class VolumeRecords {
   private readonly folder: string;
@@ -60,9 +60,9 @@ export class VolumeRecords {
     }
   }
 
-  async write(engine: string, record: Omit<VolumeRecord, 'version'>): Promise<void> {
+  async write(engine: string, record: Omit<VolumeRecord, 'version' | 'state'>): Promise<void> {
     await mkdir(this.folder, { recursive: true, mode: 0o700 });
-    const text = `${JSON.stringify({ version: 2, ...record }, undefined, 2)}\n`;
+    const text = `${JSON.stringify({ version: 2, state: 'done', ...record }, undefined, 2)}\n`;
     await writeFileAtomic(this.file(engine, record.volume), text, { mode: 0o600 });
   }
 
@@ -169,8 +169,8 @@ export async function compareVolumes(
           { helpers, backup, isTooLarge },
           context,
         ));
-      const prefersRecord = found === 'differs' || found === 'unknown' || recorded === 'begun';
-      states.set(targetId, found !== 'same' && prefersRecord ? (recorded ?? found) : found);
+      const prefersRecord = found === 'differs' || found === 'unknown';
+      states.set(targetId, prefersRecord ? (recorded ?? found) : found);
       // Keep the time of the original read, so that repeated plans do not keep the result fresh.
       cachedReads[key] = cached === undefined ? { found, at } : (previous[key] ?? { found, at });
     }
@@ -222,10 +222,9 @@ async function recordedState(
   volume: string,
   identity: string,
   sha256: string,
-): Promise<'begun' | 'restored' | undefined> {
+): Promise<'restored' | undefined> {
   const record = await records.read(engineId(engine), volume);
   if (record?.identity !== identity) return undefined;
-  if (record.state === 'begun') return 'begun';
   return record.sha256 === sha256 ? 'restored' : undefined;
 }
 

@@ -25,6 +25,7 @@ import {
   type UnnamedVolume,
 } from '../../restore/volumes/unnamed';
 import type { TargetNode } from '../../restore/model';
+import { halfRestoredBlockers } from '../../restore/plan/halfRestored';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
@@ -98,7 +99,7 @@ function serviceBlockers(
   planning: Planning,
 ): ObjectBlocker[] {
   const { expected, missing, spec } = expectedService(definition, target, planning);
-  const found: ObjectBlocker[] = [];
+  const found = halfRestoredBlockers(definition, planning);
   for (const { kind, name } of missing.filter((one) => one.kind !== 'node')) {
     found.push({
       code: BLOCKER_CODES.dependencyMissing,

@@ -304,7 +304,6 @@ describe('the plan of a swarm restore', () => {
           {},
           { facts: { images, contents: new Map([['volume/node1/data', state]]) } },
         )['volume/node1/data'];
-      assert.equal(on('begun')?.action, 'create');
       assert.equal(on('restored')?.action, 'conflict');
       assert.match(on('restored')?.reason ?? '', /An earlier restore/);
       assert.equal(on('empty')?.action, 'update');
