@@ -5,7 +5,6 @@ import type { DockerEngine } from '../../../../src/systems/docker/engine/engine'
 import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../../src/systems/docker/engine/target';
 import { isOlderApiVersion } from '../../../../src/systems/docker/engine/apiText';
-import type { StoppedService } from '../../../../src/systems/docker/cluster/runJournal';
 import {
   stopService,
   restartService,
