@@ -1,0 +1,106 @@
+import type { Capabilities } from '../../core/ports';
+import { lazy } from '../shared/lazy';
+import { DEFINITION_KINDS } from './archive/layout';
+import { coversPath, liveScopeOf } from './coversPath';
+import { folderDecisions, folderEdits } from './data/folders/decisions';
+import { patternFor } from './data/folders/pathRules';
+
+export const dockerCapabilities = {
+  answers: {
+    'node:': 'Takes the place of machine',
+    'folder:': 'Takes the place of the path',
+    dumpTo: 'Dumps are written to',
+    'load:': 'Command that reads the dump',
+    initSwarm: 'Address of the new swarm',
+    pinPorts: 'The same ports are published',
+  },
+  incremental: true,
+  dataSize: lazy(async () => (await import('./data/incremental/dataSize')).measureData),
+  inside: { live: 'live', liveScope: liveScopeOf, restores: () => true, covers: coversPath },
+  modes: [
+    {
+      id: 'live',
+      title: 'Live',
+      description:
+        'Containers keep running. Files that are written during the backup may be inconsistent.',
+    },
+    {
+      id: 'consistent',
+      title: 'Consistent',
+      description:
+        'Containers that write to a volume or folder are paused while it is read, for up to 10 seconds. No container is stopped.',
+    },
+  ],
+  parts: [
+    {
+      id: 'definitions',
+      title: 'Definitions',
+      description: 'Containers, networks, and the Compose files and configs of projects.',
+      byDefault: true,
+    },
+    {
+      id: 'secrets',
+      title: 'Values of secrets',
+      description:
+        'The secrets, .env and env_file files of projects. By default, encrypted backups contain them also without this part.',
+      byDefault: false,
+      encrypted: true,
+    },
+    {
+      id: 'volumes',
+      title: 'Volumes',
+      description: 'Contents of the volumes and mounted folders.',
+      byDefault: true,
+    },
+    {
+      id: 'dumps',
+      title: 'Dumps',
+      description: 'What the dump commands of containers print, e.g. pg_dumpall.',
+      byDefault: true,
+    },
+    {
+      id: 'images',
+      title: 'Images',
+      description: 'The images that the containers run. They can be large.',
+      byDefault: false,
+    },
+  ],
+  contents: {
+    kindTitles: { stack: 'project' },
+    scopes: ['stack', 'container', 'volume', 'folder', 'network', 'config', 'secret'],
+    groups: [
+      { id: 'stacks', title: 'Projects and Containers' },
+      { id: 'volumes', title: 'Volumes' },
+    ],
+    list: lazy(async () => (await import('./clusterTree')).readClusterTree),
+    compare: {
+      // A folder has only its files to compare.
+      kinds: DEFINITION_KINDS.filter((kind) => kind !== 'folder'),
+      liveText: lazy(async () => (await import('./liveText')).readLiveText),
+    },
+    icons: {
+      nodes: 'server',
+      node: 'server',
+      stacks: 'layers',
+      stack: 'layers',
+      volumes: 'database',
+      volume: 'database',
+      folder: 'folder',
+      service: 'server-process',
+      network: 'type-hierarchy',
+      config: 'settings',
+      secret: 'key',
+    },
+  },
+  folders: {
+    survey: lazy(async () => (await import('./data/folders/survey')).surveyFolders),
+    planCode: 'swarm.undecidedFolders',
+    decisions: folderDecisions,
+    patternFor,
+    edits: folderEdits,
+  },
+  backupPlan: {
+    modes: ['consistent'],
+    plan: lazy(async () => (await import('./backup/planNotices')).planBackupNotices),
+  },
+} satisfies Capabilities;

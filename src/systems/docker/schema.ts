@@ -1,0 +1,53 @@
+import * as z from 'zod';
+import { incrementalField } from '../../core/incremental/settings';
+import { dumpsField } from './data/dumps/dumpCommands';
+import { foldersField } from './data/folders/folderFields';
+import { dockerConnectionSchema } from './engine/connectionFields';
+
+const seconds = z.number().positive().max(86_400);
+
+/** The fields of a cluster of the type Docker in cluster-backup.jsonc. */
+export const dockerSchema = z.object({
+  ...dockerConnectionSchema.omit({ clientBundle: true }).shape,
+  excludeVolumes: z
+    .array(z.string().min(1))
+    .max(1000)
+    .optional()
+    .describe(
+      'Names of volumes that are not backed up; `*` stands for any text. Such a backup is complete, and lists what ' +
+        'was left out. `--only volume:NAME` backs up such a volume anyway.',
+    ),
+  folders: foldersField,
+  incremental: incrementalField,
+  projectSecrets: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether backups contain the secrets, `.env` and `env_file`s of Compose projects. Default: only if the backups are encrypted.',
+    ),
+  neverPause: z
+    .array(z.string().min(1))
+    .max(1000)
+    .optional()
+    .describe(
+      'Containers or services that a backup in mode "consistent" never pauses, by name; `*` stands for any text. Their ' +
+        'volumes are read while they run.',
+    ),
+  dumps: dumpsField,
+  timeouts: dockerConnectionSchema.shape.timeouts
+    .unwrap()
+    .extend({
+      pause: seconds
+        .default(10)
+        .describe(
+          'Mode "consistent": how long containers may be paused while their volumes are read, in seconds. Volumes that take longer are read while they run.',
+        ),
+      drain: seconds
+        .default(120)
+        .describe(
+          'How long a restore waits for the services that it has to stop, in seconds. Allow more if they have a long `stop_grace_period`. Backups stop no service.',
+        ),
+    })
+    .prefault({})
+    .describe('Time limits.'),
+});
