@@ -9,6 +9,7 @@ export const commands = {
   encryptBackups: 'clusterBackup.cluster.encryptBackups',
   changePassphrase: 'clusterBackup.cluster.changePassphrase',
   recoverCluster: 'clusterBackup.cluster.recover',
+  resolveRestore: 'clusterBackup.cluster.resolveRestore',
   editRetention: 'clusterBackup.retention.edit',
   pruneCluster: 'clusterBackup.cluster.prune',
   chooseFolders: 'clusterBackup.cluster.chooseFolders',

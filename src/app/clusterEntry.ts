@@ -7,6 +7,7 @@ import type { ClusterConfig } from '../core/config/parse';
 import type { ErrorInfo } from '../core/errors';
 import type { ClusterStatus } from '../core/model';
 import type { SystemDefinition } from '../core/ports';
+import type { UnfinishedRestore } from '../core/restoreRecord';
 
 /** The last known health of a cluster. */
 export type Health =
@@ -82,6 +83,13 @@ export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: str
 function listingOf(entry: Partial<ClusterEntry> = {}) {
   const { backups = [], vanished = [], unknown = [], listed = false, awaitsCopies = false } = entry;
   return { backups, vanished, undelivered: entry.undelivered, unknown, listed, awaitsCopies };
+}
+
+/** Returns the unfinished restores that the last health check found. */
+export function unfinishedRestoresOf({
+  health,
+}: Pick<ClusterEntry, 'health'>): UnfinishedRestore[] {
+  return health.state === 'known' ? (health.status.unfinished ?? []) : [];
 }
 
 /** Returns why a cluster's backup folder can't be read, if it can't. */

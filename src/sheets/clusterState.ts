@@ -2,11 +2,14 @@ import type { ClusterEntry } from '../app/clusterEntry';
 import type { Verdict } from '../core/backups/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
+import { unfinishedText } from '../core/operations/replace/waysOut';
 import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus';
+import type { UnfinishedRestore } from '../core/restoreRecord';
 import { applicableEntries } from '../core/sheet';
 import type { Tone } from '../core/sheet';
 import { defined } from '../core/util/defined';
 import { timeText, withLocalTimes } from '../text/localTime';
+import { RESTORE_UNFINISHED, waysAdvice } from './unfinished';
 import { verdictLabel, verdictTone } from './verdict';
 
 /** A problem of a cluster that needs the user's attention. */
@@ -83,6 +86,7 @@ export function clusterState(
   const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
   // The cause comes before its effects.
   const others = applicableEntries([
+    status?.unfinished && unfinishedProblem(status.unfinished),
     idle && idleSchedulesProblem(idle),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.
@@ -158,6 +162,14 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
       next: 'Run them in this editor, or start an agent on a server (cluster-backup agent).',
     },
   );
+}
+
+function unfinishedProblem(all: readonly UnfinishedRestore[]): ClusterProblem {
+  const severity = all.every(({ mayBeRunning }) => mayBeRunning) ? 'warning' : 'bad';
+  return problemFromError(severity, RESTORE_UNFINISHED, 'restore unfinished', {
+    message: `A restore is unfinished. ${unfinishedText(all)}`,
+    next: waysAdvice(all),
+  });
 }
 
 /** Returns undefined if the verdict reports the problem. */

@@ -1,11 +1,14 @@
+import type { Way } from '../app/messages/planMessages';
 import type { AnyPlan } from '../core/plan';
 import { countActions } from '../core/restoreChoices';
 import type { UnfinishedRestore, WayOut } from '../core/restoreRecord';
+import { applicableEntries } from '../core/sheet';
 
-export type Direction = 'finish' | 'back';
+/** The code of the cluster's problem. */
+export const RESTORE_UNFINISHED = 'restoreUnfinished';
 
 /** The restores of one way out, in the order in which they are run. Going back begins with the newest. */
-export function stepsOf(all: readonly UnfinishedRestore[], direction: Direction): WayOut[] {
+export function stepsOf(all: readonly UnfinishedRestore[], direction: 'finish' | 'back'): WayOut[] {
   return (direction === 'back' ? all.toReversed() : all).flatMap((one) => one[direction]);
 }
 
@@ -21,3 +24,24 @@ export function hasNothingToDo({ possible, items, changes = [] }: AnyPlan): bool
 
 export const KEEP_RISK =
   'The files may be a mix of two states. A program that starts on them can fail or damage its data.';
+
+/** The editor's buttons for the ways out that exist, the usual one first. */
+export function wayButtons(all: readonly UnfinishedRestore[]): { way: Way; title: string }[] {
+  if (all.length === 0) return [];
+  if (!isHalfRestored(all)) return [{ way: 'keep', title: 'Start Programs' }];
+  return applicableEntries<{ way: Way; title: string }>([
+    stepsOf(all, 'finish').length > 0 && { way: 'finish', title: 'Finish Restore…' },
+    stepsOf(all, 'back').length > 0 && { way: 'back', title: 'Go Back…' },
+    { way: 'keep', title: 'Keep Files…' },
+  ]);
+}
+
+/** Explains these buttons. */
+export function waysAdvice(all: readonly UnfinishedRestore[]): string {
+  if (!isHalfRestored(all)) return 'No data is half restored, so the programs can be started.';
+  const finish =
+    stepsOf(all, 'finish').length > 0 ? 'Finish the restore' : 'Restore this data again';
+  return stepsOf(all, 'back').length > 0
+    ? `${finish}, or go back to the state before it. Both show a plan first.`
+    : `${finish}, or keep the files as they are. No safety backup has an earlier state.`;
+}

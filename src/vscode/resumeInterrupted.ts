@@ -1,4 +1,5 @@
 import type * as vscode from 'vscode';
+import { unfinishedRestoresOf } from '../app/clusterEntry';
 import { toErrorInfo } from '../core/errors';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';
@@ -6,7 +7,7 @@ import { errorMessage } from './ui/messages/errorMessage';
 
 /**
  * Cleans up after interrupted runs, once for each reachable cluster: for example, restarts services that a consistent
- * backup had stopped. Never prompts, and reports what it did.
+ * backup had stopped. Never prompts, and reports what it did, or the ways out of an unfinished restore.
  */
 export function resumeInterruptedRuns(services: Services): vscode.Disposable {
   const { store, client, secrets, log, ui } = services;
@@ -17,9 +18,17 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
     attempted.add(key);
     try {
       const cluster = await store.resolve(entry, secrets.stored);
-      const done = await client.call('resume', { cluster });
-      if (done.length === 0) return;
+      const hasRecords = unfinishedRestoresOf(entry).length > 0;
+      const done = await client.call('resume', { cluster, isLocalOnly: !hasRecords });
       for (const line of done) log.info(`${config.name}: ${line}`);
+      if (hasRecords) void store.refreshHealth(entry);
+      const unfinished = hasRecords ? await client.call('unfinished', { cluster }) : [];
+      if (unfinished.length > 0) {
+        const { offerWaysOut } = await import('./ui/messages/unfinishedMessage');
+        offerWaysOut(ui.warn, entry, unfinished);
+        return;
+      }
+      if (done.length === 0) return;
       void ui.info({
         text: `Completed an interrupted run on ${config.name}.`,
         more: done.join(' '),

@@ -290,7 +290,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       try {
         const config = configOf(cluster);
         if (!isHosted(config)) await listings.probe(config.backupFolder);
-        await operations.resume({ cluster: await resolveWithSecrets(config) }, context(signal));
+        const resolved = await resolveWithSecrets(config);
+        await operations.resume({ cluster: resolved, isLocalOnly: true }, context(signal));
       } catch (error) {
         if (signal.aborted) throw error;
         const { code, message } = toErrorInfo(error);

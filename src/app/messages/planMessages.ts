@@ -1,6 +1,10 @@
 import type { ItemSelector, RestoreChoices, ChangeResult } from '../../core/model';
 import type { Revert } from '../../core/operations/restore/revert';
 import type { AnyPlan, PlanLine } from '../../core/plan';
+import type { UnfinishedRestore } from '../../core/restoreRecord';
+
+/** A way out of an unfinished restore. `keep` accepts the files as they are, and releases the programs. */
+export type Way = 'finish' | 'back' | 'keep';
 
 /** What happened to a plan after it was shown. */
 export interface PlanOutcome {
@@ -15,6 +19,8 @@ export interface PlanOutcome {
   safetyBackup?: string | undefined;
   /** How the restore is reverted, or why it can't be. */
   revert?: Revert | string | undefined;
+  /** What is half restored or stopped. Its ways out take the place of `revert`. */
+  unfinished?: UnfinishedRestore[];
   /** The result of each change, for an object-by-object restore. */
   changes?: ChangeResult[] | undefined;
 }
@@ -35,6 +41,8 @@ export interface ShownPlan extends PlanInputs {
   objects?: { kinds?: readonly string[] | undefined } | undefined;
   /** Set if this plan reverts a restore. */
   reverts?: { stays: PlanLine | undefined } | undefined;
+  /** Set if this plan is a step out of an unfinished restore. */
+  way?: Way | undefined;
   /** The title of the cluster type. */
   system: string;
   /** What a restore on the platform replaces, and what it leaves unchanged. */
@@ -73,6 +81,7 @@ export type PlanRequest =
   | { type: 'history'; path: string }
   /** The editor shows the plan that reverts the restore. */
   | { type: 'revert' }
+  | { type: 'wayOut'; way: Way }
   /** Another restore of the same backup: `PlanLine.afterwards`. */
   | { type: 'afterwards'; only: ItemSelector[] }
   /** The editor asks for another cluster, and shows the plan for that one instead. */

@@ -21,14 +21,16 @@ interface ResumeParams extends ActivityParams {
   cluster: ResolvedCluster;
   /** Accepts half-restored files as they are, and releases their programs. */
   keepsFiles?: boolean;
+  /** Does not contact the cluster unless a run of this machine was interrupted. */
+  isLocalOnly?: boolean;
 }
 
 /** Operations that query a cluster or its platform, or repair it. */
 export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   const hasLeftovers = onCluster(
-    async (deps, _, c) =>
+    async (deps, p: ResumeParams, c) =>
       (await interruptedWork(deps.adapter)).length > 0 ||
-      (await listUnfinished(deps, c)).length > 0,
+      (p.isLocalOnly !== true && (await listUnfinished(deps, c)).length > 0),
   );
   const resume = asActivity(
     (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),

@@ -79,6 +79,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.recoverCluster]: clusterCommand(async (s, a) =>
     (await import('./openPages')).recoverCluster(s, a),
   ),
+  [commands.resolveRestore]: clusterCommand(async (s, a) =>
+    (await import('./restore/resolveRestore')).resolveRestore(s, a),
+  ),
   [commands.editRetention]: clusterCommand(async (s, a) =>
     (await import('./openPages')).editRetention(s, a),
   ),

@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import * as vscode from 'vscode';
 import { withEarlierSecrets } from '../../app/earlierSecrets';
 import { backupSourceOf } from '../../app/clusterEntry';
 import type { SourceRef } from '../../app/createClusterDependencies';
@@ -14,6 +15,7 @@ import { commands } from '../../ids';
 import { restoresFromBackupFolder } from '../../sheets/backupFolder';
 import { hostedLabel } from '../../sheets/hosted';
 import { staysLine } from '../../sheets/restoreOutcome';
+import { hasNothingToDo } from '../../sheets/unfinished';
 import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
 import type { PlanSession } from '../panels/planSession';
 import { closeUnusedPlan, showRestorePlan } from '../panels/restorePlanPanel';
@@ -35,7 +37,7 @@ import { selectorPath } from '../../core/restoreChoices';
 
 const SELECT_TARGET = 'Select a cluster to restore into';
 
-interface ChosenSource {
+export interface ChosenSource {
   ref: SourceRef;
   /** The file's path, or the backup's name on the platform. */
   name: string;
@@ -53,6 +55,7 @@ interface RestoreOptions {
   /** The plan for another cluster, which this plan replaces. */
   replaces?: PlanSession;
   reverts?: ShownPlan['reverts'];
+  way?: ShownPlan['way'];
 }
 
 /** *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. */
@@ -140,7 +143,7 @@ function canRestore({ definition }: ClusterEntry): boolean {
   );
 }
 
-function runInBackground(services: Services, run: () => Promise<void>): void {
+function runInBackground(services: Services, run: () => Promise<unknown>): void {
   void runCommand(services, commands.restoreBackup, run);
 }
 
@@ -188,7 +191,7 @@ async function firstPlan(
   } catch (error) {
     // If the backup's cluster is lost, there is no page on which to choose another one.
     const chooseOther = otherTargetChooser(services, entry, source);
-    if (chooseOther !== undefined) {
+    if (chooseOther !== undefined && options.way === undefined) {
       void services.ui
         .info(
           `If "${name}" is not available, you can restore into another cluster.`,
@@ -200,18 +203,20 @@ async function firstPlan(
   }
 }
 
-async function restoreFrom(
+/** Shows the plan, and restores when it is confirmed. Returns whether the next step of a way out may follow. */
+export async function restoreFrom(
   services: Services,
   entry: ClusterEntry,
   source: ChosenSource,
   options: RestoreOptions,
-): Promise<void> {
+): Promise<boolean> {
   const planned = await firstPlan(services, entry, source, options);
-  if (planned === undefined) return;
+  if (planned === undefined) return false;
   const { target, plan, askKey } = planned;
-  const { dryRun, replaces, reverts } = options;
+  const { dryRun, replaces, reverts, way } = options;
+  if (way !== undefined && hasNothingToDo(plan)) return true;
   const opened = { ...source, configured: target.decryption };
-  const chooseOther = reverts ? undefined : otherTargetChooser(services, entry, opened);
+  const chooseOther = (reverts ?? way) ? undefined : otherTargetChooser(services, entry, opened);
   const name = isHostedPlan(plan)
     ? hostedLabel({ entry, hosted: plan.backup })
     : shortNameOf(services, source);
@@ -225,8 +230,11 @@ async function restoreFrom(
   const page: PlanSession = showRestorePlan(services, plan, {
     dryRun,
     reverts,
+    way,
     backupName: name,
     planRevert,
+    takeWayOut: (chosen) =>
+      void vscode.commands.executeCommand(commands.resolveRestore, { entry, way: chosen }),
     openObject: objectOpener(services, entry, plan, opened),
     safetyBackup: isSafetyBackupEnabled(),
     replan: (planOptions, signal) =>
@@ -242,14 +250,15 @@ async function restoreFrom(
   const restoreWhenConfirmed = async () => {
     for (;;) {
       const confirmed = await page.waitForConfirmation();
-      if (confirmed === undefined) return;
+      if (confirmed === undefined) return false;
       // After a failed, declined or incomplete restore, the user can change the choices and run it again.
       const shown = { entry, target, page, askKey, planRevert };
-      if ((await confirmAndRestore(services, shown, confirmed)) === 'over') return;
+      if ((await confirmAndRestore(services, shown, confirmed)) === 'over') return true;
     }
   };
-  if (dryRun) runInBackground(services, restoreWhenConfirmed);
-  else await restoreWhenConfirmed();
+  if (!dryRun) return restoreWhenConfirmed();
+  runInBackground(services, restoreWhenConfirmed);
+  return false;
 }
 
 function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {

@@ -14,6 +14,7 @@ type RecordedMethod =
   | 'exportBackup'
   | 'importFile'
   | 'recover'
+  | 'resume'
   | 'fetchHosted'
   | 'remove'
   | 'writeRetention'

@@ -1,3 +1,4 @@
+import { unfinishedRestoresOf } from '../../app/clusterEntry';
 import type { ClusterEntry } from '../../app/clusterEntry';
 import type { ShownCluster } from '../../app/messages/overviewMessages';
 import { isStored } from '../../core/backups/backup';
@@ -13,6 +14,7 @@ import {
   verdictDisplay,
 } from '../../sheets/clusterState';
 import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
+import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../copyLocations';
@@ -47,7 +49,14 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     actions.set(id, action);
     return id;
   };
+  // They come first, because programs are stopped.
+  const waysOut = wayButtons(unfinishedRestoresOf(entry)).map(({ way, title }) => ({
+    title,
+    command: commands.resolveRestore,
+    argument: { entry, way },
+  }));
   const remedies = state.lines
+    .filter(({ code }) => code !== RESTORE_UNFINISHED)
     .flatMap((problem) => remedyOf(findings, problem) ?? [])
     .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
   const facts = applicableEntries([
@@ -68,7 +77,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
       .slice(0, 3)
       .map(({ text }) => text)
       .join(' '),
-    buttons: remedies
+    buttons: [...waysOut, ...remedies]
       .slice(0, MAX_BUTTONS)
       .map(({ title, ...action }) => ({ id: register(title, action), title })),
     facts: facts.map(({ action, ...fact }) => ({

@@ -1,5 +1,5 @@
 import type * as vscode from 'vscode';
-import type { PlanRequest, ShownPlan } from '../../app/messages/planMessages';
+import type { PlanRequest, ShownPlan, Way } from '../../app/messages/planMessages';
 import type { ItemSelector } from '../../core/model';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';
@@ -11,7 +11,7 @@ import type { Replan } from './planSession';
 import { openPage } from './webviewPage';
 
 /** How a plan is shown, and what can be done with it. */
-export interface PlanPageOptions extends Pick<ShownPlan, 'dryRun' | 'reverts'> {
+export interface PlanPageOptions extends Pick<ShownPlan, 'dryRun' | 'reverts' | 'way'> {
   /** The backup's short name. Default: that of its file. */
   backupName?: string;
   /** Whether the user wants a safety backup, even if this plan can't have one. Defaults to the plan's value. */
@@ -25,6 +25,7 @@ export interface PlanPageOptions extends Pick<ShownPlan, 'dryRun' | 'reverts'> {
   /** Plans another restore of the same backup. */
   planOther?: (only: ItemSelector[]) => void;
   planRevert?: (revert: Revert) => void;
+  takeWayOut?: (way: Way) => void;
   /** Opens the diff or the history of an object. */
   openObject?: ((view: 'diff' | 'history', path: string) => void) | undefined;
   /** Plans the restore into another cluster. Absent if there is none. */
@@ -54,6 +55,7 @@ export function showRestorePlan(
       backupName: options.backupName ?? plan.source,
       objects: options.openObject && { kinds: capabilities?.contents?.compare?.kinds },
       reverts,
+      way: options.way,
       system,
       covers,
       answers: capabilities?.answers,
@@ -121,6 +123,7 @@ export function handlePlanRequest(cluster: string, request: PlanRequest): void {
   else if (type === 'forget') session.setSecretValue(request.id, undefined);
   else if (type === 'replan') session.replan();
   else if (type === 'afterwards') page.planOther?.(request.only);
+  else if (type === 'wayOut') page.takeWayOut?.(request.way);
   else if (type === 'otherTarget') page.chooseOtherTarget?.();
   else if (type === 'diff' || type === 'history') page.openObject?.(type, request.path);
   else if (type === 'revert') {

@@ -26,7 +26,7 @@ function PlanPage() {
 
 function Plan({ state }: { state: PlanState }) {
   const { shown, isEditable, busy, disabledReason } = state;
-  const { plan, dryRun, outcome, backupName } = shown;
+  const { plan, dryRun, outcome } = shown;
   const hasStopped = outcome?.kind === 'failed' || outcome?.kind === 'cancelled';
   const isDone = outcome?.kind === 'done';
   const isOver = hasStopped || isDone;
@@ -46,8 +46,9 @@ function Plan({ state }: { state: PlanState }) {
       problem ?? applicableEntries([status, ...(busy ? [] : result)]).join(' '),
     );
   });
+  const canRepeat = hasStopped && !outcome.unfinished && (!!changes || isHostedPlan(plan));
   const actions = [
-    (shown.state === 'failed' || (hasStopped && (!!changes || isHostedPlan(plan)))) && {
+    (shown.state === 'failed' || canRepeat) && {
       id: 'replan',
       title: hasStopped ? 'Plan Again' : 'Try Again',
       icon: 'refresh',
@@ -76,10 +77,9 @@ function Plan({ state }: { state: PlanState }) {
   wasBlocked.current ||= plan.items.some(({ severity }) => severity === 'blocker');
   const attention = <SectionView {...sections.attention} />;
   const counts = contentsTable(plan, isDone);
-  const origin = shown.reverts ? `Reverts a restore, from ${backupName}.` : `From ${backupName}.`;
   const sheet = {
     title: `${isOver ? 'Restore result' : 'Restore plan'}: ${plan.cluster}`,
-    subtitle: applicableEntries([origin, status]).join(' '),
+    subtitle: applicableEntries([originText(shown), status]).join(' '),
     verdict,
     actions,
   };
@@ -102,6 +102,12 @@ function Plan({ state }: { state: PlanState }) {
       </Expander>
     </SheetView>
   );
+}
+
+function originText({ way, reverts, backupName }: ShownPlan): string {
+  if (way === 'finish') return `Finishes a restore, from ${backupName}.`;
+  if (way === 'back') return `Goes back to the state before a restore, from ${backupName}.`;
+  return reverts ? `Reverts a restore, from ${backupName}.` : `From ${backupName}.`;
 }
 
 startPage(<PlanPage />);

@@ -12,6 +12,7 @@ import {
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
 import { attentionText, REVERT_RESTORE } from '../../sheets/restoreOutcome';
+import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
 import { counted } from '../../text/figures';
 import type { PlanState } from './planState';
@@ -40,7 +41,7 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
 }
 
 function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
-  const { kind, message, next, code, revert } = outcome;
+  const { kind, message, next, code, revert, unfinished = [] } = outcome;
   const { conflict, cannot } = countActions(plan.changes ?? []);
   const skipped = kind === 'done' ? conflict + cannot : 0;
   const attention = kind === 'done' ? attentionText(outcome.changes) : '';
@@ -50,8 +51,14 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
     code,
     actions: [
       typeof revert === 'object' && { id: 'revert', title: REVERT_RESTORE, icon: 'discard' },
+      ...wayButtons(unfinished).map(({ way, title }, at) => ({
+        id: way,
+        title,
+        primary: at === 0,
+      })),
     ],
     ...OUTCOMES[kind],
+    ...(unfinished.length > 0 && { title: 'The restore is unfinished' }),
     ...(attention !== '' && { tone: 'warning', title: `Restored${attention}` }),
     ...(skipped > 0 && {
       tone: 'warning',

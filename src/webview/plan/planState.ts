@@ -97,6 +97,7 @@ export class PlanState {
   handleAction = ({ id, on = '' }: { id: string; on?: string | undefined }): void => {
     const only = this.shown.plan.items[Number(on)]?.afterwards?.only;
     if (id === 'afterwards' && only) this.send({ type: id, only });
+    if (id === 'finish' || id === 'back' || id === 'keep') this.send({ type: 'wayOut', way: id });
     if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
     if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });
     if (id === 'replan' || id === 'otherTarget' || id === 'revert' || id === 'close')

@@ -37,7 +37,7 @@ function mockServices(answers: (string[] | Error)[]) {
   } as unknown as Services;
   resumeInterruptedRuns(services);
   const checked = async (state: 'known' | 'unreachable', key = 'a'): Promise<void> => {
-    check({ key, config: { name: 'prod' }, health: { state } } as ClusterEntry);
+    check({ key, config: { name: 'prod' }, health: { state, status: {} } } as ClusterEntry);
     await new Promise((resolve) => setImmediate(resolve));
   };
   return { told, checked, calls: () => calls };

@@ -1,8 +1,9 @@
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import type { SourceRef } from '../../../app/createClusterDependencies';
 import type { PlanOutcome } from '../../../app/messages/planMessages';
-import { toErrorInfo } from '../../../core/errors';
+import { messageOf, toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
+import { unfinishedText } from '../../../core/operations/replace/waysOut';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import { revertOf } from '../../../core/operations/restore/revert';
 import type { Revert } from '../../../core/operations/restore/revert';
@@ -13,12 +14,14 @@ import { secondPlanChoices } from '../../../core/restoreChoices';
 import { commands } from '../../../ids';
 import { restoreChecksText } from '../../../sheets/restore';
 import { REVERT_RESTORE, restoredMessage } from '../../../sheets/restoreOutcome';
+import { waysAdvice } from '../../../sheets/unfinished';
 import { spanText } from '../../../text/figures';
 import type { ConfirmedPlan, PlanSession } from '../../panels/planSession';
 import { revealPlan } from '../../panels/restorePlanPanel';
 import type { Services } from '../../services';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { editorAdvice, errorMessage, STILL_SEALED } from '../../ui/messages/errorMessage';
+import { offerWaysOut } from '../../ui/messages/unfinishedMessage';
 import { runCommand, showCommandError } from '../runCommand';
 import { runOperation } from '../runOperation';
 import { restoreDialog } from './planDialog';
@@ -71,8 +74,8 @@ export async function confirmAndRestore(
     }
     return 'over';
   } catch (error) {
-    const info = toErrorInfo(error);
-    const { message, code, changes, safetyBackup } = info;
+    const info = await withUnfinished(services, shown, toErrorInfo(error));
+    const { message, code, changes, safetyBackup, unfinished } = info;
     const second = secondPlanChoices(plan, code);
     if (second !== undefined) {
       page.setOutcome(undefined);
@@ -82,9 +85,18 @@ export async function confirmAndRestore(
       void services.ui.warn(errorMessage(info, text));
       return 'again';
     }
-    const next = editorAdvice(info.next);
+    const next = unfinished ? waysAdvice(unfinished) : editorAdvice(info.next);
     const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
-    const revert = revertOf(plan, info, entry.definition.capabilities);
+    if (unfinished !== undefined) {
+      page.setOutcome({ kind, message, next, code, changes, safetyBackup, unfinished });
+      // This step is complete, and a later one may restore the rest.
+      if (page.shown.way !== undefined && code === 'core.restoreUnfinished') return 'over';
+      logFailure(services, info);
+      const show = services.ui[kind === 'failed' ? 'error' : 'warn'];
+      offerWaysOut(show, entry, unfinished, { more: message, code });
+      return 'again';
+    }
+    const revert = revertFor(shown, info);
     page.setOutcome({ kind, message, next, code, changes, safetyBackup, revert });
     // The page does not offer to repeat a restore of a whole cluster.
     const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
@@ -101,6 +113,35 @@ export async function confirmAndRestore(
   }
 }
 
+/** A process that was killed, as after a slow cancel, has neither cleaned up nor reported what it left. */
+async function withUnfinished(
+  { client, log }: Services,
+  { target: { cluster }, page }: ShownRestore,
+  error: ErrorInfo,
+): Promise<ErrorInfo> {
+  const mayBeKilled = error.code === 'core.cancelled' || error.code === 'core.unexpected';
+  if (!mayBeKilled || error.unfinished || page.shown.plan.changes === undefined) return error;
+  const orNothing = (cause: unknown) => {
+    log.warn(`The restore could not be cleaned up: ${messageOf(cause)}`);
+    return [];
+  };
+  await client.call('resume', { cluster, isLocalOnly: true }).catch(orNothing);
+  const unfinished = await client.call('unfinished', { cluster }).catch(orNothing);
+  if (unfinished.length === 0) return error;
+  return { ...error, message: `${error.message} ${unfinishedText(unfinished)}`, unfinished };
+}
+
+/** The safety backup of a way out has half-restored files, so it is not offered. */
+function revertFor({ page, entry }: ShownRestore, result: RestoreResult | ErrorInfo) {
+  const { plan, way } = page.shown;
+  return way === undefined ? revertOf(plan, result, entry.definition.capabilities) : undefined;
+}
+
+function logFailure({ log }: Services, { code, message, next, detail }: ErrorInfo): void {
+  log.error(`${commands.restoreBackup}: ${code}: ${message} ${next}`);
+  if (detail !== undefined) log.debug(detail);
+}
+
 async function reportResult(
   services: Services,
   shown: ShownRestore,
@@ -109,7 +150,7 @@ async function reportResult(
 ): Promise<void> {
   const { plan, backupName } = shown.page.shown;
   const { changes, safetyBackup } = result;
-  const revert = revertOf(plan, result, shown.entry.definition.capabilities);
+  const revert = revertFor(shown, result);
   const message = restoreChecksText(plan, result);
   shown.page.setOutcome({ kind: 'done', message, duration, changes, safetyBackup, revert });
   const { text, isPartial } = restoredMessage(
@@ -127,8 +168,7 @@ async function reportIncomplete(
   error: ErrorInfo,
   revert: Revert,
 ): Promise<void> {
-  services.log.error(`${commands.restoreBackup}: ${error.code}: ${error.message} ${error.next}`);
-  if (error.detail !== undefined) services.log.debug(error.detail);
+  logFailure(services, error);
   const level = error.category === 'cancelled' ? 'warn' : 'error';
   await notify(services, shown, level, incompleteText(shown.page.shown.plan, error), revert);
 }

@@ -109,7 +109,7 @@ describe('resume on the command line', () => {
   it('reports what was done, or that there was nothing to resume', async () => {
     const resume = (done: string[]) => ({
       ...swarm,
-      operations: { resume: () => Promise.resolve(done) },
+      operations: { resume: () => Promise.resolve(done), unfinished: () => Promise.resolve([]) },
     });
     const some = await run(['resume', 'prod'], resume(['Brought web_api back to 3.']));
     assert.equal(some.out, 'Brought web_api back to 3.\n');

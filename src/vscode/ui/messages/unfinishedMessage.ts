@@ -1,0 +1,39 @@
+import type { ClusterEntry } from '../../../app/clusterEntry';
+import { unfinishedText } from '../../../core/operations/replace/waysOut';
+import type { UnfinishedRestore } from '../../../core/restoreRecord';
+import { commands } from '../../../ids';
+import { wayButtons, waysAdvice } from '../../../sheets/unfinished';
+import { counted } from '../../../text/figures';
+import type { Ui } from '../ui';
+import type { Message } from './message';
+import { notify } from './notify';
+
+/** A notification has room for two buttons beside Details. */
+const MAX_BUTTONS = 2;
+
+export function unfinishedMessage(
+  { config }: ClusterEntry,
+  all: readonly UnfinishedRestore[],
+): Message {
+  const { size } = new Set(all.flatMap(({ stopped }) => stopped));
+  const stopped =
+    size === 0 ? '' : `, and ${counted(size, 'program stays', 'programs stay')} stopped`;
+  return {
+    text: `The restore of "${config.name}" is unfinished${stopped}.`,
+    more: unfinishedText(all),
+    next: waysAdvice(all),
+  };
+}
+
+/** Shows a notification with a button for each way out. */
+export function offerWaysOut(
+  show: Ui['warn'],
+  entry: ClusterEntry,
+  all: readonly UnfinishedRestore[],
+  details?: Pick<Message, 'more' | 'code'>,
+): void {
+  const buttons = wayButtons(all)
+    .slice(0, MAX_BUTTONS)
+    .map(({ way, title }) => [title, commands.resolveRestore, { entry, way }] as const);
+  notify(show, { ...unfinishedMessage(entry, all), ...details }, ...buttons);
+}
