@@ -2,7 +2,7 @@ import type { ClusterEntry } from '../app/clusterEntry';
 import type { Verdict } from '../core/backups/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
-import { unfinishedText } from '../core/operations/replace/waysOut';
+import { unfinishedText } from '../core/operations/replace/unfinishedText';
 import type { PolicyStatus, PolicyStatusLine } from '../core/policy/policyStatus';
 import type { UnfinishedRestore } from '../core/restoreRecord';
 import { applicableEntries } from '../core/sheet';

@@ -1,7 +1,8 @@
 import { Option, type Command } from 'commander';
 import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
 import { coreErrors, rewordError } from '../../../core/errors';
-import { unfinishedText, waysOutText } from '../../../core/operations/replace/waysOut';
+import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
+import { waysOutText } from '../../../core/operations/replace/waysOut';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
 import { isHalfRestored, KEEP_RISK, stepsOf } from '../../../sheets/unfinished';
 import type { Cli, WithCli } from '../../cli';

@@ -8,7 +8,8 @@ import { isActiveChange } from '../../restoreChoices';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { concerns, overwrites } from './marks';
 import { withEndedRuns } from './records';
-import { OTHER_RESTORE_CODE, unfinishedOf, unfinishedText, waysOutText } from './waysOut';
+import { unfinishedText } from './unfinishedText';
+import { OTHER_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
 
 /** The checks before any data is replaced, as lines of the plan. */
 export async function dataLines(

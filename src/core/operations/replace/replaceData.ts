@@ -4,7 +4,8 @@ import type { RestoreRecord } from '../../restoreRecord';
 import { concerns } from './marks';
 import { Records } from './records';
 import { ReplacementRun } from './replacementRun';
-import { unfinishedOf, unfinishedText, waysOutText, type Writing } from './waysOut';
+import { unfinishedText } from './unfinishedText';
+import { unfinishedOf, waysOutText, type Writing } from './waysOut';
 
 export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' | 'objects'> {
   cluster: string;

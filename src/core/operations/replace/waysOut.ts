@@ -1,5 +1,4 @@
 import { shellWord } from '../../../text/escape';
-import { truncatedListText } from '../../../text/figures';
 import type { ItemSelector, RestoreChoices } from '../../model';
 import type { PlannedChange } from '../../plan';
 import type { Place } from '../../ports';
@@ -89,19 +88,6 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
     finish: marks.length > 0 ? record.finish.map((way) => prepared(way, inUse)) : [],
     back: marks.some(({ isSaved }) => isSaved) ? record.back.map((way) => prepared(way, [])) : [],
   };
-}
-
-/** Says what is half restored and what is stopped. */
-export function unfinishedText(all: readonly UnfinishedRestore[]): string {
-  const places = [...new Set(all.flatMap(({ halfRestored }) => halfRestored))];
-  const users = [...new Set(all.flatMap(({ stopped }) => stopped))];
-  return [
-    places.length > 0 && `Half restored: ${truncatedListText(places)}.`,
-    users.length > 0 && `Kept stopped: ${truncatedListText(users)}.`,
-    all.some(({ mayBeRunning }) => mayBeRunning) && 'That restore may still be running.',
-  ]
-    .filter(Boolean)
-    .join(' ');
 }
 
 /** Gives one command for each way out. */

@@ -4,7 +4,7 @@ import type { ClusterEntry } from '../../../app/clusterEntry';
 import type { Way } from '../../../app/messages/planMessages';
 import { isRemote, splitAddress } from '../../../core/copies/copyAddress';
 import { coreErrors } from '../../../core/errors';
-import { unfinishedText } from '../../../core/operations/replace/waysOut';
+import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore, WayOut } from '../../../core/restoreRecord';
 import { isHalfRestored, KEEP_RISK, stepsOf, wayButtons } from '../../../sheets/unfinished';
 import { configuredDecryption } from '../../secrets/decryption';
@@ -23,7 +23,7 @@ const mayBeUnfinished = filterOf(
   { text: 'No cluster has an unfinished restore.' },
 );
 
-/** *Resolve Unfinished Restore…*: finishes it, goes back, or keeps the files. Without `way`, a page offers all three. */
+/** *Show Unfinished Restore*: finishes it, goes back, or keeps the files. Without `way`, a page offers all three. */
 export async function resolveRestore(
   services: Services,
   argument?: ClusterArgument & { way?: Way },

@@ -3,7 +3,7 @@ import type { SourceRef } from '../../../app/createClusterDependencies';
 import type { PlanOutcome } from '../../../app/messages/planMessages';
 import { messageOf, toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
-import { unfinishedText } from '../../../core/operations/replace/waysOut';
+import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import { revertOf } from '../../../core/operations/restore/revert';
 import type { Revert } from '../../../core/operations/restore/revert';

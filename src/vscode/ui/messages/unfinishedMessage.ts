@@ -1,5 +1,5 @@
 import type { ClusterEntry } from '../../../app/clusterEntry';
-import { unfinishedText } from '../../../core/operations/replace/waysOut';
+import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
 import { commands } from '../../../ids';
 import { wayButtons, waysAdvice } from '../../../sheets/unfinished';
