@@ -1,5 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { DataContent, RepositoryRef } from '../incremental/incrementalData';
+import type { Space } from './places';
 import type { RunContext } from './run';
 import type { Manifest } from '../manifest';
 
@@ -40,12 +41,38 @@ export type DataFolder = Pick<DataEntry, 'path' | 'mode' | 'uid' | 'gid' | 'mtim
 /** A path in a snapshot. */
 export type DataPath = Pick<DataContent, 'repository' | 'snapshot' | 'path'>;
 
+/** An entry of a place, or of its snapshot. */
+export interface PlacedEntry extends Pick<DataEntry, 'size' | 'mode' | 'uid' | 'gid' | 'inode' | 'links'> {
+  /** Relative to the place, with one character for each byte. */
+  name: string;
+  type: DataEntry['type'] | 'socket';
+  /** In whole seconds. */
+  mtime: number;
+}
+
+/** `path` is a folder, in the snapshot and in the helper. Other paths are like `PlacedEntry.name`. */
 export interface UnpackRequest extends DataPath {
-  /** A pattern of restic, in which `/` is `path`. */
-  filter: { include: string } | { exclude: string };
+  /** Default: everything. One that the snapshot lacks is deleted. */
+  include?: readonly string[] | undefined;
+  /** Neither written nor deleted, with all that is below them. */
+  exclude?: readonly string[] | undefined;
+  /** Excludes further paths. */
+  isLeftAlone?: ((name: string, live?: PlacedEntry, saved?: PlacedEntry) => boolean) | undefined;
+  /** The folder itself keeps its owner and mode, which only root may set. */
+  keepsTop?: boolean | undefined;
   /** For the progress. */
   phase: string;
 }
+
+/** What unpacking would meet. */
+export interface Survey {
+  space: Space;
+  /** Why it would fail, and what to do. */
+  obstacle: string | undefined;
+}
+
+/** Runs work in a helper. */
+export type WithShell = (work: (shell: HelperShell) => Promise<void>) => Promise<void>;
 
 /** Reads the repositories that belong to one stored file. Each call starts restic, and throws `restic.*`. */
 export interface DataReader {
@@ -53,7 +80,11 @@ export interface DataReader {
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
   /** As `assertPresent`, and also throws if no helper can read the repository. @param bucket as `RepositoryRef.address` */
   assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
-  /** Makes a folder in a helper equal to the same folder in a snapshot, and deletes what the snapshot lacks. */
+  /** Reads all data that `unpack` may need. Only a bucket is read by a helper, which needs no mount. */
+  assertReadable(withShell: WithShell, request: UnpackRequest, context: RunContext): Promise<void>;
+  /** Reads no data, and changes nothing. */
+  survey(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<Survey>;
+  /** Makes a folder equal to the snapshot's: deletes what is newer, writes what differs, verifies and flushes it. */
   unpack(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<void>;
   /** Lists one folder, which must exist. @param below its path from `at`, with one character for each byte */
   children(at: DataPath, below: string, signal: AbortSignal): AsyncIterable<DataChild>;

@@ -1,5 +1,5 @@
 import { locationText } from '../../core/copies/copyAddress';
-import type { DataReader } from '../../core/ports';
+import type { DataReader, HelperShell, RunContext, UnpackRequest } from '../../core/ports';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
 import { readPassword, type PasswordKeys } from '../passwords';
@@ -8,6 +8,7 @@ import { assertResticInstalled } from '../program';
 import { Repository } from '../repository';
 import { listChangedPaths } from './changedPaths';
 import { listEntries } from './entries';
+import { SavedEntries } from './inPlace/savedEntries';
 import { withRawPaths } from './rawPaths';
 import { listChildren, listFoldersDownTo } from './trees';
 
@@ -31,11 +32,16 @@ export async function openRepository(
 
 /** Readers take no lock, so they also work where they can't write. */
 export function openDataReader(options: ReadingOptions): DataReader {
-  const opened = new Map<string, Repository>();
-  const open = async (name: string, signal: AbortSignal) => {
-    const repository = opened.get(name) ?? (await openRepository(name, options, signal));
-    opened.set(name, repository);
-    return repository;
+  const opened = new Map<string, SavedEntries>();
+  const savedIn = async (name: string, signal: AbortSignal) => {
+    const saved = opened.get(name) ?? new SavedEntries(await openRepository(name, options, signal));
+    opened.set(name, saved);
+    return saved;
+  };
+  const open = async (name: string, signal: AbortSignal) => (await savedIn(name, signal)).repository;
+  const unpacking = async (shell: HelperShell, request: UnpackRequest, context: RunContext) => {
+    const { Unpacking } = await import('./inPlace/unpack');
+    return new Unpacking(await savedIn(request.repository, context.signal), shell, request, context);
   };
   const present = new Set<string>();
   return {
@@ -53,17 +59,15 @@ export function openDataReader(options: ReadingOptions): DataReader {
     },
     async assertUnpackable(at, bucket, signal) {
       await this.assertPresent(at, signal);
-      const { assertReachable } = await import('./helperRestore');
+      const { assertReachable } = await import('./inPlace/helperRestore');
       assertReachable(await open(at.repository, signal), bucket);
     },
-    async unpack(shell, request, context) {
-      const { unpackInHelper } = await import('./helperRestore');
-      await unpackInHelper(
-        { repository: await open(request.repository, context.signal), shell },
-        request,
-        context,
-      );
+    async assertReadable(withShell, request, context) {
+      const { assertReadable } = await import('./inPlace/unpack');
+      await assertReadable(await savedIn(request.repository, context.signal), withShell, request, context);
     },
+    survey: async (...args) => (await unpacking(...args)).survey(),
+    unpack: async (...args) => (await unpacking(...args)).unpack(),
     async *children(at, below, signal) {
       yield* listChildren(await open(at.repository, signal), at, below, signal);
     },

@@ -55,7 +55,7 @@ export async function* listEntries(
     resticErrors.failed({
       message: `restic could not list snapshot ${snapshot.slice(0, 8)}: ${reasonOf(/Unable to load.*/.exec(text)?.[0] ?? text)}.`,
     });
-  for await (const texts of splitMatches(output)) {
+  for await (const texts of splitOutput(output, MATCH_START)) {
     for (const text of texts) {
       if (/^(\[\{"matches":\[|\[\]\s*)$/.test(text)) continue;
       const entry = parseMatch(text);
@@ -66,11 +66,11 @@ export async function* listEntries(
   if (problem !== undefined) throw failure(problem);
 }
 
-async function* splitMatches(output: AsyncIterable<Buffer>): AsyncGenerator<string[]> {
+export async function* splitOutput(output: AsyncIterable<Buffer>, separator: string): AsyncGenerator<string[]> {
   const decoder = new StringDecoder();
   let rest = '';
   for await (const chunk of output) {
-    const texts = (rest + decoder.write(chunk)).split(MATCH_START);
+    const texts = (rest + decoder.write(chunk)).split(separator);
     rest = texts.pop() ?? '';
     yield texts;
     if (rest.length > MAX_MATCH_LENGTH) break;

@@ -48,7 +48,7 @@ function asciiOf(text: string): string {
 }
 
 /** With one character for each byte. */
-async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<string, undefined> {
+export async function* linesOf(output: AsyncIterable<Buffer>): AsyncGenerator<string, undefined> {
   let rest = '';
   for await (const chunk of output) {
     const lines = (rest + chunk.toString('latin1')).split('\n');

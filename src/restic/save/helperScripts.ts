@@ -49,8 +49,12 @@ export const RESTIC_SCRIPT = `${FLUSH}
 while IFS= read -r line && [ -n "$line" ]; do export "$line"; done
 echo 'cat <&3 & cat >&4; kill $!' > /tmp/tunnel
 mkfifo ${GATE} 2>/dev/null
-grep -qE ' ${DATA_ROOT}/folder/[^ ]+ (tmpfs|ramfs) ' /proc/mounts && set -- "$@" --force
-case " $* " in *" backup "*) echo "${FLUSHING}$(date +%s)" >&2 ;; esac
-flush
+for word; do
+  [ "$word" = backup ] || continue
+  grep -qE ' ${DATA_ROOT}/folder/[^ ]+ (tmpfs|ramfs) ' /proc/mounts && set -- "$@" --force
+  case " $* " in *" backup "*) echo "${FLUSHING}$(date +%s)" >&2 ;; esac
+  flush
+  break
+done
 exec restic "$@" 3<&0 4>&1 >&2 </dev/null
 `;

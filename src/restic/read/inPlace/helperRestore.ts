@@ -1,19 +1,20 @@
 import * as z from 'zod';
-import { isRemote, locationText } from '../../core/copies/copyAddress';
-import { throwIfCancelled } from '../../core/errors';
-import type { HelperShell, RunContext, UnpackRequest } from '../../core/ports';
-import { asError, tryParse } from '../../core/util/catchErrors';
-import { resticErrors } from '../errors';
-import { reasonOf } from '../output';
-import type { Repository } from '../repository';
-import { runInHelper, STALL_MINUTES } from '../save/helperRun';
-import { serveRepository } from '../save/tunnel';
+import { isRemote, locationText } from '../../../core/copies/copyAddress';
+import { throwIfCancelled } from '../../../core/errors';
+import type { HelperShell, RunContext } from '../../../core/ports';
+import { asError, tryParse } from '../../../core/util/catchErrors';
+import { resticErrors } from '../../errors';
+import { reasonOf } from '../../output';
+import type { Repository } from '../../repository';
+import { runInHelper, STALL_MINUTES } from '../../save/helperRun';
+import { serveRepository } from '../../save/tunnel';
 
 const count = z.number().default(0);
 
 /** From restic's doc/075_scripting.rst. */
 const messageSchema = z.union([
   z.object({ error: z.object({ message: z.string() }) }),
+  z.object({ message_type: z.literal('verbose_status'), action: z.string(), item: z.string() }),
   z.object({
     message_type: z.enum(['status', 'summary']),
     total_bytes: count,
@@ -35,28 +36,43 @@ export function assertReachable(
   });
 }
 
-/** Runs `restic restore` in a helper container, which then reads all written files again. */
-export async function unpackInHelper(
+interface Reading {
+  /** Completes "restic could not". */
+  purpose: string;
+  args: readonly string[];
+  /** Only for a command that reports its progress. */
+  phase?: string;
+  /** Gets the paths that a verbose restore writes. */
+  onChanged?: ((item: string) => void) | undefined;
+}
+
+/** Runs restic in a helper that may only read the repository. @returns how many entries a restore has selected */
+export async function readInHelper(
   target: { repository: Repository; shell: HelperShell },
-  { snapshot, path, filter, phase }: UnpackRequest,
+  { purpose, args, phase, onChanged }: Reading,
   context: RunContext,
-): Promise<void> {
+): Promise<number> {
   const stop = new AbortController();
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const failure = (reason: string) =>
-    resticErrors.failed({ message: `restic could not write all files: ${reason}.` });
+    resticErrors.failed({ message: `restic could not ${purpose}: ${reason}.` });
   const stall = setTimeout(
     () => stop.abort(failure(`it made no progress for ${STALL_MINUTES} minutes`)),
     STALL_MINUTES * 60_000,
   );
-  const said: { error?: string; last?: string; progress?: number } = {};
+  if (phase === undefined) clearTimeout(stall);
+  const said: { error?: string; last?: string; progress?: number; count?: number } = {};
   const onLine = (line: string) => {
     const { data } = messageSchema.safeParse(tryParse((): unknown => JSON.parse(line)));
     if (data === undefined) said.last = reasonOf(line);
     else if ('error' in data) said.error ??= reasonOf(data.error.message);
-    // The verification that follows reports no progress.
-    else if (data.message_type === 'summary') clearTimeout(stall);
-    else {
+    else if (data.message_type === 'verbose_status') {
+      if (data.action !== 'unchanged') onChanged?.(data.item);
+    } else if (data.message_type === 'summary') {
+      said.count = data.files_restored + data.files_skipped;
+      // The verification that follows reports no progress.
+      clearTimeout(stall);
+    } else if (phase !== undefined) {
       const progress = data.bytes_restored + data.files_restored + data.files_skipped;
       if (progress !== said.progress) stall.refresh();
       said.progress = progress;
@@ -68,22 +84,8 @@ export async function unpackInHelper(
       });
     }
   };
-  const options = [
-    '--json',
-    '--no-lock',
-    '--cache-dir=/tmp/cache',
-    '--delete',
-    '--sparse',
-    '--verify',
-  ];
   const code = await runInHelper(target, {
-    args: [
-      'restore',
-      ...options,
-      `--target=${path}`,
-      'include' in filter ? `--include=${filter.include}` : `--exclude=${filter.exclude}`,
-      `${snapshot}:${path}`,
-    ],
+    args: ['--json', '--no-lock', '--cache-dir=/tmp/cache', ...args],
     onLine,
     serve: (connection) =>
       serveRepository(
@@ -99,4 +101,5 @@ export async function unpackInHelper(
   throwIfCancelled(context.signal);
   if (stop.signal.aborted) throw asError(stop.signal.reason);
   if (code !== 0) throw failure(said.error ?? said.last ?? `it exited with ${String(code)}`);
+  return said.count ?? 0;
 }

@@ -1,0 +1,132 @@
+/**
+ * Decides what happens to a place before restic writes to it. On its own, restic 0.18 deletes last, waits forever at a
+ * pipe that has a file's name, fills the holes of a file that exists, and loses the unchanged parts of a changed file
+ * that has several names.
+ */
+import type { PlacedEntry, UnpackRequest } from '../../../core/ports';
+import { BLOCK_BYTES, foldersAbove } from './helperFiles';
+import type { LiveEntry } from './liveEntries';
+import { isAtOrBelow, type Pair } from './pairs';
+import type { SavedEntry } from './savedEntries';
+
+export type Step =
+  /** `leaveOut`: restic must not write it. `unlock`: only root could change this folder. */
+  | { action: 'delete' | 'leaveOut' | 'unlock'; name: string }
+  /** `compare`: it looks unchanged, but has to be deleted if its bytes differ. */
+  | { action: 'shorten' | 'compare'; name: string; saved: SavedEntry };
+
+/** A smaller file is hardly more than one chunk, so restic would write all of it anyway. */
+const MIN_PATCHED_BYTES = 1 << 20;
+
+const inBlocks = (bytes: number) => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+
+export class Clearing {
+  /** As `Space.growth`. All space is freed first, so the end is the worst moment. */
+  growth = 0;
+  /** As `Survey.obstacle`. */
+  obstacle: string | undefined;
+  /** The entered folders that are deleted after their content, unless something in them stays. */
+  private readonly doomed: { live: LiveEntry; isInTheWay: boolean }[] = [];
+  private readonly above: ReadonlySet<string>;
+  /** These three have only the files with several names. */
+  private readonly savedInodes = new Set<string>();
+  private readonly reusedInodes = new Set<string>();
+  private readonly deletedNames = new Map<string, number>();
+  private skipped: string | undefined;
+
+  constructor(
+    private readonly request: UnpackRequest,
+    private readonly holesIn: (file: SavedEntry) => Promise<number>,
+    private readonly onStep: (step: Step) => Promise<void> | void,
+  ) {
+    this.above = new Set(request.include?.flatMap(foldersAbove));
+  }
+
+  async run(pairs: AsyncIterable<Pair>): Promise<this> {
+    for await (const pair of pairs) {
+      if (pair.name === '' || !this.isSelected(pair)) continue;
+      await this.leaveFolders(pair.name);
+      await (this.stays(pair) ? this.keep(pair) : this.clear(pair));
+    }
+    await this.leaveFolders('');
+    return this;
+  }
+
+  private isSelected({ name, saved }: Pair): boolean {
+    if (this.skipped !== undefined && isAtOrBelow(name, this.skipped)) return false;
+    if (this.above.has(name) && saved?.type === 'directory') return true;
+    return this.request.include?.some((one) => isAtOrBelow(name, one)) ?? true;
+  }
+
+  private stays({ name, live, saved }: Pair): boolean {
+    const { exclude, isLeftAlone } = this.request;
+    if (live?.mount !== undefined && saved === undefined) return true;
+    return exclude?.includes(name) === true || isLeftAlone?.(name, live, saved) === true;
+  }
+
+  private async keep({ name, live, saved }: Pair): Promise<void> {
+    this.skipped = name;
+    if (saved) await this.onStep({ action: 'leaveOut', name });
+    if (live) this.obstacle ??= this.doomed.find(({ isInTheWay }) => isInTheWay)?.live.name;
+    if (live) this.doomed.length = 0;
+  }
+
+  private async leaveFolders(next: string): Promise<void> {
+    for (let last; (last = this.doomed.at(-1)) && !isAtOrBelow(next, last.live.name); ) {
+      this.doomed.pop();
+      await this.delete(last.live);
+    }
+  }
+
+  private async clear({ name, live, saved }: Pair): Promise<void> {
+    // restic always makes the further names of a file anew.
+    const file = saved?.type === 'file' && isFirstName(saved, this.savedInodes) ? saved : undefined;
+    if (live?.mount === 'point' && live.type !== saved?.type) this.obstacle ??= name;
+    if (live?.type === 'directory') {
+      if ((live.mode & 0o200) === 0) await this.onStep({ action: 'unlock', name });
+      if (saved?.type === 'directory') return;
+      this.doomed.push({ live, isInTheWay: saved !== undefined });
+    } else if (live !== undefined) {
+      if (live.type === 'file' && file && (await this.reuse(live, file))) return;
+      if (live.type === saved?.type && live.type !== 'file') return;
+      await this.delete(live);
+    }
+    if (saved?.type === 'directory') this.growth += BLOCK_BYTES;
+    const bytes = file ? file.size - (await this.holesIn(file)) : 0;
+    this.growth += inBlocks(bytes);
+  }
+
+  /** Returns whether restic can keep a file, or write the chunks that differ into it. */
+  private async reuse(live: LiveEntry, saved: SavedEntry): Promise<boolean> {
+    const { name } = live;
+    if (live.mount === 'point') return true;
+    if (live.size === saved.size && live.mtime === saved.mtime) {
+      const isShared = live.links > 1;
+      // Its other names would get the owner and the mode too.
+      const hasSameAccess = (['mode', 'uid', 'gid'] as const).every((key) => live[key] === saved[key]);
+      if (isShared && !(hasSameAccess && isFirstName(live, this.reusedInodes))) return false;
+      if (isShared || live.allocated + BLOCK_BYTES < live.size)
+        await this.onStep({ action: 'compare', name, saved });
+      return true;
+    }
+    if (live.links > 1 || saved.size < MIN_PATCHED_BYTES || (live.mode & 0o200) === 0) return false;
+    if ((await this.holesIn(saved)) > 0) return false;
+    if (live.size > saved.size) await this.onStep({ action: 'shorten', name, saved });
+    this.growth += inBlocks(saved.size) - Math.min(live.allocated, inBlocks(live.size));
+    return true;
+  }
+
+  private async delete({ name, type, inode, links, allocated }: LiveEntry): Promise<void> {
+    await this.onStep({ action: 'delete', name });
+    const deleted = (this.deletedNames.get(inode) ?? 0) + 1;
+    if (type === 'directory' || deleted >= links) this.growth -= allocated;
+    else this.deletedNames.set(inode, deleted);
+  }
+}
+
+function isFirstName({ links, inode }: PlacedEntry, seen: Set<string>): boolean {
+  if (links <= 1) return true;
+  if (seen.has(inode)) return false;
+  seen.add(inode);
+  return true;
+}

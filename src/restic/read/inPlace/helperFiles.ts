@@ -1,0 +1,136 @@
+/** Looks at files with BusyBox in a helper. Names have one character for each byte. */
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import type { DataContent } from '../../../core/incremental/incrementalData';
+import type { HelperShell, Space, Unknown, UnpackRequest } from '../../../core/ports';
+import { resticErrors } from '../../errors';
+import { reasonOf } from '../../output';
+import { literalPattern } from '../../patterns';
+
+export type Selection = Pick<UnpackRequest, 'path' | 'include' | 'exclude'>;
+
+export const BLOCK_BYTES = 4096;
+const BATCH_BYTES = 1 << 20;
+
+interface Script {
+  /** Completes "The helper could not". */
+  purpose: string;
+  script: string;
+  args?: readonly string[];
+  input?: Buffer;
+}
+
+/** Returns the script's error output, which is the only output that every shell delivers completely. */
+export async function runScript(
+  shell: HelperShell,
+  { purpose, script, args = [], input }: Script,
+  signal: AbortSignal,
+): Promise<string> {
+  const command = ['sh', '-c', script, 'sh', ...args];
+  const running = await shell({ command, input: Readable.from(input ? [input] : []), signal });
+  await finished(running.output.resume());
+  const { code, errors } = await running.end();
+  if (code === 0) return errors;
+  throw helperError(purpose, errors || `it exited with ${code}`);
+}
+
+export function helperError(purpose: string, reason: string): Error {
+  return resticErrors.failed({ message: `The helper could not ${purpose}: ${reasonOf(reason)}.` });
+}
+
+/** A list of any length in a temporary file of the helper. */
+export class HelperList {
+  isEmpty = true;
+  private unsent = '';
+  private redirection = '>';
+
+  constructor(
+    private readonly shell: HelperShell,
+    readonly file: string,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  async add(text: string): Promise<void> {
+    this.isEmpty = false;
+    this.unsent += text;
+    if (this.unsent.length > BATCH_BYTES) await this.send();
+  }
+
+  /** Completes the file. @param next runs afterwards */
+  async send(next: Script = { purpose: 'store a list of files', script: ':' }): Promise<void> {
+    const input = Buffer.from(this.unsent, 'latin1');
+    // Not every shell can signal the end of the input. A name that was cut off would be another file's.
+    const script = `head -c ${input.length} > /tmp/part && [ $(wc -c < /tmp/part) = ${input.length} ] &&
+cat /tmp/part ${this.redirection} ${this.file} || exit
+${next.script}`;
+    this.unsent = '';
+    this.redirection = '>>';
+    await runScript(this.shell, { ...next, script, input }, this.signal);
+  }
+}
+
+/** Returns a shell's word for any bytes. A command line itself must be UTF-8. */
+function wordOf(bytes: string): string {
+  const octal = (one: string) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`;
+  return `$'${bytes.replace(/[^\w./+-]/g, octal)}'`;
+}
+
+/** Returns the test of `find .` for these paths. @param suffix a pattern */
+export function pathTest(names: readonly string[], suffix = ''): string {
+  const tests = names.map((name) => `-path ${wordOf(`./${literalPattern(name)}${suffix}`)}`);
+  return `\\( ${tests.join(' -o ') || "-path ''"} \\)`;
+}
+
+export function foldersAbove(name: string): string[] {
+  return [...name.matchAll(/\//g)].map(({ index }) => name.slice(0, index));
+}
+
+/** Returns the start of a `find .` that visits only the included paths and what is on the way to them. */
+export function findIncluded(include: readonly string[] | undefined): string {
+  if (include === undefined) return 'find .';
+  const exact = pathTest([...new Set([...include, ...include.flatMap(foldersAbove)])]);
+  return `find . ! -path . ! ${exact} ! ${pathTest(include, '/*')} -prune -o`;
+}
+
+/** As `PlaceAccess.look`. Folders alone are no data. */
+export async function lookAt(
+  shell: HelperShell,
+  { path, include, exclude = [] }: Selection,
+  signal: AbortSignal,
+): Promise<'empty' | 'hasData' | Unknown> {
+  const script = `export LC_ALL=C; cd "$1" || exit
+first=$({ ${findIncluded(include)} ${pathTest(exclude)} -prune -o ! -type d -print || echo !; } | head -c 1)
+[ "$first" != ! ] && echo "found[$first]" >&2`;
+  try {
+    const said = await runScript(shell, { purpose: 'list the files', script, args: [path] }, signal);
+    return said.endsWith('found[]') ? 'empty' : 'hasData';
+  } catch (error) {
+    throwIfCancelled(signal);
+    return unknownBecause(error);
+  }
+}
+
+export function unknownBecause(error: unknown): Unknown {
+  return { because: messageOf(error).replace(/^The /, 'the ').replace(/\.$/, '') };
+}
+
+/** The blocks that are reserved for root do not count, because programs could not write afterwards. */
+export async function diskOf(
+  shell: HelperShell,
+  path: string,
+  signal: AbortSignal,
+): Promise<Omit<Space, 'growth'>> {
+  const purpose = 'read the free space';
+  const script = `echo "$(cat /proc/sys/kernel/random/boot_id)/$(stat -c %d "$1") $(stat -f -c '%a %S %b' "$1")" >&2`;
+  const said = await runScript(shell, { purpose, script, args: [path] }, signal);
+  const [, disk, blocks, size, total] = /^(\S+) (\d+) (\d+) (\d+)$/m.exec(said) ?? [];
+  if (disk === undefined) throw helperError(purpose, said);
+  if (total === '0') throw helperError(purpose, 'the file system reports no size');
+  return { disk, free: Number(blocks) * Number(size) };
+}
+
+/** An upper bound for `Space.growth` that needs no listing. */
+export function mostGrowth(content: Pick<DataContent, 'bytes' | 'files' | 'directories'>): number {
+  return content.bytes + (content.files + content.directories) * BLOCK_BYTES;
+}
