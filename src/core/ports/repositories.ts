@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { DataContent, RepositoryRef } from '../incremental/incrementalData';
-import type { Space } from './places';
+import type { Space, Unknown } from './places';
 import type { RunContext } from './run';
 import type { Manifest } from '../manifest';
 
@@ -42,7 +42,10 @@ export type DataFolder = Pick<DataEntry, 'path' | 'mode' | 'uid' | 'gid' | 'mtim
 export type DataPath = Pick<DataContent, 'repository' | 'snapshot' | 'path'>;
 
 /** An entry of a place, or of its snapshot. */
-export interface PlacedEntry extends Pick<DataEntry, 'size' | 'mode' | 'uid' | 'gid' | 'inode' | 'links'> {
+export interface PlacedEntry extends Pick<
+  DataEntry,
+  'size' | 'mode' | 'uid' | 'gid' | 'inode' | 'links'
+> {
   /** Relative to the place, with one character for each byte. */
   name: string;
   type: DataEntry['type'] | 'socket';
@@ -66,7 +69,9 @@ export interface UnpackRequest extends DataPath {
 
 /** What unpacking would meet. */
 export interface Survey {
-  space: Space;
+  space: Space | Unknown;
+  /** Undefined if only the bytes could tell, and these were not compared. Extended attributes never are. */
+  isSame: boolean | undefined;
   /** Why it would fail, and what to do. */
   obstacle: string | undefined;
 }
@@ -82,8 +87,12 @@ export interface DataReader {
   assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
   /** Reads all data that `unpack` may need. Only a bucket is read by a helper, which needs no mount. */
   assertReadable(withShell: WithShell, request: UnpackRequest, context: RunContext): Promise<void>;
-  /** Reads no data, and changes nothing. */
-  survey(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<Survey>;
+  /** Changes nothing, and reads no data of the repository. With `compares`, the helper may read the existing files. */
+  survey(
+    shell: HelperShell,
+    request: UnpackRequest & { compares?: boolean },
+    context: RunContext,
+  ): Promise<Survey>;
   /** Makes a folder equal to the snapshot's: deletes what is newer, writes what differs, verifies and flushes it. */
   unpack(shell: HelperShell, request: UnpackRequest, context: RunContext): Promise<void>;
   /** Lists one folder, which must exist. @param below its path from `at`, with one character for each byte */

@@ -38,10 +38,16 @@ export function openDataReader(options: ReadingOptions): DataReader {
     opened.set(name, saved);
     return saved;
   };
-  const open = async (name: string, signal: AbortSignal) => (await savedIn(name, signal)).repository;
+  const open = async (name: string, signal: AbortSignal) =>
+    (await savedIn(name, signal)).repository;
   const unpacking = async (shell: HelperShell, request: UnpackRequest, context: RunContext) => {
     const { Unpacking } = await import('./inPlace/unpack');
-    return new Unpacking(await savedIn(request.repository, context.signal), shell, request, context);
+    return new Unpacking(
+      await savedIn(request.repository, context.signal),
+      shell,
+      request,
+      context,
+    );
   };
   const present = new Set<string>();
   return {
@@ -64,9 +70,15 @@ export function openDataReader(options: ReadingOptions): DataReader {
     },
     async assertReadable(withShell, request, context) {
       const { assertReadable } = await import('./inPlace/unpack');
-      await assertReadable(await savedIn(request.repository, context.signal), withShell, request, context);
+      await assertReadable(
+        await savedIn(request.repository, context.signal),
+        withShell,
+        request,
+        context,
+      );
     },
-    survey: async (...args) => (await unpacking(...args)).survey(),
+    survey: async (shell, request, context) =>
+      (await unpacking(shell, request, context)).survey(request.compares === true),
     unpack: async (...args) => (await unpacking(...args)).unpack(),
     async *children(at, below, signal) {
       yield* listChildren(await open(at.repository, signal), at, below, signal);

@@ -66,7 +66,10 @@ export async function* listEntries(
   if (problem !== undefined) throw failure(problem);
 }
 
-export async function* splitOutput(output: AsyncIterable<Buffer>, separator: string): AsyncGenerator<string[]> {
+export async function* splitOutput(
+  output: AsyncIterable<Buffer>,
+  separator: string,
+): AsyncGenerator<string[]> {
   const decoder = new StringDecoder();
   let rest = '';
   for await (const chunk of output) {

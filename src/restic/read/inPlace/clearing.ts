@@ -3,17 +3,18 @@
  * pipe that has a file's name, fills the holes of a file that exists, and loses the unchanged parts of a changed file
  * that has several names.
  */
-import type { PlacedEntry, UnpackRequest } from '../../../core/ports';
+import type { UnpackRequest } from '../../../core/ports';
 import { BLOCK_BYTES, foldersAbove } from './helperFiles';
 import type { LiveEntry } from './liveEntries';
 import { isAtOrBelow, type Pair } from './pairs';
+import { firstNames, hasSameAccess, sameListingTest } from './sameListing';
 import type { SavedEntry } from './savedEntries';
 
 export type Step =
   /** `leaveOut`: restic must not write it. `unlock`: only root could change this folder. */
   | { action: 'delete' | 'leaveOut' | 'unlock'; name: string }
-  /** `compare`: it looks unchanged, but has to be deleted if its bytes differ. */
-  | { action: 'shorten' | 'compare'; name: string; saved: SavedEntry };
+  /** `compare`: it looks unchanged, but has to be deleted if its bytes differ. `compareLink` is only for surveys. */
+  | { action: 'shorten' | 'compare' | 'compareLink'; name: string; saved: SavedEntry };
 
 /** A smaller file is hardly more than one chunk, so restic would write all of it anyway. */
 const MIN_PATCHED_BYTES = 1 << 20;
@@ -25,12 +26,15 @@ export class Clearing {
   growth = 0;
   /** As `Survey.obstacle`. */
   obstacle: string | undefined;
+  /** Whether the listings show no difference. */
+  looksSame = true;
   /** The entered folders that are deleted after their content, unless something in them stays. */
   private readonly doomed: { live: LiveEntry; isInTheWay: boolean }[] = [];
   private readonly above: ReadonlySet<string>;
-  /** These three have only the files with several names. */
-  private readonly savedInodes = new Set<string>();
-  private readonly reusedInodes = new Set<string>();
+  private readonly firstSaved = firstNames();
+  private readonly firstReused = firstNames();
+  private readonly isListedAlike = sameListingTest();
+  /** By inode, for files with several names. */
   private readonly deletedNames = new Map<string, number>();
   private skipped: string | undefined;
 
@@ -44,7 +48,7 @@ export class Clearing {
 
   async run(pairs: AsyncIterable<Pair>): Promise<this> {
     for await (const pair of pairs) {
-      if (pair.name === '' || !this.isSelected(pair)) continue;
+      if (!this.isSelected(pair)) continue;
       await this.leaveFolders(pair.name);
       await (this.stays(pair) ? this.keep(pair) : this.clear(pair));
     }
@@ -60,6 +64,7 @@ export class Clearing {
 
   private stays({ name, live, saved }: Pair): boolean {
     const { exclude, isLeftAlone } = this.request;
+    if (name === '') return false;
     if (live?.mount !== undefined && saved === undefined) return true;
     return exclude?.includes(name) === true || isLeftAlone?.(name, live, saved) === true;
   }
@@ -72,18 +77,21 @@ export class Clearing {
   }
 
   private async leaveFolders(next: string): Promise<void> {
-    for (let last; (last = this.doomed.at(-1)) && !isAtOrBelow(next, last.live.name); ) {
+    for (let last; (last = this.doomed.at(-1)) && !isAtOrBelow(next, last.live.name);) {
       this.doomed.pop();
       await this.delete(last.live);
     }
   }
 
   private async clear({ name, live, saved }: Pair): Promise<void> {
+    this.looksSame &&= this.isListedAlike({ name, live, saved });
+    if (this.looksSame && saved?.type === 'symlink')
+      await this.onStep({ action: 'compareLink', name, saved });
     // restic always makes the further names of a file anew.
-    const file = saved?.type === 'file' && isFirstName(saved, this.savedInodes) ? saved : undefined;
+    const file = saved?.type === 'file' && this.firstSaved(saved) === name ? saved : undefined;
     if (live?.mount === 'point' && live.type !== saved?.type) this.obstacle ??= name;
     if (live?.type === 'directory') {
-      if ((live.mode & 0o200) === 0) await this.onStep({ action: 'unlock', name });
+      if (name !== '' && (live.mode & 0o200) === 0) await this.onStep({ action: 'unlock', name });
       if (saved?.type === 'directory') return;
       this.doomed.push({ live, isInTheWay: saved !== undefined });
     } else if (live !== undefined) {
@@ -103,8 +111,8 @@ export class Clearing {
     if (live.size === saved.size && live.mtime === saved.mtime) {
       const isShared = live.links > 1;
       // Its other names would get the owner and the mode too.
-      const hasSameAccess = (['mode', 'uid', 'gid'] as const).every((key) => live[key] === saved[key]);
-      if (isShared && !(hasSameAccess && isFirstName(live, this.reusedInodes))) return false;
+      if (isShared && !(hasSameAccess(live, saved) && this.firstReused(live) === name))
+        return false;
       if (isShared || live.allocated + BLOCK_BYTES < live.size)
         await this.onStep({ action: 'compare', name, saved });
       return true;
@@ -122,11 +130,4 @@ export class Clearing {
     if (type === 'directory' || deleted >= links) this.growth -= allocated;
     else this.deletedNames.set(inode, deleted);
   }
-}
-
-function isFirstName({ links, inode }: PlacedEntry, seen: Set<string>): boolean {
-  if (links <= 1) return true;
-  if (seen.has(inode)) return false;
-  seen.add(inode);
-  return true;
 }

@@ -58,7 +58,7 @@ export class HelperList {
   }
 
   /** Completes the file. @param next runs afterwards */
-  async send(next: Script = { purpose: 'store a list of files', script: ':' }): Promise<void> {
+  async send(next: Script = { purpose: 'store a list of files', script: ':' }): Promise<string> {
     const input = Buffer.from(this.unsent, 'latin1');
     // Not every shell can signal the end of the input. A name that was cut off would be another file's.
     const script = `head -c ${input.length} > /tmp/part && [ $(wc -c < /tmp/part) = ${input.length} ] &&
@@ -66,7 +66,7 @@ cat /tmp/part ${this.redirection} ${this.file} || exit
 ${next.script}`;
     this.unsent = '';
     this.redirection = '>>';
-    await runScript(this.shell, { ...next, script, input }, this.signal);
+    return runScript(this.shell, { ...next, script, input }, this.signal);
   }
 }
 
@@ -103,7 +103,11 @@ export async function lookAt(
 first=$({ ${findIncluded(include)} ${pathTest(exclude)} -prune -o ! -type d -print || echo !; } | head -c 1)
 [ "$first" != ! ] && echo "found[$first]" >&2`;
   try {
-    const said = await runScript(shell, { purpose: 'list the files', script, args: [path] }, signal);
+    const said = await runScript(
+      shell,
+      { purpose: 'list the files', script, args: [path] },
+      signal,
+    );
     return said.endsWith('found[]') ? 'empty' : 'hasData';
   } catch (error) {
     throwIfCancelled(signal);

@@ -14,7 +14,12 @@ const count = z.number().default(0);
 /** From restic's doc/075_scripting.rst. */
 const messageSchema = z.union([
   z.object({ error: z.object({ message: z.string() }) }),
-  z.object({ message_type: z.literal('verbose_status'), action: z.string(), item: z.string() }),
+  z.object({
+    message_type: z.literal('verbose_status'),
+    action: z.string(),
+    item: z.string(),
+    size: count,
+  }),
   z.object({
     message_type: z.enum(['status', 'summary']),
     total_bytes: count,
@@ -42,7 +47,7 @@ interface Reading {
   args: readonly string[];
   /** Only for a command that reports its progress. */
   phase?: string;
-  /** Gets the paths that a verbose restore writes. */
+  /** Gets the files whose bytes a verbose restore writes. */
   onChanged?: ((item: string) => void) | undefined;
 }
 
@@ -67,7 +72,8 @@ export async function readInHelper(
     if (data === undefined) said.last = reasonOf(line);
     else if ('error' in data) said.error ??= reasonOf(data.error.message);
     else if (data.message_type === 'verbose_status') {
-      if (data.action !== 'unchanged') onChanged?.(data.item);
+      if (data.action === 'updated' || (data.action === 'restored' && data.size > 0))
+        onChanged?.(data.item);
     } else if (data.message_type === 'summary') {
       said.count = data.files_restored + data.files_skipped;
       // The verification that follows reports no progress.

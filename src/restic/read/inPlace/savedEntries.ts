@@ -1,14 +1,18 @@
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { DataPath, PlacedEntry } from '../../../core/ports';
 import { resticErrors } from '../../errors';
 import type { Repository } from '../../repository';
 import { listEntries, splitOutput } from '../entries';
 import { withRawPaths } from '../rawPaths';
+import { listChildren } from '../trees';
 
 export interface SavedEntry extends PlacedEntry {
   /** As `DataEntry.path`. */
   path: string;
+  /** As `DataEntry.link`. */
+  link: string;
 }
 
 /** restic cuts a run of zeros into chunks of this size, and restores them as holes. */
@@ -29,7 +33,8 @@ export class SavedEntries {
   async *list(at: DataPath, signal: AbortSignal): AsyncGenerator<SavedEntry, undefined> {
     const key = at.snapshot + at.path;
     const cached = this.listings.get(key);
-    for (const batch of cached ?? []) yield* JSON.parse(String(inflateRawSync(batch))) as SavedEntry[];
+    for (const batch of cached ?? [])
+      yield* JSON.parse(String(inflateRawSync(batch))) as SavedEntry[];
     if (cached !== undefined) return;
 
     const batches: Buffer[] = [];
@@ -51,17 +56,30 @@ export class SavedEntries {
     return Math.min(file.size, holes.get(file.path) ?? 0);
   }
 
+  /** A listing has replaced the bytes of a link's target that are not UTF-8. */
+  async exactLink(at: DataPath, { name, link }: SavedEntry, signal: AbortSignal): Promise<string> {
+    if (!Buffer.from(link, 'latin1').includes('\uFFFD')) return link;
+    for await (const child of listChildren(this.repository, at, posix.dirname(name), signal))
+      if (child.name === posix.basename(name)) return child.link;
+    return link;
+  }
+
   private async *read(at: DataPath, signal: AbortSignal): AsyncGenerator<SavedEntry[]> {
     const { repository } = this;
     const start = Buffer.byteLength(at.path) + 1;
     const batch: SavedEntry[] = [];
     let isFolder = false;
-    for await (const one of withRawPaths(listEntries(repository, at, signal), repository, at, signal)) {
-      const { path, type, size, mode, uid, gid, inode, links } = one;
+    for await (const one of withRawPaths(
+      listEntries(repository, at, signal),
+      repository,
+      at,
+      signal,
+    )) {
+      const { path, type, size, mode, uid, gid, inode, links, link } = one;
       const name = (one.rawPath ?? Buffer.from(path).toString('latin1')).slice(start);
       const mtime = Math.floor(Date.parse(one.mtime) / 1000);
       isFolder ||= type === 'directory';
-      batch.push({ name, path, type, size, mode, uid, gid, mtime, inode, links });
+      batch.push({ name, path, type, size, mode, uid, gid, mtime, inode, links, link });
       if (batch.length === BATCH_ENTRIES) yield batch.splice(0);
     }
     if (!isFolder) throw noFolderError(at);
@@ -87,5 +105,7 @@ export class SavedEntries {
 }
 
 export function noFolderError({ snapshot, path }: DataPath): Error {
-  return resticErrors.failed({ message: `Snapshot ${snapshot.slice(0, 8)} has no folder ${path}.` });
+  return resticErrors.failed({
+    message: `Snapshot ${snapshot.slice(0, 8)} has no folder ${path}.`,
+  });
 }

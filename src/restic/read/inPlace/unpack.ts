@@ -1,10 +1,16 @@
 import { posix } from 'node:path';
 import { isRemote } from '../../../core/copies/copyAddress';
-import type { HelperShell, RunContext, Survey, UnpackRequest, WithShell } from '../../../core/ports';
+import type {
+  HelperShell,
+  RunContext,
+  Survey,
+  UnpackRequest,
+  WithShell,
+} from '../../../core/ports';
 import { resticErrors } from '../../errors';
 import { literalPattern } from '../../patterns';
 import { Clearing, type Step } from './clearing';
-import { diskOf, HelperList, runScript } from './helperFiles';
+import { diskOf, HelperList, runScript, unknownBecause } from './helperFiles';
 import { readInHelper } from './helperRestore';
 import { listLive } from './liveEntries';
 import { pairsOf } from './pairs';
@@ -12,6 +18,7 @@ import { noFolderError, type SavedEntries } from './savedEntries';
 
 /** restic tests each path against each pattern. */
 const MAX_PATTERNS = 200;
+const DRY_RUN = ['--dry-run', '--verbose=2'];
 const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
 /** `sync` without a path would also wait for every other disk of the machine. */
 const FLUSH = String.raw`sync -f "$1" || exit
@@ -36,24 +43,59 @@ export class Unpacking {
   }
 
   /** As `DataReader.survey`. */
-  async survey(): Promise<Survey> {
-    const { growth, obstacle } = await this.walk(true, () => undefined);
-    const disk = await diskOf(this.shell, this.request.path, this.context.signal);
-    return { space: { ...disk, growth }, obstacle: obstacle && obstacleText(obstacle) };
+  async survey(compares: boolean): Promise<Survey> {
+    const { saved, shell, request } = this;
+    const { signal } = this.context;
+    const patterns = await this.selection();
+    const links = this.list('links');
+    const { growth, obstacle, looksSame } = await this.walk(true, async (step) => {
+      if (step.action === 'leaveOut') await patterns.add(`!${this.patternOf(step.name)}`);
+      else if (step.action === 'compareLink' && compares)
+        await links.add(`./${step.name}\0${await saved.exactLink(request, step.saved, signal)}\0`);
+    });
+    return {
+      space: await diskOf(shell, request.path, signal).then(
+        (disk) => ({ ...disk, growth }),
+        unknownBecause,
+      ),
+      obstacle: obstacle && obstacleText(obstacle),
+      isSame: looksSame && (compares ? await this.hasSameBytes(patterns, links) : undefined),
+    };
+  }
+
+  private async hasSameBytes(patterns: HelperList, links: HelperList): Promise<boolean> {
+    const script = `cd "$1" && while IFS= read -r -d '' name && IFS= read -r -d '' link; do
+  [ "$(readlink -n "$name"; echo .)" = "$link." ] || { echo differs >&2; break; }
+done < ${links.file}`;
+    const comparing = { purpose: 'read the links', script, args: [this.request.path] };
+    if (!links.isEmpty && (await links.send(comparing)) !== '') return false;
+    let isSame = true;
+    await this.restore(patterns, DRY_RUN, () => (isSame = false));
+    return isSame;
+  }
+
+  private async selection(): Promise<HelperList> {
+    const { include = [''], exclude = [] } = this.request;
+    const patterns = this.list('patterns');
+    for (const name of include) await patterns.add(this.patternOf(name));
+    for (const name of exclude) await patterns.add(`!${this.patternOf(name)}`);
+    return patterns;
   }
 
   /** As `DataReader.unpack`. */
   async unpack(): Promise<void> {
-    const { path, phase, include, exclude = [], isLeftAlone } = this.request;
+    const { path, phase, isLeftAlone } = this.request;
     const { signal, progress } = this.context;
     progress({ phase });
-    const patterns = this.list('patterns');
-    for (const name of include ?? ['']) await patterns.add(this.patternOf(name));
-    for (const name of exclude) await patterns.add(`!${this.patternOf(name)}`);
+    const patterns = await this.selection();
     if (isLeftAlone !== undefined || !(await this.isEmpty())) await this.clear(patterns);
     const count = await this.restore(patterns, ['--sparse', '--verify']);
     if (count === 0 && this.target !== path) throw noFolderError(this.request);
-    await runScript(this.shell, { purpose: 'flush the files', script: FLUSH, args: [path] }, signal);
+    await runScript(
+      this.shell,
+      { purpose: 'flush the files', script: FLUSH, args: [path] },
+      signal,
+    );
   }
 
   private async isEmpty(): Promise<boolean> {
@@ -74,15 +116,20 @@ export class Unpacking {
 
   /** Changes nothing until both listings are complete. */
   private async clear(patterns: HelperList): Promise<void> {
-    const lists = { unlock: this.list('unlock'), delete: this.list('delete'), shorten: this.list('shorten') };
+    const lists = {
+      unlock: this.list('unlock'),
+      delete: this.list('delete'),
+      shorten: this.list('shorten'),
+    };
     const doubtful = new Map<string, string[]>();
     const { obstacle } = await this.walk(false, async (step) => {
       const { name } = step;
       if (step.action === 'compare')
         doubtful.set(step.saved.path, [...(doubtful.get(step.saved.path) ?? []), name]);
-      else if (step.action === 'shorten') await lists.shorten.add(`${step.saved.size}\0./${name}\0`);
+      else if (step.action === 'shorten')
+        await lists.shorten.add(`${step.saved.size}\0./${name}\0`);
       else if (step.action === 'leaveOut') await patterns.add(`!${this.patternOf(name)}`);
-      else await lists[step.action].add(`./${name}\0`);
+      else if (step.action !== 'compareLink') await lists[step.action].add(`./${name}\0`);
     });
     if (obstacle !== undefined) throw resticErrors.failed({ message: obstacleText(obstacle) });
     await this.apply(lists.unlock, `sh -c '[ $(id -u) = 0 ] || chmod u+w "$@"' sh`);
@@ -92,12 +139,15 @@ export class Unpacking {
   }
 
   /** @param files their names, by the paths that restic reports */
-  private async deleteChanged(files: ReadonlyMap<string, string[]>, all: HelperList): Promise<void> {
+  private async deleteChanged(
+    files: ReadonlyMap<string, string[]>,
+    all: HelperList,
+  ): Promise<void> {
     const few = this.list('compare');
     if (files.size <= MAX_PATTERNS)
       for (const name of [...files.values()].flat()) await few.add(this.patternOf(name));
     const names: string[] = [];
-    await this.restore(few.isEmpty ? all : few, ['--dry-run', '--verbose=2'], (item) =>
+    await this.restore(few.isEmpty ? all : few, DRY_RUN, (item) =>
       names.push(...(files.get(posix.join(this.target, item)) ?? [])),
     );
     const changed = this.list('delete');
@@ -111,11 +161,19 @@ export class Unpacking {
     await list.send({ purpose: 'delete the newer files', script, args: [this.request.path] });
   }
 
-  private async restore(patterns: HelperList, options: string[], onChanged?: (item: string) => void) {
+  private async restore(
+    patterns: HelperList,
+    options: string[],
+    onChanged?: (item: string) => void,
+  ) {
     const { saved, shell, target } = this;
     const { snapshot, phase } = this.request;
     await patterns.send();
-    const selection = [`--include-file=${patterns.file}`, `--target=${target}`, `${snapshot}:${target}`];
+    const selection = [
+      `--include-file=${patterns.file}`,
+      `--target=${target}`,
+      `${snapshot}:${target}`,
+    ];
     return readInHelper(
       { repository: saved.repository, shell },
       { purpose: 'write all files', args: ['restore', ...options, ...selection], phase, onChanged },

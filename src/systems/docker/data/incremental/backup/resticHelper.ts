@@ -4,7 +4,7 @@ import { messageOf } from '../../../../../core/errors';
 import type { HelperShell } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 import { versionProblem } from '../../../../../restic/output';
-import type { HelperContainers } from '../../../cluster/helperContainers';
+import type { HelperContainers, HelperMount } from '../../../cluster/helperContainers';
 import { Demultiplexer } from '../../../engine/demultiplex';
 import type { DockerEngine } from '../../../engine/engine';
 import { runInContainer } from '../../../engine/exec';
@@ -18,27 +18,42 @@ export interface HelperHost {
   engine: DockerEngine;
   helpers: HelperContainers;
   image: string;
-  /** They write to a bucket. */
+  /** They use a bucket. */
   needsNetwork: boolean;
 }
 
+const WRITE_CAPABILITIES = ['CHOWN', 'FOWNER', 'FSETID', 'SETFCAP', 'MKNOD'];
 const HEARTBEAT_SECONDS = 20;
 /** The container ends with our connection, or after five minutes without a heartbeat, and is then removed. */
 const WAIT_SCRIPT = 'restic version || echo; while timeout 300 head -c 1 | grep -q .; do :; done';
 
 /** Runs work with a container that has restic, and these volumes and folders read-only. */
-export async function withResticHelper<T>(
+export function withResticHelper<T>(
   host: HelperHost,
   contents: readonly Definition[],
   signal: AbortSignal,
   work: (shell: HelperShell) => Promise<T>,
 ): Promise<T> {
-  const { engine, helpers } = host;
   const mounts = contents.map((one) => ({
     ...(one.kind === 'folder' ? { folder: machinePathOf(one) } : { volume: one.name }),
     target: dataPathOf(one),
   }));
-  const container = await helpers.createRunnable(mounts, settingsOf(host), signal);
+  return withResticOn(host, mounts, signal, work);
+}
+
+/** Runs work with a container that has restic, and these mounts. */
+export async function withResticOn<T>(
+  host: HelperHost,
+  mounts: readonly HelperMount[],
+  signal: AbortSignal,
+  work: (shell: HelperShell) => Promise<T>,
+): Promise<T> {
+  const { engine, helpers } = host;
+  const settings = settingsOf(
+    host,
+    mounts.some(({ writable }) => writable),
+  );
+  const container = await helpers.createRunnable(mounts, settings, signal);
   const stop = new AbortController();
   try {
     await start(host, container, AbortSignal.any([signal, stop.signal]));
@@ -52,7 +67,7 @@ export async function withResticHelper<T>(
   }
 }
 
-function settingsOf({ image, needsNetwork }: HelperHost) {
+function settingsOf({ image, needsNetwork }: HelperHost, writes: boolean) {
   return {
     Image: image,
     Entrypoint: ['sh', '-c', WAIT_SCRIPT],
@@ -66,7 +81,7 @@ function settingsOf({ image, needsNetwork }: HelperHost) {
       NetworkMode: needsNetwork ? 'host' : 'none',
       LogConfig: { Type: 'none' },
       CapDrop: ['ALL'],
-      CapAdd: ['DAC_OVERRIDE'],
+      CapAdd: ['DAC_OVERRIDE', ...(writes ? WRITE_CAPABILITIES : [])],
       // SELinux would keep it from the data of other containers.
       SecurityOpt: ['no-new-privileges', 'label=disable'],
       // If the machine runs out of memory, the backup should fail, and not a database.
