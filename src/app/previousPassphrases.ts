@@ -11,22 +11,25 @@ const HEAD_BYTES = 64 * 1024;
  * Windows file leaves in it.
  */
 export function withPreviousPassphrases(encryptor: Encryptor): Encryptor {
+  async function choose(
+    encrypted: Readable,
+    { previousPassphrases = [], ...secrets }: DecryptionSecrets,
+  ): Promise<[Readable, DecryptionSecrets]> {
+    const { passphrase: given } = secrets;
+    const current = given === undefined ? [] : [given, readSecret(given).value];
+    const candidates = new Set([...current, ...previousPassphrases]);
+    if (candidates.size < 2 && previousPassphrases.length === 0) return [encrypted, secrets];
+    const { head, whole } = await peekHead(encrypted);
+    for (const passphrase of candidates) {
+      const tried = { ...secrets, passphrase };
+      if (await canDecryptHead(encryptor, head, tried)) return [whole, tried];
+    }
+    return [whole, secrets];
+  }
   return {
     ...encryptor,
-    async decrypt(encrypted, { previousPassphrases = [], ...secrets }) {
-      const { passphrase: given } = secrets;
-      const current = given === undefined ? [] : [given, readSecret(given).value];
-      const candidates = new Set([...current, ...previousPassphrases]);
-      if (candidates.size < 2 && previousPassphrases.length === 0) {
-        return encryptor.decrypt(encrypted, secrets);
-      }
-      const { head, whole } = await peekHead(encrypted);
-      for (const passphrase of candidates) {
-        const tried = { ...secrets, passphrase };
-        if (await canDecryptHead(encryptor, head, tried)) return encryptor.decrypt(whole, tried);
-      }
-      return encryptor.decrypt(whole, secrets);
-    },
+    decrypt: async (...given) => encryptor.decrypt(...(await choose(...given))),
+    encryptionOf: async (...given) => encryptor.encryptionOf(...(await choose(...given))),
   };
 }
 

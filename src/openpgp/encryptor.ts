@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { Readable } from 'node:stream';
+import type { Key } from 'openpgp';
 import { coreErrors, isClusterBackupError } from '../core/errors';
 import type { DecryptionSecrets, EncryptionRequest, Encryptor } from '../core/ports';
 import { openpgpErrors } from './errors';
@@ -67,6 +68,10 @@ export function createEncryptor(options: EncryptorOptions = {}): Encryptor {
       const { keys } = await openMessage(input, secrets).finally(() => input.destroy());
       return Buffer.concat(keys.map(({ data }) => data));
     },
+    encryptionOf: (input, secrets) => {
+      deferErrors(input);
+      return findEncryption(input, secrets).finally(() => input.destroy());
+    },
     detect: detectEncryption,
     warnings: async (request) => (request.kind === 'openpgp' ? keyWarnings(request, now()) : []),
   };
@@ -103,10 +108,22 @@ async function encryptSessionKey(
   return encryptSessionKeyForRecipients(data, request, date);
 }
 
-async function openMessage(
+async function findEncryption(
   input: Readable,
   secrets: DecryptionSecrets,
-): Promise<{ keys: SessionKey[]; content: AsyncIterable<Buffer> }> {
+): Promise<EncryptionRequest> {
+  const raw = new ByteSource(chunksOf(input));
+  if ((await detectEncryption(await raw.peek(4096))).kind === 'none') return { kind: 'none' };
+  const { owner } = await openMessage(raw.readRest(), secrets);
+  return owner === undefined
+    ? { kind: 'passphrase', passphrase: secrets.passphrase ?? '' }
+    : { kind: 'openpgp', publicKeys: [owner.toPublic().armor()] };
+}
+
+async function openMessage(
+  input: AsyncIterable<unknown>,
+  secrets: DecryptionSecrets,
+): Promise<SessionKeys & { content: AsyncIterable<Buffer> }> {
   const raw = new ByteSource(chunksOf(input));
   const source = isArmored(await raw.peek(64)) ? new ByteSource(dearmor(raw.readRest())) : raw;
   const head = await readMessageHead(source);
@@ -117,14 +134,14 @@ async function openMessage(
   const keys = await findSessionKeys(head, secrets);
   const body = new ByteSource(data.body);
   const content = rejectTrailingData(await decryptContent(body, data.tag, keys), source);
-  return { keys: keys.keys, content };
+  return { ...keys, content };
 }
 
 /** @throws `openpgp.wrongPassphrase`, `openpgp.damaged`, `openpgp.unsupported` */
 async function decryptContent(
   body: ByteSource,
   tag: number,
-  { keys, by }: SessionKeys,
+  { keys, owner }: SessionKeys,
 ): Promise<AsyncIterable<Buffer>> {
   const version = (await body.peek(1))[0];
   if (tag === Tag.aeadProtected || version !== PROTECTED_DATA_VERSION)
@@ -132,7 +149,7 @@ async function decryptContent(
   await body.readByte();
   const unlocked = await findMatchingKey(body, keys);
   if (unlocked !== undefined) return readContent(decryptProtectedData(body, unlocked));
-  if (by === 'passphrase') throw wrongPassphraseError();
+  if (owner === undefined) throw wrongPassphraseError();
   throw openpgpErrors.damaged({
     message: 'The encrypted file is damaged: the private key fits, but its session key does not.',
   });
@@ -150,7 +167,8 @@ async function* rejectTrailingData(content: AsyncIterable<Buffer>, source: ByteS
 interface SessionKeys {
   /** The candidates. One of them decrypts the data. */
   keys: SessionKey[];
-  by: 'passphrase' | 'key';
+  /** The private key that gave them. Absent for a passphrase. */
+  owner?: Key;
 }
 
 /** Returns the session keys that the secrets give. Private keys are tried before the passphrase. */
@@ -163,7 +181,8 @@ async function findSessionKeys(
   const usablePassphrase = forPassphrases.length > 0 && passphrase ? passphrase : undefined;
   if (forKeys.length > 0 && privateKeys.length > 0) {
     try {
-      return { keys: [await sessionKeyFromPrivateKeys(head, secrets)], by: 'key' };
+      const { owner, ...key } = await sessionKeyFromPrivateKeys(head, secrets);
+      return { keys: [key], owner };
     } catch (error) {
       // The passphrase may still work.
       if (usablePassphrase === undefined) throw error;
@@ -178,7 +197,7 @@ async function findSessionKeys(
     const found = forPassphrases.map((body) => sessionKeyFromPassphrase(body, usablePassphrase));
     const keys = (await Promise.all(found)).filter((key) => key !== undefined);
     if (keys.length === 0) throw wrongPassphraseError();
-    return { keys, by: 'passphrase' };
+    return { keys };
   }
   if (forPassphrases.length === 0) throw needsKeyError(forKeys.map(({ keyId }) => keyId));
   throw coreErrors.needsPassphrase({ message: 'The backup is encrypted with a passphrase.' });

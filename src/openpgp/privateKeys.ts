@@ -1,4 +1,4 @@
-import type { SecretKeyPacket, SecretSubkeyPacket } from 'openpgp';
+import type { Key, SecretKeyPacket, SecretSubkeyPacket } from 'openpgp';
 import {
   coreErrors,
   isClusterBackupError,
@@ -18,6 +18,7 @@ interface KeyCandidate {
   body: Buffer;
   packet: SecretPacket;
   name: string;
+  key: Key;
 }
 
 /**
@@ -30,12 +31,12 @@ interface KeyCandidate {
 export async function sessionKeyFromPrivateKeys(
   { forKeys }: MessageHead,
   { privateKeys = [], keyPassphrase }: DecryptionSecrets,
-): Promise<SessionKey> {
+): Promise<SessionKey & { owner: Key }> {
   let problem: ClusterBackupError | undefined;
   for (const candidate of await findKeyCandidates(forKeys, privateKeys)) {
     try {
       await unlockPrivateKey(candidate, keyPassphrase);
-      return await decryptSessionKey(candidate);
+      return { ...(await decryptSessionKey(candidate)), owner: candidate.key };
     } catch (error) {
       if (!isClusterBackupError(error)) throw error;
       problem ??= error;
@@ -64,7 +65,7 @@ async function findKeyCandidates(
       forKeys
         // An ID of zeros hides the recipient, so any key may fit.
         .filter(({ keyId }) => keyId === hexKeyId(one) || /^0+$/.test(keyId))
-        .map(({ body }) => ({ body, packet: one.keyPacket as SecretPacket, name })),
+        .map(({ body }) => ({ body, packet: one.keyPacket as SecretPacket, name, key })),
     );
   });
 }

@@ -7,6 +7,7 @@ import { hasCode, messageOf, throwIfCancelled } from '../core/errors';
 import type { DataContent, RepositoryRef } from '../core/incremental/incrementalData';
 import type { ClusterDependencies } from '../core/operations/clusterDependencies';
 import type { NodeRepository, Repositories, RunContext } from '../core/ports';
+import { missingObjectsOf } from '../core/backups/halfRestored';
 import { resticErrors } from './errors';
 import { withFiles, withStore } from './files';
 import { newPassword, readPassword, storePassword } from './passwords';
@@ -36,8 +37,8 @@ type Cluster = Pick<
 function failureOf(outcome: Parameters<Repositories['finish']>[0]): string | undefined {
   if ('error' in outcome)
     return hasCode(outcome.error, 'restic.failed') ? messageOf(outcome.error) : undefined;
-  const { incomplete, notes = [] } = outcome.made;
-  return incomplete === undefined ? undefined : notes.join(' ');
+  const { notes = [] } = outcome.made;
+  return missingObjectsOf(outcome.made) === undefined ? undefined : notes.join(' ');
 }
 
 /** Chooses, creates and opens the repositories for a cluster's new backups. */
@@ -54,6 +55,13 @@ export class ClusterRepositories implements Repositories {
     private readonly state: string,
   ) {
     this.backups = join(cluster.backupFolder.location, cluster.name);
+  }
+
+  withEncryption(encryption: Cluster['encryption']): Repositories {
+    // No other secret, so that a previous passphrase gets no access to a newer repository.
+    const decryption =
+      encryption.kind === 'passphrase' ? { passphrase: encryption.passphrase } : {};
+    return new ClusterRepositories({ ...this.cluster, encryption, decryption }, this.state);
   }
 
   async assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void> {

@@ -13,6 +13,7 @@ import { factsWithValues, applicableEntries } from '../core/sheet';
 import type { Column, Fact, List, Notice, Section, Sheet, Table } from '../core/sheet';
 import { ageText, counted, countText } from '../text/figures';
 import { encryptionText, contentsSummaryText, utcTimeText } from '../text/terminal';
+import { missingObjectsOf } from '../core/backups/halfRestored';
 import { TO_BE_PRUNED } from './row';
 import { addedBytesOf, sizeOf } from '../core/backups/sizes';
 import { sizeFacts } from './rows/sizeFacts';
@@ -45,6 +46,12 @@ const STATES = {
   missing: { tone: 'bad', icon: 'error', title: 'File missing', cell: 'FILE MISSING' },
   damaged: { tone: 'bad', icon: 'error', title: 'Damaged', cell: 'DAMAGED' },
   incomplete: { tone: 'warning', icon: 'warning', title: 'Incomplete', cell: 'INCOMPLETE' },
+  halfRestored: {
+    tone: 'warning',
+    icon: 'warning',
+    title: 'Half-restored data',
+    cell: 'HALF RESTORED',
+  },
   unverified: { tone: 'info', icon: 'circle-outline', title: 'Not verified', cell: 'never' },
   stored: { tone: 'good', icon: 'pass', title: 'Stored bytes verified', cell: 'checksum only' },
   verified: { tone: 'good', icon: 'pass', title: 'Verified', cell: 'ok' },
@@ -52,10 +59,11 @@ const STATES = {
 
 /** Returns the worst state that applies. */
 export function backupState({ state, manifest }: BackupFile): keyof typeof STATES {
-  const { verification, incomplete } = manifest;
+  const { verification, halfRestored } = manifest;
   if (state === 'missing') return 'missing';
   if (verification?.result === 'damaged') return 'damaged';
-  if (incomplete !== undefined) return 'incomplete';
+  if (missingObjectsOf(manifest) !== undefined) return 'incomplete';
+  if (halfRestored !== undefined) return 'halfRestored';
   return verification === undefined ? 'unverified' : (verification.of ?? 'verified');
 }
 
@@ -87,7 +95,8 @@ export function backupSheet(
   backup: BackupFile,
   context: BackupContext = {},
 ): Sheet & { verdict: Notice & { icon: string } } {
-  const { verification, incomplete, readLive, notes = [], counts = {} } = backup.manifest;
+  const { verification, readLive, notes = [], counts = {} } = backup.manifest;
+  const incomplete = missingObjectsOf(backup.manifest);
   const { tone, icon, title } = stateTexts(backup);
   const undecided = undecidedFoldersOf(backup.manifest);
   const text = applicableEntries([
@@ -173,6 +182,7 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
     ['Mode', manifest.mode, { row: true }],
     encryptionFact(manifest.encryption),
     rehearsalFact(manifest, context),
+    ['Needed to restore', manifest.neededBy?.join(', ')],
     ['Restored', manifest.restored, { as: 'time' }],
     ['File', backup.path, { as: 'code' }],
     backup.hidden && [
@@ -193,13 +203,15 @@ function backupFacts(backup: BackupFile, context: BackupContext): List<Fact> {
 
 /** The facts that are too long for a tooltip. */
 function storageSection({ manifest }: BackupFile, { backupFolder }: BackupContext): Section {
-  const { finished, sha256, incomplete = [], readLive = [] } = manifest;
+  const { finished, sha256, halfRestored = [], readLive = [] } = manifest;
+  const incomplete = missingObjectsOf(manifest) ?? [];
   const facts: Fact[] = [
     ['Backup folder', backupFolder, { as: 'code' }],
     ['Finished', finished, { as: 'time' }],
     ['SHA-256', sha256.stored, { as: 'code' }],
     ['SHA-256 of content', sha256.content !== sha256.stored && sha256.content, { as: 'code' }],
     ...incomplete.map((id): Fact => ['INCOMPLETE', `without ${id}`]),
+    ...halfRestored.map((id): Fact => ['Half restored', id]),
     ...readLive.map((id): Fact => ['Read live', id]),
   ];
   return { id: 'storage', title: 'Storage', facts };

@@ -7,7 +7,6 @@ import type { EventKind, Hook } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
-import { missingObjectsText } from '../model';
 import { hasRetentionLimits } from '../policy/effectivePolicy';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { copyScheduleOf } from '../schedule/copyVerificationDue';
@@ -181,8 +180,8 @@ export class ClusterNotifier {
   }
 
   /** Reports an incomplete backup, unless the previous one was missing these objects too. */
-  incomplete(schedule: string, backupId: string, incomplete: readonly string[]): void {
-    const text = `A backup of "${this.name}" was made, but it is incomplete. ${missingObjectsText(incomplete)}`;
+  incomplete(schedule: string, backupId: string, incomplete: readonly string[], why: string): void {
+    const text = `A backup of "${this.name}" was made, but it is incomplete. ${why}`;
     this.problems.open(
       'incomplete',
       { kind: 'incomplete', text, schedule, backupId, incomplete },

@@ -4,12 +4,12 @@ import type { BackupList } from '../backups/backupList';
 import { withoutUndelivered } from '../backups/undelivered';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
-import { missingObjectsText } from '../model';
 import type { Verification } from '../model';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { rehearsalState } from '../policy/rehearsalDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
 import type { BackupDue } from '../schedule/backupDue';
+import { flawsText } from '../backups/halfRestored';
 import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
 import { backupMetricsOf } from './clusterMetrics';
 import { NextBackup } from './nextBackup';
@@ -286,7 +286,7 @@ export class ClusterRunner {
     id: string,
     after: ClusterNotice | undefined,
   ): ClusterNotice | undefined {
-    const incomplete = this.backups.find((backup) => backup.id === id)?.incomplete ?? [];
+    const { incomplete = [], halfRestored } = this.backups.find((backup) => backup.id === id) ?? {};
     const isComplete = incomplete.length === 0;
     this.record.made(isComplete);
     this.prunes.request();
@@ -294,8 +294,9 @@ export class ClusterRunner {
       this.notices.complete(schedule, id);
       return after;
     }
-    this.notices.incomplete(schedule, id, incomplete);
-    const text = `A backup of "${this.cluster.name}" was made (${schedule}), and is incomplete. ${missingObjectsText(incomplete)}`;
+    const why = flawsText({ incomplete, halfRestored });
+    this.notices.incomplete(schedule, id, incomplete, why);
+    const text = `A backup of "${this.cluster.name}" was made (${schedule}), and is incomplete. ${why}`;
     return { kind: 'incomplete', text, schedule, backupId: id, incomplete };
   }
 

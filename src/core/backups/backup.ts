@@ -167,6 +167,7 @@ export function toBackup(files: Files): StoredBackup {
   const description = described ? toPolicyBackup(described) : facts.find(({ undated }) => !undated);
   const { checked: _, ...rest } = description ?? toPolicyBackup(first);
   const copies = [...new Set(facts.flatMap((one) => one.copies ?? []))];
+  const neededBy = [...new Set(facts.flatMap((one) => one.neededBy ?? []))];
   const intactCopy = files.find(
     (file) => file.location !== undefined && isVerified(toPolicyBackup(file)),
   );
@@ -179,6 +180,7 @@ export function toBackup(files: Files): StoredBackup {
     pinned: facts.some(({ pinned }) => pinned),
     ...defined({ checked, intactCopy: intactCopy?.location }),
     ...(copies.length > 0 && { copies }),
+    ...(neededBy.length > 0 && { neededBy }),
     ...(isCopyOnly && { copyOnly: 'deleted' }),
     ids: [...new Set(files.flatMap(idsOf))],
     files,

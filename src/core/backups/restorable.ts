@@ -60,6 +60,7 @@ export function newestRestorable<B extends PolicyBackup>(
     ({ copyOnly }) => copyOnly !== 'deleted',
     (backup) => isDatedBy(backup, now.getTime()),
     (backup) => hasAllData(backup, requirement),
+    ({ halfRestored }) => halfRestored === undefined,
   ];
   for (const isPreferred of preferences) {
     if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);

@@ -12,6 +12,8 @@ import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from './backupList';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, lacksParts, newestRestorable } from './restorable';
+import { missingObjectsOf } from './halfRestored';
+import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
 
 /** Whether a cluster could be restored today. */
 export interface Verdict<B extends PolicyBackup = PolicyBackup> {
@@ -34,6 +36,8 @@ export interface VerdictReason {
     | 'onlyCopy'
     | 'rehearsalFailed'
     | 'incomplete'
+    | 'unfinishedRestore'
+    | 'halfRestored'
     | 'partial'
     | 'gap'
     | 'foldersUndecided'
@@ -78,6 +82,7 @@ export function verdictOf<B extends PolicyBackup>(
     (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
   );
   const lost = [vanishedReason(list, cluster), missingReason(list, cluster)];
+  const unfinished = unfinishedRestoreReason(list.backups, cluster.name);
   if (backup === undefined) {
     const unverified = list.backups.find((one) => isProtection(one) && isUsable(one));
     const doubts = [
@@ -87,16 +92,19 @@ export function verdictOf<B extends PolicyBackup>(
     const losses = [...lost, newest && damageReason(newest, backUp)];
     const reasons = applicableEntries([...doubts, ...losses]);
     if (reasons.length === 0) reasons.push(noBackupReason(list, backUp));
+    if (unfinished) reasons.unshift(unfinished);
     reasons.push(...undeliveredReasons(list, cluster.name));
     return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
   }
   const newer = newest === backup || newest?.undated ? undefined : newest;
   const reasons = applicableEntries([
+    unfinished,
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
     onlyCopyReason(backup, cluster, backUp),
     rehearsalReason(backup),
+    halfRestoredReason(backup, cluster.name) ?? (newer && halfRestoredReason(newer, cluster.name)),
     incompleteReason(backup) ?? (newer && incompleteReason(newer)),
     lacksParts(backup, cluster) && partialReason(backup, backUp),
     ...folderReasons(backup, cluster, backUp),
@@ -229,11 +237,12 @@ function rehearsalReason(backup: PolicyBackup): VerdictReason | undefined {
 }
 
 function incompleteReason(backup: PolicyBackup): VerdictReason | undefined {
-  if (backup.incomplete === undefined) return undefined;
+  const missing = missingObjectsOf(backup);
+  if (missing === undefined) return undefined;
   return {
     code: 'incomplete',
     label: 'backup incomplete',
-    text: `Objects are missing from ${nameOf(backup)}. ${missingObjectsText(backup.incomplete)}`,
+    text: `Objects are missing from ${nameOf(backup)}. ${missingObjectsText(missing)}`,
     next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
   };
 }

@@ -1,7 +1,6 @@
 import { needsBackupPlan } from '../backupQuestions';
 import { coreErrors, toErrorInfo, hasCode, type ErrorInfo } from '../errors';
 import { undecidedWarning } from '../folders/undecided';
-import { missingObjectsText } from '../model';
 import type { BackupFile, BackupChoices } from '../model';
 import { hostedPolicyBackup, isHostedMode, scheduledLabel } from '../policy/hostedPolicy';
 import { backupsOf, factsOfBackup } from '../backups/backup';
@@ -13,6 +12,7 @@ import { destructiveLines } from '../restoreChoices';
 import { nextToVerify } from '../schedule/verificationDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
 import { wasBackedUp } from '../schedule/backupDue';
+import { flawsText } from '../backups/halfRestored';
 import { backUpLocked, backupBlockerError, toBackupRequest, planBackup } from './backup/backup';
 import type { ClusterDependencies, BackupStorage } from './clusterDependencies';
 import { listHosted, backupStorageOf } from './clusterDependencies';
@@ -147,7 +147,7 @@ async function makeScheduledBackup(
     return hosted.id;
   }
   const { id, file, bytes, incomplete } = backup.manifest;
-  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${missingObjectsText(incomplete)}`;
+  const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${flawsText(backup.manifest)}`;
   context.log.info(`${deps.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
   for (const { text, next } of backup.manifest.gaps ?? [])
     context.log.warn(`${deps.name}: ${text} ${next}`);

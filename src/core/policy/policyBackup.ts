@@ -38,6 +38,10 @@ export interface PolicyBackup {
   checked?: number;
   /** The IDs of requested objects that are missing. Such a backup never counts as the last good one. */
   incomplete?: readonly string[];
+  /** The places that were read during an unfinished restore. */
+  halfRestored?: readonly string[];
+  /** The clusters whose unfinished restores need the backup. */
+  neededBy?: readonly string[];
   gaps?: NonNullable<BackupFile['manifest']['gaps']>;
   /** The mounted folders that the backup lacks, because the user had not decided on them. */
   undecidedFolders?: readonly FolderPath[];
@@ -70,7 +74,7 @@ export interface PolicyBackup {
 /** Returns the facts of one file. For a cluster's backups, use `backupsOf`, which recognizes twins. */
 export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
   const { id, created, origin, pin, restored, verification, bytes } = manifest;
-  const { format, scope, incomplete, encryption } = manifest;
+  const { format, scope, incomplete, gaps, halfRestored, neededBy, encryption } = manifest;
   const takenAt = takenAtOf(manifest);
   const isOtherFile = origin.kind === 'adopted' && isOtherFileCode(verification?.code);
   const undecidedFolders = undecidedFoldersOf(manifest);
@@ -93,7 +97,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(isOtherFile && { isOtherFile }),
     ...(checked !== undefined && { checked: Date.parse(checked) }),
     missing: state === 'missing',
-    ...defined({ incomplete, gaps: manifest.gaps }),
+    ...defined({ incomplete, gaps, halfRestored, neededBy }),
     ...(undecidedFolders.length > 0 && { undecidedFolders }),
     bytes,
     ...(manifest.incremental && {

@@ -3,12 +3,12 @@ import { newerFirst } from '../backups/backup';
 import { newestRestorable } from '../backups/restorable';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
-import { missingObjectsText } from '../model';
 import { decideRetention } from '../retention/decide';
 import { formatIntervalText } from '../retention/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
 import { backupDueOf } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
+import { flawsText } from '../backups/halfRestored';
 import { overdueCopies } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
 import type { PolicyBackup } from './policyBackup';
@@ -97,8 +97,8 @@ function lastSuccessOf(
 /** Only for the newest backup. Older ones were reported when they were made. */
 function incompleteLines([newest]: readonly PolicyBackup[]): PolicyStatusLine[] {
   if (newest?.incomplete === undefined) return [];
-  const { id, created, incomplete } = newest;
-  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${missingObjectsText(incomplete)}`;
+  const { id, created } = newest;
+  const text = `The newest backup, made ${new Date(created).toISOString()}, is incomplete. ${flawsText(newest)}`;
   const next = 'Find the reason in its notes, fix it, and back up again.';
   return [{ severity: 'warning', code: 'incomplete', text, next, id }];
 }

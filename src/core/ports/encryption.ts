@@ -49,6 +49,8 @@ export interface Encryptor {
   decrypt(encrypted: Readable, secrets: DecryptionSecrets): Promise<Readable>;
   /** Returns the key that the data is encrypted with. It needs only the start of the message, and throws as `decrypt`. */
   sessionKey(encrypted: Readable, secrets: DecryptionSecrets): Promise<Uint8Array>;
+  /** Returns the encryption for the passphrase or key that opens a file. It reads only the start, and throws as `decrypt`. */
+  encryptionOf(stored: Readable, secrets: DecryptionSecrets): Promise<EncryptionRequest>;
   /** Looks at the first bytes only. */
   detect(head: Uint8Array): Promise<{ kind: 'none' | 'passphrase' | 'openpgp'; keyIds: string[] }>;
   /** Never throws: an unreadable key is returned as a warning. */

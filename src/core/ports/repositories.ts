@@ -3,6 +3,7 @@ import type { DataContent, RepositoryRef } from '../incremental/incrementalData'
 import type { Space, Unknown } from './places';
 import type { RunContext } from './run';
 import type { Manifest } from '../manifest';
+import type { EncryptionRequest } from './encryption';
 
 /** A file, folder or link in a snapshot. */
 export interface DataEntry {
@@ -175,6 +176,8 @@ export interface NodeRepository {
 
 /** The repositories of a cluster. `bucket` is undefined for those in the backup folder. */
 export interface Repositories {
+  /** The same repositories, for a backup with another encryption than the cluster's. */
+  withEncryption(encryption: EncryptionRequest): Repositories;
   /** Changes nothing. @throws `restic.*` if something is missing for an incremental backup */
   assertReady(bucket: string | undefined, signal: AbortSignal): Promise<void>;
   /** As `NodeRepository.earlier`. Changes nothing. */

@@ -38,7 +38,7 @@ function lastBeforeGaps<T extends PolicyBackup>(
 const isUnread = ({ incremental, checked }: PolicyBackup) =>
   incremental !== undefined && checked === undefined;
 
-/** Returns the backups that are kept regardless of the counts: `lastGoodBackups`, the newest whose data was read, `lastBeforeGaps`, and the last restored one. */
+/** Returns the backups that are kept regardless of the counts: `lastGoodBackups`, the newest whose data was read, `lastBeforeGaps`, those that an unfinished restore needs, and the last restored one. */
 export function alwaysKeptBackups<T extends PolicyBackup>(
   byAge: readonly T[],
   requirement: Requirement,
@@ -71,6 +71,8 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
   for (const backup of lastBeforeGaps(byAge, requirement, new Date(time))) {
     all.push({ backup, by: 'newestVerified', why: 'kept while newer backups leave something out' });
   }
+  for (const backup of byAge.filter(({ neededBy }) => neededBy !== undefined))
+    all.push({ backup, by: 'unfinishedRestore', why: 'an unfinished restore needs it' });
   const backup = lastRestored(byAge);
   if (backup !== undefined) {
     all.push({ backup, by: 'restored', why: 'the last restored backup is always kept' });

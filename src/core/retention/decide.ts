@@ -13,8 +13,8 @@ export interface RetentionDecision {
   keep: boolean;
   /**
    * The reasons to keep the backup: the intervals of schedules, in the policy's order; `scheduled` if the policy has
-   * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup) and
-   * `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
+   * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup),
+   * `unfinishedRestore` and `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
    * if it is set aside; `guard` if a guard stops its deletion.
    */
   keptBy: readonly string[];

@@ -20,12 +20,13 @@ export function isDatedBy({ created, undated }: PolicyBackup, time: number): boo
   return !undated && created <= time;
 }
 
-/** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing. */
+/** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing or half restored. */
 export function isCompleteBackup({
   part,
   incomplete,
-}: Pick<PolicyBackup, 'part' | 'incomplete'>): boolean {
-  return part !== true && incomplete === undefined;
+  halfRestored,
+}: Pick<PolicyBackup, 'part' | 'incomplete' | 'halfRestored'>): boolean {
+  return part !== true && incomplete === undefined && halfRestored === undefined;
 }
 
 /** Returns the backup that was restored last, if any was. */

@@ -1,6 +1,9 @@
 import type { PolicyBackup } from '../policy/policyBackup';
 
-type Origin = Pick<PolicyBackup, 'scheduled' | 'safety' | 'imported' | 'part'>;
+type Origin = Pick<
+  PolicyBackup,
+  'scheduled' | 'safety' | 'imported' | 'part' | 'parts' | 'incomplete' | 'halfRestored'
+>;
 
 /** Backups compete only with those of the same origin and the same scope (whole or partial). */
 export interface BackupKind<T> {
@@ -15,9 +18,11 @@ export function byKind<T extends Origin>(backups: readonly T[]): BackupKind<T>[]
   const kinds = new Map<string, BackupKind<T>>();
   for (const backup of backups) {
     const text = kindText(backup);
-    const kind = kinds.get(text) ?? { text, scheduled: backup.scheduled, backups: [] };
+    // A safety backup of definitions must not displace one with data.
+    const key = backup.safety ? `${text} ${String(backup.parts)}` : text;
+    const kind = kinds.get(key) ?? { text, scheduled: backup.scheduled, backups: [] };
     kind.backups.push(backup);
-    kinds.set(text, kind);
+    kinds.set(key, kind);
   }
   return [...kinds.values()];
 }
@@ -29,8 +34,11 @@ function kindText(origin: Origin): string {
 }
 
 /** An import may be of another cluster, so it must not displace a backup that was made here. */
-function purposeText({ scheduled, safety, imported }: Origin): string {
+function purposeText({ scheduled, safety, imported, incomplete, halfRestored }: Origin): string {
   if (scheduled) return 'by a schedule';
+  // Repeated attempts at a restore must not displace the state from before the first one.
+  if (halfRestored) return 'during an unfinished restore';
+  if (safety && incomplete) return 'as an incomplete safety backup';
   if (safety) return 'as a safety backup';
   return imported ? 'elsewhere' : 'by hand';
 }

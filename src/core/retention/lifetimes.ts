@@ -33,6 +33,8 @@ export interface ForecastEntry extends Pick<
   | 'singleObjects'
   | 'parts'
   | 'incomplete'
+  | 'halfRestored'
+  | 'neededBy'
   | 'restored'
 > {
   existing: boolean;
@@ -130,6 +132,7 @@ function addManualReasons(
 function addGuards(backups: readonly Lifetime[], requirement: Requirement): void {
   guardNewest(backups, isCompleteBackup);
   guardNewest(backups.filter(isProtection), (backup) => hasAllData(backup, requirement));
+  for (const one of backups) if (one.neededBy) guard(one, 'unfinishedRestore', Infinity);
   const restored = lastRestored(backups);
   if (restored !== undefined) guard(restored, 'restored', Infinity);
 }

@@ -17,6 +17,7 @@ import type {
 } from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
+import { halfRestoredText } from '../../backups/halfRestored';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { hostedAction, hostedBackupsOf } from '../clusterDependencies';
 import { guardClusterChange } from './clusterCheck';
@@ -172,9 +173,7 @@ async function writeAndCommit(
       snapshot: report.identity,
       counts: report.counts,
       ...defined({ incremental: report.incremental }),
-      ...(source.notes.length > 0 && { notes: source.notes.map(maskSharePasswords) }),
-      ...(source.incomplete?.length && { incomplete: source.incomplete }),
-      ...(source.halfRestored?.length && { halfRestored: source.halfRestored }),
+      ...remarksOf(source, options),
       ...(source.gaps?.length && { gaps: source.gaps }),
       ...defined({ coverage: source.coverage }),
       ...(source.readLive?.length && { readLive: source.readLive }),
@@ -193,6 +192,26 @@ async function writeAndCommit(
     await writer.abort();
     throw error;
   }
+}
+
+/**
+ * Half-restored places also count as `incomplete`, so that no version takes the backup for a good one. A safety backup
+ * is complete with them, because it is meant to have the files as they are.
+ */
+function remarksOf(
+  source: BackupSource,
+  { origin }: BackupOptions,
+): Pick<Manifest, 'notes' | 'incomplete' | 'halfRestored'> {
+  const missing = source.incomplete ?? [];
+  const halfRestored = (source.halfRestored ?? []).filter((id) => !missing.includes(id));
+  const incomplete = origin?.kind === 'safety' ? missing : [...missing, ...halfRestored];
+  const notes = source.notes.map(maskSharePasswords);
+  if (halfRestored.length > 0) notes.push(halfRestoredText(halfRestored));
+  return {
+    ...(notes.length > 0 && { notes }),
+    ...(incomplete.length > 0 && { incomplete }),
+    ...(halfRestored.length > 0 && { halfRestored }),
+  };
 }
 
 /** Sets `whole` if the scope omits nothing, because a manifest does not list the default parts. */

@@ -47,12 +47,16 @@ export async function assertPassphraseFollowsRule(deps: Dependencies): Promise<v
   });
 }
 
+/** A safety backup does not count: its passphrase was not checked, or is that of the backup that was restored. */
 async function newestWithPassphrase({
   backupFolder,
   name,
 }: Dependencies): Promise<BackupFile | undefined> {
   return (await backupFolder.list(name)).find(
-    ({ manifest, state }) => state === 'present' && manifest.encryption.kind === 'passphrase',
+    ({ manifest, state }) =>
+      state === 'present' &&
+      manifest.encryption.kind === 'passphrase' &&
+      manifest.origin.kind !== 'safety',
   );
 }
 

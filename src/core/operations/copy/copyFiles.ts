@@ -57,7 +57,8 @@ export async function manifestOfCopy(
   backupFolder: Pick<BackupFolder, 'id'>,
   manifest: Manifest,
 ): Promise<Manifest> {
-  const { copies: _, ...rest } = manifest;
+  // The end of a restore does not reach the copies, so they would be kept forever.
+  const { copies: _, neededBy: __, ...rest } = manifest;
   return { ...rest, file: copyName(manifest), ...defined({ vault: await backupFolder.id?.() }) };
 }
 

@@ -60,6 +60,7 @@ export async function replaceInFolder(
   for (const old of others) {
     await backupFolder.update(replacement.manifest.id, (manifest) => ({
       ...withPreviousIds(manifest, [old.id, ...(old.previousIds ?? [])]),
+      ...(old.neededBy && { neededBy: old.neededBy }),
       ...(old.pin === true && { pin: true }),
     }));
     await backupFolder.remove(old.id);

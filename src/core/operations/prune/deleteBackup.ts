@@ -12,6 +12,7 @@ import { applicableLines, info, warning } from '../../planLines';
 import type { PolicyBackup } from '../../policy/policyBackup';
 import type { RunContext, BackupFolderLock } from '../../ports';
 import { lastRestored } from '../../retention/guards';
+import { resumeAdvice } from '../../backups/halfRestored';
 import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
 import { hostedAction } from '../clusterDependencies';
 import { assertPlanUnchanged } from '../planGuards';
@@ -44,6 +45,13 @@ export function planRemoval(
     const names = twins.map(({ manifest }) => manifest.file);
     const locations = locationsWithCopies(stored);
     const items = applicableLines(
+      ...(stored.neededBy ?? []).map((name) =>
+        warning(
+          'vault.neededByRestore',
+          `An unfinished restore of "${name}" needs this backup to finish or to go back`,
+          resumeAdvice(name),
+        ),
+      ),
       remaining.length === 0
         ? warning(
             'vault.noneLeft',

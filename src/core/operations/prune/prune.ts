@@ -252,7 +252,7 @@ export async function prune(
 /**
  * Deletes the files of one backup, the best one last.
  *
- * @returns false if the backup is kept, because it was pinned or found damaged since the plan was made
+ * @returns false if the backup is kept, because it was pinned, needed or found damaged since the plan was made
  */
 async function removeFiles(
   backupFolder: BackupFolder,
@@ -260,10 +260,10 @@ async function removeFiles(
 ): Promise<boolean> {
   const outcome = { isDeleted: files.length > 0 };
   for (const { manifest: planned } of files.toReversed()) {
-    await backupFolder.remove(planned.id, undefined, ({ pin, verification }) => {
+    await backupFolder.remove(planned.id, undefined, ({ pin, neededBy, verification }) => {
       const isNewlyDamaged =
         verification?.result === 'damaged' && planned.verification?.result !== 'damaged';
-      return (outcome.isDeleted = pin !== true && !isNewlyDamaged);
+      return (outcome.isDeleted = pin !== true && neededBy === undefined && !isNewlyDamaged);
     });
     if (!outcome.isDeleted) break;
   }

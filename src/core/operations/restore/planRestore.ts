@@ -11,7 +11,7 @@ import type {
   RestorePlan,
   RestorePlanItem,
 } from '../../plan';
-import { warning, blocker } from '../../planLines';
+import { warning, blocker, info } from '../../planLines';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
 import type {
   ItemisedPlan,
@@ -29,6 +29,7 @@ import { isOtherFileCode } from '../verify/otherFiles';
 import { isDamageCode, verifySource } from '../verify/verifySource';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
+import { withSafetyEncryption } from './safetyEncryption';
 
 /** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
@@ -122,10 +123,12 @@ async function readAndCompare(
       ),
     );
   }
-  if (options.safetyBackup) items.push(...(await keyWarnings(deps)));
+  const cluster =
+    options.safetyBackup && damage === undefined ? await withSafetyEncryption(deps, source) : deps;
+  if (options.safetyBackup) items.push(...(await keyWarnings(cluster)));
   const systemPlan = await planBySystem(
     source,
-    deps,
+    cluster,
     content,
     damage !== undefined,
     options,
@@ -136,6 +139,11 @@ async function readAndCompare(
   const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
   if (backupFolderWarning !== undefined) items.push(backupFolderWarning);
   const noSafetyBackup = systemPlan.noSafetyBackup ?? backupFolderWarning?.detail;
+  if (cluster !== deps && noSafetyBackup === undefined) {
+    const detail =
+      'It opens with the same passphrase or private key as the backup that is restored.';
+    items.push(info('core.safetyEncrypted', 'The safety backup is encrypted too', detail));
+  }
   const time = content.identity.time ?? manifest?.created;
   const now = context.clock.now().getTime();
   return {

@@ -35,6 +35,7 @@ import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
 import { verifySource } from '../verify/verifySource';
 import { isUnwritable, writeIfPossible } from '../optionalWrite';
+import { withSafetyEncryption } from './safetyEncryption';
 
 /**
  * Carries out a confirmed plan under the cluster's lock: plans again, makes the safety backup, and restores.
@@ -53,10 +54,12 @@ export async function restore(
   assertRestorable(plan);
   return withClusterLock(deps, 'restore', context, async (locked) => {
     locked.progress({ phase: 'Checking the plan' });
-    const prepared = await prepareRestore(source, deps, options, locked);
+    const cluster =
+      plan.safetyBackup && 'open' in source ? await withSafetyEncryption(deps, source) : deps;
+    const prepared = await prepareRestore(source, cluster, options, locked);
     let made: SafetyBackup | undefined;
     const save: MakeSafetyBackup = async (standstill) =>
-      (made = await makeSafetyBackupOrFail(deps, { ...prepared.safety, standstill }, locked));
+      (made = await makeSafetyBackupOrFail(cluster, { ...prepared.safety, standstill }, locked));
     try {
       const result = await prepared.run(plan.safetyBackup ? save : undefined);
       return { ...result, ...defined({ safetyBackup: made?.id }) };
@@ -152,7 +155,7 @@ export async function makeSafetyBackupOrFail(
     // The missing objects may be the ones that are about to be replaced.
     throw coreErrors.notRestorable({
       message: `The safety backup is incomplete, so nothing was changed. ${missingObjectsText(incomplete)}`,
-      next: `${choices.scope?.writes ? 'Check that this user may list these objects' : 'Stop the programs that use the missing data'} and restore again, or restore without a safety backup.`,
+      next: `${choices.scope?.writes ? 'Check that this user may list these objects' : `Fix the reason that "cluster-backup show ${backup?.manifest.id ?? ''}" gives,`} and restore again, or restore without a safety backup.`,
     });
   }
   const { id } = hosted ?? backup.manifest;

@@ -16,6 +16,7 @@ const noEncryption: Encryptor = {
   detect: () => Promise.resolve({ kind: 'none', keyIds: [] }),
   encrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
   decrypt: () => Promise.reject(new Error('Nothing is encrypted here.')),
+  encryptionOf: () => Promise.resolve({ kind: 'none' }),
   sessionKey: () => Promise.reject(new Error('Nothing is encrypted here.')),
 };
 

@@ -1,0 +1,33 @@
+import { shellWord } from '../../text/escape';
+import { truncatedListText } from '../../text/figures';
+import { missingObjectsText } from '../model';
+
+interface Flaws {
+  incomplete?: readonly string[] | undefined;
+  halfRestored?: readonly string[] | undefined;
+}
+
+/** Returns what a backup lacks. `incomplete` also lists the half-restored places, which it does contain. */
+export function missingObjectsOf({ incomplete = [], halfRestored }: Flaws): string[] | undefined {
+  const missing = incomplete.filter((id) => !halfRestored?.includes(id));
+  return missing.length === 0 ? undefined : missing;
+}
+
+export function halfRestoredText(places: readonly string[]): string {
+  return `Half restored when the backup was made: ${truncatedListText(places)}. The files may be a mix of two states.`;
+}
+
+/** Says why a backup is incomplete. */
+export function flawsText(backup: Flaws): string {
+  const missing = missingObjectsOf(backup);
+  const { halfRestored } = backup;
+  const texts = [
+    missing && missingObjectsText(missing),
+    halfRestored && halfRestoredText(halfRestored),
+  ];
+  return texts.filter(Boolean).join(' ');
+}
+
+export function resumeAdvice(cluster: string): string {
+  return `To see how to finish the restore or go back, run "cluster-backup resume ${shellWord(cluster)}".`;
+}

@@ -1,0 +1,23 @@
+import type { PolicyBackup } from '../policy/policyBackup';
+import { halfRestoredText, resumeAdvice } from './halfRestored';
+
+/** The verdict's reason if a restore into the cluster still needs one of its backups. */
+export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluster: string) {
+  if (!backups.some(({ neededBy }) => neededBy?.includes(cluster))) return undefined;
+  return {
+    code: 'unfinishedRestore',
+    label: 'restore not finished',
+    text: 'A restore is running, or did not finish. Data may be half restored, and programs stopped.',
+    next: resumeAdvice(cluster),
+  } as const;
+}
+
+export function halfRestoredReason({ id, halfRestored }: PolicyBackup, cluster: string) {
+  if (halfRestored === undefined) return undefined;
+  return {
+    code: 'halfRestored',
+    label: 'backup of half-restored data',
+    text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
+    next: `${resumeAdvice(cluster)} Then back up again.`,
+  } as const;
+}
