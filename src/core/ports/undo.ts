@@ -3,6 +3,7 @@ import type { PlanLine } from '../plan';
 import type { Contents, ContentsObject } from './contents';
 import type { RunContext } from './run';
 import type { SnapshotReport } from './snapshot';
+import type { PlannedData } from './places';
 
 /** A cluster type's part of an undo. The core compares the versions, and decides what is a conflict. */
 export interface Undoer {
@@ -65,6 +66,8 @@ export interface PreparedUndo {
   safetyScopes?: { before: BackupScope; after: BackupScope };
   /** Data that is deleted with an object, and that the undo's usual safety backups lack. */
   deletedData?: BackupScope | undefined;
+  /** The places of `deletedData`. Their users are held from its backup until the undo has written everything. */
+  data?: PlannedData | undefined;
   /**
    * Writes the objects that have no `cannot`, each only if it is still as in `now`, and reports each at once. One
    * failure does not stop the others.

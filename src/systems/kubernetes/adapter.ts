@@ -13,12 +13,22 @@ import { interruptedWork, resumeWork } from './data/dataRun';
 import { objectRestore } from './restore/restore';
 import type { Settings } from './settings';
 import { readStatus } from './status';
+import { HelperPool } from './data/helper/helperPool';
+import { NamespaceRecords } from './data/site/records';
+import { dataSite } from './data/site/site';
 
 export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) => {
   let client: Promise<KubernetesClient> | undefined;
+  const settings = cluster.connection as Settings;
+  const journals = journalFolder(
+    folders.state,
+    cluster.name,
+    connectionDefinition.secretBinding(cluster.connection),
+    'kubernetes',
+  );
   const connections: KubernetesConnections = {
     name: cluster.name,
-    settings: cluster.connection as Settings,
+    settings,
     client: () =>
       (client ??= openClient(cluster, env).catch((error: unknown) => {
         // An unreadable file may be readable next time.
@@ -26,12 +36,9 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
         throw error;
       })),
     env,
-    journals: journalFolder(
-      folders.state,
-      cluster.name,
-      connectionDefinition.secretBinding(cluster.connection),
-      'kubernetes',
-    ),
+    journals,
+    records: new NamespaceRecords(() => connections.client(), settings, `${journals}-namespaces`),
+    helpers: new HelperPool(),
     openTempFile: tempFileOpener(folders),
   };
   return {
@@ -40,6 +47,7 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
     setupOptions: (field) => setupOptions(cluster, env, field),
     testAccess: (_mode, { signal }) => testAccess(connections, signal),
     backup: (request, context) => startBackup(connections, request, context),
+    site: dataSite(connections),
     interrupted: () => interruptedWork(connections),
     resume: (context) => resumeWork(connections, context),
     ...objectRestore(connections),
@@ -50,6 +58,7 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
         resolve({ counts: {} });
       }),
     async close() {
+      await connections.helpers.close();
       const opened = await client?.catch(() => undefined);
       client = undefined;
       await opened?.close();

@@ -2,6 +2,8 @@ import type { EncryptedTempFile } from '../../core/ports';
 import type { Environment } from '../shared/http/settings';
 import type { KubernetesClient } from './connection/client';
 import type { Settings } from './settings';
+import type { HelperPool } from './data/helper/helperPool';
+import type { NamespaceRecords } from './data/site/records';
 
 /** What the functions of the capabilities get from the adapter. */
 export interface KubernetesConnections {
@@ -13,5 +15,7 @@ export interface KubernetesConnections {
   journals: string;
   /** Opens the client on first use. The adapter closes it. */
   client: () => Promise<KubernetesClient>;
+  records: NamespaceRecords;
+  helpers: HelperPool;
   openTempFile: () => EncryptedTempFile;
 }

@@ -12,8 +12,9 @@ import type { UndoSources } from './planUndo';
 import { selectExactly } from './selection';
 import { allDifferences, areSame, versionOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
-import { DATA_BACKUP_LABEL, isWritten } from './undoPlan';
+import { isWritten } from './undoPlan';
 import type { UndoChange, UndoChoices, UndoPlan, UndoResult } from './undoPlan';
+import { withDeletedDataSaved } from './deletedData';
 
 const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
 /** After a cancel, the time to finish a write and to make the second backup. The editor kills an operation after 10 s. */
@@ -50,15 +51,6 @@ export async function undo(
     assertNotBlocked({ ...plan, items: prepared.items });
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
     assertPlanUnchanged(plan, prepared.items);
-    // A separate backup, because reverting the undo needs one that covers all objects.
-    const data =
-      plan.safetyBackup && prepared.deletedData
-        ? await makeSafetyBackupOrFail(
-            deps,
-            { scope: prepared.deletedData, label: DATA_BACKUP_LABEL },
-            locked,
-          )
-        : undefined;
     const scope = prepared.safetyScopes?.before ?? deps.definition.capabilities.undo?.scope;
     const safety = plan.safetyBackup
       ? await makeSafetyBackupOrFail(deps, { scope, label: 'before-undo' }, locked)
@@ -67,7 +59,13 @@ export async function undo(
       ...locked,
       signal: AbortSignal.any([lock.signal, afterGrace(context.signal)]),
     };
-    const outcomes = await writeAll(prepared, planned, conflicts, finishing, locked.signal);
+    const { outcomes, dataBackup, problem } = await withDeletedDataSaved(
+      deps,
+      plan,
+      prepared,
+      locked,
+      () => writeAll(prepared, planned, conflicts, finishing, locked.signal),
+    );
     const written = outcomes.flatMap(
       (one) => one.written ?? (one.result === 'done' ? one.path : []),
     );
@@ -77,10 +75,11 @@ export async function undo(
         : undefined;
     const error =
       (locked.signal.aborted ? cancelledError(outcomes, safety?.previous) : undefined) ??
-      incompleteError(plan, outcomes, safety?.previous);
+      incompleteError(plan, outcomes, safety?.previous) ??
+      problem;
     return {
       outcomes,
-      ...defined({ safetyBackup: safety?.id, dataBackup: data?.id, revert, error }),
+      ...defined({ safetyBackup: safety?.id, dataBackup, revert, error }),
     };
   });
 }

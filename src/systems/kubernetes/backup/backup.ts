@@ -9,6 +9,8 @@ import type {
 import { incrementalSettingsOf } from '../../../core/incremental/settings';
 import { defined } from '../../../core/util/defined';
 import { listAt, valueAt } from '../../shared/jsonValues';
+import { isRestoreRecord } from '../../shared/kubernetesObjects/generated';
+import { stringifyExact } from '../../shared/exactJson';
 import { discover, isStored } from '../api/discovery';
 import type { Discovery } from '../api/discovery';
 import { isSameCluster, readIdentity, readVersion } from '../api/identity';
@@ -27,6 +29,7 @@ import { pathOf } from '../../shared/kubernetesObjects/paths';
 import { savesData, WantedData } from '../data/backup/wantedData';
 import { isHelper } from '../data/pods';
 import { dataCoverage } from '../data/storedData';
+import { asStarted } from '../restore/mark';
 import { describeGaps, emptyError, gapId, momentNotes } from './gaps';
 import { MomentLostError, readObjects } from './readObjects';
 import { safetySettings } from './safety';
@@ -159,7 +162,8 @@ async function readInto(
           total: Math.max(read, objectCount),
           unit: 'records',
         });
-        if (!isSelected(header.selection, ref) || isHelper(object)) return;
+        if (!isSelected(header.selection, ref) || isHelper(object) || isRestoreRecord(object))
+          return;
         wanted.note(ref, object);
         if (
           purpose === undefined &&
@@ -170,7 +174,8 @@ async function readInto(
         }
         stored++;
         unsaved?.delete(pathOf(ref));
-        await add(ref, json);
+        const started = asStarted(object);
+        await add(ref, started === object ? json : Buffer.from(stringifyExact(started)));
       };
     gaps.push(...(await readObjects(client, plan, takerOf, signal)));
     gaps.push(...(await wanted.save(header.selection, context)));
@@ -190,6 +195,7 @@ async function readInto(
     systemVersion: header.kubernetesVersion,
     origin: defined(header.cluster),
     isSameCluster: (origin) => isSameCluster(origin, header.cluster),
+    halfRestored: wanted.halfRestored,
     notes: [...momentNotes(header), ...wanted.notes],
     gaps: describeGaps(gaps, header, connections.name, connections.settings),
     coverage: [...dataCoverage(wanted.data), ...coverageOf(header.selection, gaps)],

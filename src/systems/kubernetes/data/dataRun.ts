@@ -7,32 +7,34 @@ import {
   readInterruptedJournals,
   removeJournal,
 } from '../../shared/journal';
-import { textAt, valueAt } from '../../shared/jsonValues';
 import { nameSchema } from '../../shared/kubernetesObjects/object';
 import { pathOf } from '../../shared/kubernetesObjects/paths';
 import { resourceSchema, urlOf } from '../../shared/kubernetesObjects/resource';
 import type { KubernetesConnections } from '../connections';
 import { kubernetesErrors } from '../errors';
 import { Cluster, Refusal } from '../restore/cluster';
-import { STOPPED } from '../restore/mark';
-import { waitFor } from '../restore/write/waitFor';
+import { isHalfFilled, isUnfinishedNewClaim } from '../restore/mark';
+import { StepError, waitFor } from '../restore/write/waitFor';
 import type { Settings } from '../settings';
 import { hasEnded, HELPER_LABEL, JOBS, PODS } from './pods';
-import { lacksData } from './restore/claimUsers';
+import type { HelperPool } from './helper/helperPool';
+import { start } from './site/holding';
 
+const PARALLEL = 4;
 const CLEANUP_MS = 180_000;
 
-/** A helper's Job, or a workload that is stopped. */
+/** A helper's Job. The journals of earlier versions also have the workloads that they stopped. */
 const changedSchema = z.object({
   resource: resourceSchema,
   ref: z.object({ resource: z.string(), namespace: nameSchema, name: nameSchema }),
 });
-export type Changed = z.infer<typeof changedSchema>;
+type Changed = z.infer<typeof changedSchema>;
 const journalSchema = z.object({ ...journalFields, changed: z.array(changedSchema) });
 
-/** What reading and writing volumes needs. It records what it changes for a while, so that a crash can be cleaned up. */
+/** What reading and writing volumes needs. It records its helpers, so that a crash can be cleaned up. */
 export class DataRun {
   readonly settings: Settings;
+  readonly helpers: HelperPool;
 
   private constructor(
     private readonly connections: KubernetesConnections,
@@ -40,6 +42,12 @@ export class DataRun {
     readonly context: RunContext,
   ) {
     this.settings = connections.settings;
+    this.helpers = connections.helpers;
+  }
+
+  /** How many helpers work at once. */
+  get parallel(): number {
+    return this.settings.claims?.parallel ?? PARALLEL;
   }
 
   static async open(connections: KubernetesConnections, context: RunContext): Promise<DataRun> {
@@ -50,14 +58,15 @@ export class DataRun {
     );
   }
 
-  /** Reverts the changes to these objects afterwards, also if the work is cancelled. */
-  async whileChanged<T>(changed: readonly Changed[], work: () => Promise<T>): Promise<T> {
+  /** Call it before the Job is created. Returns what deletes it, also after a cancel. */
+  async recordJob(job: Changed): Promise<() => Promise<void>> {
+    const changed = [job];
     const journal = await Journal.begin(
       this.connections.journals,
       () => ({ changed }),
       this.context.log,
     );
-    const cleanUp = async () => {
+    return async () => {
       await revertAll(
         new Cluster(this.cluster.client, AbortSignal.timeout(CLEANUP_MS), 'write'),
         changed,
@@ -67,7 +76,6 @@ export class DataRun {
       });
       await journal.clear();
     };
-    return work().finally(cleanUp);
   }
 }
 
@@ -89,32 +97,30 @@ export async function resumeWork(
   for (const { changed, path } of (
     await readInterruptedJournals(connections.journals, journalSchema)
   ).reverse()) {
-    await revertAll(new Cluster(await connections.client(), signal, 'write'), changed);
+    messages.push(
+      ...(await revertAll(new Cluster(await connections.client(), signal, 'write'), changed)),
+    );
     await removeJournal(path);
-    for (const { resource, ref } of changed) {
-      messages.push(
-        resource.id === JOBS.id
-          ? `Deleted the helper ${pathOf(ref)} of an interrupted run.`
-          : `Started ${pathOf(ref)} again after an interrupted restore, unless its new claim is not filled yet. Its data may be restored in part: run the restore again.`,
-      );
-    }
   }
   return messages;
 }
 
-async function revertAll(cluster: Cluster, changed: readonly Changed[]): Promise<void> {
+async function revertAll(cluster: Cluster, changed: readonly Changed[]): Promise<string[]> {
+  const messages: string[] = [];
   const problems: string[] = [];
   for (const one of changed) {
-    await (one.resource.id === JOBS.id ? deleteJob : startAgain)(cluster, one).catch(
+    await revert(cluster, one).then(
+      (message) => messages.push(message),
       (error: unknown) => {
         problems.push(`Could not ${describe(one)}: ${messageOf(error).replace(/\.$/, '')}.`);
       },
     );
   }
   if (problems.length > 0) throw kubernetesErrors.notCleanedUp({ message: problems.join(' ') });
+  return messages;
 }
 
-async function deleteJob(cluster: Cluster, { resource, ref }: Changed): Promise<void> {
+export async function deleteJob(cluster: Cluster, { resource, ref }: Changed): Promise<void> {
   const { client, signal } = cluster;
   const response = await client.send({
     method: 'DELETE',
@@ -138,16 +144,18 @@ async function deleteJob(cluster: Cluster, { resource, ref }: Changed): Promise<
   );
 }
 
-/** Whoever has scaled it meanwhile keeps that number. */
-async function startAgain(cluster: Cluster, workload: Changed): Promise<void> {
-  const live = await cluster.get(workload);
-  const replicas = textAt(live, 'metadata', 'labels', STOPPED);
-  if (live === undefined || replicas === undefined) return;
-  const isStopped = valueAt(live, 'spec', 'replicas') === 0;
-  // The restore that fills the claim finds it by its label.
-  if (isStopped && (await lacksData(cluster, live))) return;
-  await cluster.patch(workload, {
-    metadata: { labels: { [STOPPED]: null } },
-    ...(isStopped && { spec: { replicas: Number(replicas) } }),
-  });
+async function revert(cluster: Cluster, changed: Changed): Promise<string> {
+  const path = pathOf(changed.ref);
+  if (changed.resource.id === JOBS.id) {
+    await deleteJob(cluster, changed);
+    return `Deleted the helper ${path} of an interrupted run.`;
+  }
+  try {
+    await start(cluster, changed, (claim) => isHalfFilled(claim) || isUnfinishedNewClaim(claim));
+    return `Started ${path} again after an interrupted restore.`;
+  } catch (error) {
+    if (!(error instanceof StepError)) throw error;
+    // The restore that fills the claim finds it by its label.
+    return `${path} stays stopped, because ${error.message}.`;
+  }
 }

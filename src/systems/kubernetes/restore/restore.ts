@@ -14,10 +14,11 @@ import type { KubernetesConnections } from '../connections';
 import { pathOf } from '../../shared/kubernetesObjects/paths';
 import { DataRun, interruptedWork } from '../data/dataRun';
 import { DataSelection } from '../data/restore/dataSelection';
-import { markFilledClaims, planData, replacedData } from '../data/restore/planData';
+import { markFilledClaims, planData, replacedData, placesOf } from '../data/restore/planData';
 import type { DataPlan } from '../data/restore/planData';
 import { verifyData } from '../data/restore/verifyData';
-import { DataWriter, holdWorkloads } from '../data/restore/writeData';
+import { DataWriter, linkWorkloads } from '../data/restore/writeData';
+import { guardStarts } from '../data/restore/startGuard';
 import { changesOf, overwrites, unwrittenResults } from './changes';
 import { checkRestored } from './check/checkRestored';
 import { assertValidChoices, newNamespaces } from './choices';
@@ -78,8 +79,19 @@ export function objectRestore(
       dataPlan =
         stored &&
         data &&
-        (await planData(stored, steps, { cluster, settings: connections.settings, choices, data }));
-      if (dataPlan) holdWorkloads(dataPlan, steps);
+        (await planData(stored, steps, {
+          cluster,
+          run: await DataRun.open(connections, context),
+          choices,
+          data,
+        }));
+      if (dataPlan) linkWorkloads(dataPlan, steps);
+      const written = await guardStarts(
+        cluster,
+        connections.records,
+        steps,
+        placesOf(dataPlan?.fills ?? [], steps),
+      );
       const { fills = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
       const lacksSecrets =
         safetyBackup !== undefined && (safetyBackup.encryption?.kind ?? 'none') === 'none';
@@ -91,7 +103,8 @@ export function objectRestore(
           only,
           (ref) => isSelected(configured, ref) && !(lacksSecrets && ref.resource === 'secrets'),
         ),
-        ...[...fills, ...loads].map(({ change }) => change),
+        ...fills.flatMap((fill) => fill.changes),
+        ...loads.map(({ change }) => change),
         ...excepted.map((one): PlannedChange => ({ ...one, action: 'leave', chosen: false })),
       ];
       const pathsOf = (some: Step[]) => some.map(({ ref }) => pathOf(ref));
@@ -107,6 +120,7 @@ export function objectRestore(
           ...dataItems,
         ),
         changes,
+        data: written,
         conflictPolicies: ['skip', 'replace'],
         clusterId: `${server} ${uid}`.trim(),
         safety: safetyScopeOf({
@@ -119,9 +133,10 @@ export function objectRestore(
       };
     },
 
-    verifyData,
+    verifyData: async (request, context) =>
+      verifyData(await DataRun.open(connections, context), request),
 
-    async applyChanges({ stream, changes, data }, context) {
+    async applyChanges({ stream, changes, data, replacement }, context) {
       // It fails if the backup is no longer the planned one.
       await finished(stream.resume());
       const client = await connections.client();
@@ -129,18 +144,23 @@ export function objectRestore(
       const writer =
         dataPlan &&
         data &&
-        new DataWriter(dataPlan, await DataRun.open(connections, context), data);
-      const write = () =>
-        writeSteps(
-          client,
-          planned,
-          ({ id }, { result, ...rest }) =>
-            results.push({ id, result: result === 'conflict' ? 'failed' : result, ...rest }),
-          context,
-          undefined,
-          writer?.fillClaims,
-        );
-      await (writer?.around(write) ?? write());
+        replacement &&
+        new DataWriter(dataPlan, {
+          run: await DataRun.open(connections, context),
+          data,
+          replacement,
+        });
+      await writer?.adoptHeld(planned);
+      await writeSteps(
+        client,
+        planned,
+        ({ id }, { result, ...rest }) =>
+          results.push({ id, result: result === 'conflict' ? 'failed' : result, ...rest }),
+        context,
+        undefined,
+        writer,
+      );
+      await writer?.finish();
       const checked = await checkRestored(client, planned, results, context);
       return [...(helm?.addWarnings(checked) ?? checked), ...(writer?.results ?? [])];
     },

@@ -2,15 +2,18 @@ import type { PlanLine } from '../../../core/plan';
 import { applicableLines, blocker, warning } from '../../../core/planLines';
 import type { UndoRequest } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
+import { parsePath } from '../../shared/kubernetesObjects/paths';
 import { isSameCluster } from '../api/identity';
 import type { PlannedDeletions } from './planDeletions';
 import { headerOf } from './stored';
+import type { DeletedData } from './deletedData';
 
 /** @param unsaved the paths that are overwritten or deleted, and that the safety backup will lack */
 export function undoLines(
   { from, to, now, choices }: UndoRequest,
   { deletions, unread }: PlannedDeletions,
   unsaved: readonly string[],
+  { volumes, running, users }: DeletedData,
 ): PlanLine[] {
   const toConfirm = (code: string, title: string, detail: string) => {
     const line = choices.accept?.includes(code) ? warning : blocker;
@@ -21,7 +24,9 @@ export function undoLines(
     .map((side) => headerOf(side).cluster)
     .find((cluster) => isSameCluster(cluster, headerOf(now).cluster) !== true);
   const guarded = deletions.filter(({ needsConfirmation }) => needsConfirmation);
-  const data = [...new Set(deletions.flatMap(({ cascade }) => cascade.data))];
+  const data = [...new Set(deletions.flatMap(({ cascade }) => cascade.data))].filter(
+    (path) => !volumes.includes(parsePath(path)?.name ?? ''),
+  );
   const contents = new Set(guarded.flatMap(({ cascade }) => cascade.objects));
   return applicableLines(
     other &&
@@ -36,11 +41,23 @@ export function undoLines(
         `Deleted with everything that belongs to them: ${truncatedListText(guarded.map(({ id }) => id))}`,
         `They contain or own ${counted(contents.size, 'object')}, which the plan lists.`,
       ),
+    users.length > 0 &&
+      warning(
+        'kubernetes.stops',
+        'The workloads of the deleted claims are stopped first',
+        'So a safety backup has their last writes. Those that are kept start again afterwards.',
+      ),
+    running.size > 0 &&
+      toConfirm(
+        'kubernetes.lastWrites',
+        `A safety backup would lack the last writes to ${truncatedListText([...running.keys()])}`,
+        [...new Set(running.values())].join(' '),
+      ),
     data.length > 0 &&
       warning(
         'kubernetes.deleteData',
         `The data of ${counted(data.length, 'volume')} will be deleted, and no safety backup contains it`,
-        `The reclaim policy is not Retain, or could not be read. To keep the data, first set Retain for ${truncatedListText(data)}.`,
+        `The reclaim policy is not Retain, or could not be read. To keep the data, first set Retain for ${truncatedListText(data)}. With "incremental", the files of claims are backed up first.`,
         { destructive: true },
       ),
     unread.length > 0 &&

@@ -21,22 +21,30 @@ import { isOpen, isWritten } from '../restore/step';
 import type { Step } from '../restore/step';
 import { writeSteps } from '../restore/write/writeSteps';
 import type { Outcome } from '../restore/write/writeSteps';
+import type { KubernetesConnections } from '../connections';
+import { guardStarts } from '../data/restore/startGuard';
+import { heldVersion } from '../data/site/holding';
+import { asHeld } from '../restore/mark';
 import { DeletionRun } from './deleteObjects';
 import { undoLines } from './lines';
 import { planDeletions } from './planDeletions';
 import type { Deletion } from './planDeletions';
 import { headerOf, isUnchanged, sourceOf } from './stored';
+import { planDeletedData } from './deletedData';
 
 /** Creates and replaces as a restore does, and then deletes, so that nothing that is kept still needs a deleted object. */
 export async function prepareUndo(
-  client: KubernetesClient,
+  connections: KubernetesConnections,
   request: UndoRequest,
   context: RunContext,
 ): Promise<PreparedUndo> {
   const { writes, now, isEncrypted } = request;
+  const client = await connections.client();
+  const dryRun = new Cluster(client, context.signal, 'dryRun');
   const { steps, items, changed } = await planUnchanged(client, request, context);
+  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] });
   const planned = await planDeletions(
-    new Cluster(client, context.signal, 'dryRun'),
+    dryRun,
     writes.flatMap((one) => (one.from === undefined && one.now ? sourceOf(one.now) : [])),
     steps.filter(isWritten),
   );
@@ -46,6 +54,14 @@ export async function prepareUndo(
   for (const [path, reason] of planned.refused) notes.set(path, { cannot: true, reason });
 
   const deleted = new Set(planned.deletions.flatMap(({ id, cascade }) => [id, ...cascade.objects]));
+  // Saving files needs restic and its image, which only incremental backups show to be there.
+  const savesFiles =
+    Boolean(connections.settings.incremental) ||
+    (isEncrypted && request.reports.some(({ incremental }) => incremental));
+  const data = await planDeletedData(dryRun, savesFiles ? deleted : []);
+  const saved = [...data.places.map(({ id }) => id), ...data.running.keys()];
+  const isUser = ({ id }: { id: string }) => data.users.some((user) => user.id === id);
+  for (const step of steps.filter(isWritten).filter(isUser)) step.wanted = asHeld(step.wanted);
   const lost = [...chosen.flatMap((one) => (isWritten(one) && one.live ? one.id : [])), ...deleted];
   const isSaved = (path: string) => isEncrypted || parsePath(path)?.resource !== 'secrets';
   const overwritten = lost.filter(isSaved);
@@ -54,17 +70,29 @@ export async function prepareUndo(
   const asWritten = new Map<string, Found>(chosen.map(({ id, wanted }) => [id, wanted]));
   const { uid, ca, server } = headerOf(now).cluster;
   return {
-    items: [...items, ...undoLines(request, planned, unsaved)],
+    items: [...items, ...undoLines(request, planned, unsaved, data)],
     notes,
     clusterId: uid ?? ca ?? server,
     safetyScopes: {
       before: safetyScopeOf({ created: [...created, ...unsaved], overwritten }),
       after: safetyScopeOf({ created: [...created, ...lost], overwritten: [] }),
     },
+    ...(saved.length > 0 && {
+      deletedData: safetyScopeOf({ created: [], overwritten: saved }),
+      data: {
+        places: data.places,
+        users: data.users,
+        records: await connections.records.list(context.signal),
+      },
+    }),
     async write(report, writing, stop) {
       for (const path of changed) report({ path, result: 'conflict' });
-      await writeAndReport(client, steps, report, writing, stop);
       const cluster = new Cluster(client, writing.signal, 'write');
+      for (const step of steps.filter(isUser))
+        step.live &&= await heldVersion(cluster, step, step.live);
+      for (const one of planned.deletions.filter(isUser))
+        one.object = await heldVersion(cluster, one, one.object);
+      await writeAndReport(client, steps, report, writing, stop);
       // The cluster gives these a new address or volume.
       const adapted = chosen.filter((step) =>
         step.notes.some(({ topic }) => topic === 'address' || topic === 'newVolume'),

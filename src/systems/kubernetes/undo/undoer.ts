@@ -24,7 +24,7 @@ export function createUndoer(connections: KubernetesConnections): Undoer {
     isUnfinished: (write) => isSlowDeletion(write) || isInterrupted(write),
     countsUncovered: true,
     assertPath,
-    prepare: async (request, context) => prepareUndo(await connections.client(), request, context),
+    prepare: (request, context) => prepareUndo(connections, request, context),
   };
 }
 

@@ -23,6 +23,12 @@ const IF_CONTROLLED = [
 
 const ENDPOINTS = ['endpoints', 'endpointslices.discovery.k8s.io'];
 
+/** On the ConfigMaps that record an unfinished restore. */
+export const RECORD_LABEL = 'cluster-backup/restore';
+
+export const isRestoreRecord = (object: JsonObject): boolean =>
+  textAt(object, 'metadata', 'labels', RECORD_LABEL) !== undefined;
+
 /** Whether Kubernetes' own controllers make the object and keep changing it. */
 export function isGenerated({ resource, namespace, name }: ObjectRef, object: JsonObject): boolean {
   // The API servers list their own addresses in these.
@@ -37,7 +43,7 @@ export function isGenerated({ resource, namespace, name }: ObjectRef, object: Js
     case 'persistentvolumeclaims':
       return false;
     case 'configmaps':
-      return name === 'kube-root-ca.crt';
+      return name === 'kube-root-ca.crt' || isRestoreRecord(object);
     case 'jobs.batch':
       return controller === 'CronJob';
     case 'endpoints':

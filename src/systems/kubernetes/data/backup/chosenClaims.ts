@@ -7,6 +7,12 @@ import { DATA_ANNOTATION } from '../../settings';
 import type { Settings } from '../../settings';
 import { controllerOf } from '../pods';
 
+export const isBound = (claim: KubernetesObject | undefined): boolean =>
+  textAt(claim, 'status', 'phase') === 'Bound';
+
+export const isExclusive = (claim: KubernetesObject | undefined): boolean =>
+  listAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod');
+
 /** A claim without a volume has no data yet, and that of an ephemeral volume ends with its pod. */
 export function wantsData({ claims = {} }: Partial<Settings>, claim: KubernetesObject): boolean {
   const { name, namespace = '' } = claim.metadata;
@@ -27,7 +33,7 @@ export function assertMountable(claim: KubernetesObject, isInUse: boolean): void
       message: 'It is being deleted, so no new pod can mount it.',
       next: 'If you need its files, set the reclaim policy of its volume to Retain before its pod ends.',
     });
-  if (isInUse && listAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod'))
+  if (isInUse && isExclusive(claim))
     throw kubernetesErrors.notMountable({
       message: 'Only one pod may mount it (ReadWriteOncePod), and it is in use.',
     });

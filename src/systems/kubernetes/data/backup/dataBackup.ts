@@ -1,30 +1,35 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import pLimit from 'p-limit';
-import { hasCode, messageOf, throwIfCancelled, toErrorInfo } from '../../../../core/errors';
+import { hasCode, throwIfCancelled, toErrorInfo, coreErrors } from '../../../../core/errors';
 import { parentOf } from '../../../../core/incremental/parent';
 import { incrementalSettingsOf } from '../../../../core/incremental/settings';
-import type { NodeRepository, Repositories, SavedSnapshot } from '../../../../core/ports';
-import { textAt } from '../../../shared/jsonValues';
+import type {
+  NodeRepository,
+  Repositories,
+  SavedSnapshot,
+  SaveStop,
+  Standstill,
+} from '../../../../core/ports';
+import { afterAll } from '../../../../core/util/afterAll';
+import { defined } from '../../../../core/util/defined';
 import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import { textAt } from '../../../shared/jsonValues';
 import type { Gap } from '../../archive/layout';
 import { kubernetesErrors } from '../../errors';
 import { Refusal } from '../../restore/cluster';
 import type { DataRun } from '../dataRun';
-import { withHelper } from '../helper/helperJob';
+import { afterOtherHelpers, exceedsQuota, readerOf, withHelper } from '../helper/withHelper';
 import { MOUNT, refusedError } from '../helper/helperPod';
-import { claimsOf, claimUserOf, hasEnded, isHelper, isRunning, PODS } from '../pods';
+import { claimNameOf, podsUsing } from '../site/claimUsers';
 import { dumpId, volumeId } from '../storedData';
 import type { StoredData } from '../storedData';
-import { assertMountable } from './chosenClaims';
+import { assertMountable, isExclusive } from './chosenClaims';
 import { dumpOutput } from './dumps';
 import type { Dump } from './dumps';
 
-const PARALLEL = 4;
-/** A deleted helper counts for a quota until its pod has ended. */
-const QUOTA_RELEASE_MS = 60_000;
-
-const exceedsQuota = (error: unknown) =>
-  hasCode(error, 'kubernetes.helperRefused') && messageOf(error).includes('exceeded quota');
+interface Volume {
+  id: string;
+  claim: KubernetesObject;
+}
 
 /** Stores volumes and dumps in the repositories of their namespaces. One that fails does not stop the others. */
 export class DataBackup {
@@ -37,104 +42,125 @@ export class DataBackup {
   /** The IDs of those that may work next time. */
   readonly failed: string[] = [];
   readonly #opened = new Map<string, Promise<NodeRepository>>();
-  /** By namespace. */
-  readonly #helperEnded = new Map<string, number>();
 
   constructor(
     private readonly run: DataRun,
     private readonly repositories: Repositories,
   ) {}
 
-  async save(claims: readonly KubernetesObject[], dumps: readonly Dump[]): Promise<void> {
-    const limit = pLimit(this.run.settings.claims?.parallel ?? PARALLEL);
-    const attempt = (id: string, work: () => Promise<void>) =>
-      limit(work).catch((error: unknown) => this.#fail(id, error));
-    const crowded: (() => Promise<void>)[] = [];
-    await Promise.all([
-      ...claims.map((claim) => {
-        const volume = { namespace: claim.metadata.namespace ?? '', claim: claim.metadata.name };
-        const id = volumeId(volume);
-        const save = () => this.#saveVolume(volume, claim);
-        return attempt(id, () =>
-          save().catch((error: unknown) => {
-            if (!exceedsQuota(error)) throw error;
-            crowded.push(() => attempt(id, () => this.#afterOwnHelpers(volume.namespace, save)));
-          }),
-        );
-      }),
-      ...dumps.map((dump) => attempt(dumpId(dump), () => this.#saveDump(dump))),
-    ]);
-    // A quota may have room for one helper at a time.
-    for (const retry of crowded) await retry();
+  async save(
+    claims: readonly KubernetesObject[],
+    dumps: readonly Dump[],
+    standstill: Standstill | undefined,
+  ): Promise<void> {
+    const volumes = claims.map((claim) => ({ id: volumeId(claimNameOf(claim)), claim }));
+    const stopped = volumes.filter(({ id }) => standstill?.places.includes(id));
+    await this.#saveAll(
+      volumes.filter((one) => !stopped.includes(one)),
+      dumps,
+    );
+    if (standstill && stopped.length > 0) await this.#saveAtStandstill(stopped, standstill);
     throwIfCancelled(this.run.context.signal);
   }
 
-  async #afterOwnHelpers(namespace: string, save: () => Promise<void>): Promise<void> {
-    const end = (this.#helperEnded.get(namespace) ?? -Infinity) + QUOTA_RELEASE_MS;
-    for (;;) {
-      try {
-        await save();
-        return;
-      } catch (error) {
-        if (!exceedsQuota(error) || performance.now() > end) throw error;
-      }
-      await sleep(1000);
+  async #saveAll(
+    volumes: readonly Volume[],
+    dumps: readonly Dump[],
+    stop?: SaveStop,
+  ): Promise<void> {
+    const limit = pLimit(this.run.parallel);
+    const crowded: Volume[] = [];
+    await Promise.all([
+      ...volumes.map((volume) => limit(() => this.#tryVolume(volume, stop, crowded))),
+      ...dumps.map((dump) =>
+        limit(() => this.#saveDump(dump)).catch((error: unknown) =>
+          this.#fail(dumpId(dump), error),
+        ),
+      ),
+    ]);
+    // A quota may have room for one helper at a time.
+    for (const volume of crowded) {
+      const { namespace } = claimNameOf(volume.claim);
+      await afterOtherHelpers(this.run, namespace, () => this.#saveVolume(volume, stop)).catch(
+        (error: unknown) => this.#fail(volume.id, error),
+      );
     }
   }
 
-  async #saveVolume(
-    volume: { namespace: string; claim: string },
-    object: KubernetesObject,
-  ): Promise<void> {
+  /** As many helpers as may work at once read ahead. Nothing is stopped once the backup is known to be incomplete. */
+  async #saveAtStandstill(volumes: readonly Volume[], standstill: Standstill): Promise<void> {
+    const early = volumes.filter(({ claim }) => !isExclusive(claim)).slice(0, this.run.parallel);
+    const late = volumes.filter((one) => !early.includes(one));
+    const begin = afterAll(early.length + 1, async () => {
+      throwIfCancelled(this.run.context.signal);
+      const [gap] = this.gaps;
+      if (gap === undefined) return standstill.begin();
+      throw coreErrors.notRestorable({
+        message: `The safety backup is incomplete, so nothing was changed. ${gap.resource}: ${gap.detail ?? ''}`,
+        ...defined({ next: gap.next }),
+      });
+    });
+    const stopping = begin();
+    const reading = early.map(async (volume) => {
+      let waiting: Promise<void> | undefined;
+      const arrive = () => (waiting ??= begin());
+      await this.#tryVolume(volume, { readsAhead: true, begin: arrive }, late);
+      await arrive();
+    });
+    await Promise.allSettled([stopping, ...reading]);
+    await stopping;
+    await this.#saveAll(late, [], { readsAhead: false, begin: () => stopping });
+  }
+
+  /** @param crowded gets the volume if a quota has no room for its helper */
+  async #tryVolume(volume: Volume, stop: SaveStop | undefined, crowded: Volume[]): Promise<void> {
+    await this.#saveVolume(volume, stop).catch((error: unknown) => {
+      if (exceedsQuota(error)) crowded.push(volume);
+      else this.#fail(volume.id, error);
+    });
+  }
+
+  async #saveVolume({ id, claim }: Volume, stop: SaveStop | undefined): Promise<void> {
     const { cluster, context } = this.run;
-    const id = volumeId(volume);
-    const readUsers = () =>
-      cluster.list(
-        PODS,
-        volume.namespace,
-        (pod) => !isHelper(pod) && claimsOf(pod).includes(volume.claim),
+    const volume = claimNameOf(claim);
+    const reader = await readerOf(cluster, volume);
+    const wasInUse = reader.node !== undefined;
+    assertMountable(claim, wasInUse);
+    await withHelper(this.run, reader, async ({ shell, isRoot }) => {
+      const repository = await this.#repositoryOf(volume.namespace);
+      const saved = await repository.save(
+        shell,
+        {
+          contents: [{ id, path: MOUNT }],
+          exclude: [`${MOUNT}/lost+found`],
+          parent: parentOf([id], repository.earlier),
+          stop: stop && { ...stop, readsAhead: stop.readsAhead && wasInUse },
+          phase: `Reading ${id}`,
+        },
+        context,
       );
-    const isActive = (pod: KubernetesObject) =>
-      !hasEnded(pod) && textAt(pod, 'spec', 'nodeName') !== undefined;
-    const pods = await readUsers();
-    const active = pods.find(isRunning) ?? pods.find(isActive);
-    assertMountable(object, active !== undefined);
-    const model = active ?? pods[0];
-    const user = model && claimUserOf(model, volume.claim);
-    context.progress({ phase: `Starting a helper for ${id}` });
-    await withHelper(
-      this.run,
-      { ...volume, access: 'read', user, node: textAt(active, 'spec', 'nodeName') },
-      async ({ shell, isRoot }) => {
-        const repository = await this.#repositoryOf(volume.namespace);
-        const saved = await repository
-          .save(
-            shell,
-            {
-              contents: [{ id, path: MOUNT }],
-              exclude: [`${MOUNT}/lost+found`],
-              parent: parentOf([id], repository.earlier),
-              phase: `Reading ${id}`,
-            },
-            context,
-          )
-          .finally(() => this.#helperEnded.set(volume.namespace, performance.now()));
-        const message = saved.problems.get(id);
-        if (message !== undefined) {
-          await repository.discard(saved.snapshot, context.signal);
-          const next = isRoot
-            ? 'Check the disk. On NFS, root must be allowed to read all files.'
-            : 'The namespace\'s Pod Security level or policy refuses a helper as root. Allow the level "baseline", or set runAsUser of the pod to the owner of the files.';
-          throw kubernetesErrors.helperFailed({ message, next });
-        }
-        this.data.volumes.push({
-          ...volume,
-          user,
-          wasInUse: active !== undefined || (await readUsers()).some(isActive),
-        });
-        this.#add(repository, saved);
-      },
-    );
+      const message = saved.problems.get(id);
+      if (message !== undefined) {
+        await repository.discard(saved.snapshot, context.signal);
+        const next = isRoot
+          ? 'Check the disk. On NFS, root must be allowed to read all files.'
+          : 'The namespace\'s Pod Security level or policy refuses a helper as root. Allow the level "baseline", or set runAsUser of the pod to the owner of the files.';
+        throw kubernetesErrors.helperFailed({ message, next });
+      }
+      const isInUse = (await podsUsing(cluster, volume)).some((pod) =>
+        textAt(pod, 'spec', 'nodeName'),
+      );
+      if (stop && isInUse) {
+        await repository.discard(saved.snapshot, context.signal);
+        throw coreErrors.placeInUse({ message: `A pod began to use ${id} while it was saved.` });
+      }
+      this.data.volumes.push({
+        ...volume,
+        user: reader.user,
+        wasInUse: !stop && (wasInUse || isInUse),
+      });
+      this.#add(repository, saved);
+    });
   }
 
   async #saveDump({ command, ...dump }: Dump): Promise<void> {

@@ -1,6 +1,7 @@
 import { assertContentCount } from '../../../../core/incremental/contentCount';
 import type { BackupRequest, RunContext } from '../../../../core/ports';
 import { truncatedListText } from '../../../../text/figures';
+import { markedPlaces } from '../../../../core/restoreRecord';
 import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
 import type { ObjectRef } from '../../../shared/kubernetesObjects/paths';
 import type { Gap, Selection } from '../../archive/layout';
@@ -8,10 +9,12 @@ import { passes } from '../../backup/selection';
 import type { KubernetesConnections } from '../../connections';
 import { CLAIMS } from '../../restore/resources/known';
 import type { Settings } from '../../settings';
+import { isHalfFilled } from '../../restore/mark';
 import { DataRun } from '../dataRun';
 import { hasEnded, PODS } from '../pods';
 import { dumpId, volumeId } from '../storedData';
 import type { StoredData } from '../storedData';
+import { claimNameOf } from '../site/claimUsers';
 import { wantsData } from './chosenClaims';
 import { DataBackup } from './dataBackup';
 import { dumpsOf } from './dumps';
@@ -25,9 +28,10 @@ export function savesData({ incremental }: Settings, { purpose, scope }: BackupR
 
 /** Collects the claims and dumps among a backup's objects, and then saves them, or names them as missing. */
 export class WantedData {
-  /** These three are set by `save`. */
+  /** These four are set by `save`. */
   data: StoredData | undefined;
   failed: string[] = [];
+  halfRestored: string[] = [];
   readonly notes: string[] = [];
   readonly #claims: KubernetesObject[] = [];
   readonly #dumps = new Map<string, Dump>();
@@ -71,7 +75,11 @@ export class WantedData {
     }
     assertContentCount(this.#claims.length + this.#dumps.size, 'claims.exclude');
     const backup = new DataBackup(await DataRun.open(connections, context), request.repositories);
-    await backup.save(this.#claims, [...this.#dumps.values()]);
+    const before = await this.#marked(context);
+    await backup.save(this.#claims, [...this.#dumps.values()], request.standstill);
+    // A restore on another machine may have begun or ended meanwhile.
+    const marked = [...before, ...(await this.#marked(context))];
+    this.halfRestored = backup.data.volumes.map(volumeId).filter((id) => marked.includes(id));
     const { data, gaps, failed } = backup;
     this.data = data.incremental.contents.length > 0 ? data : undefined;
     this.failed = failed;
@@ -86,5 +94,13 @@ export class WantedData {
     if (request.purpose === undefined && !passes(resources, PODS.id))
       this.notes.push('Pods are excluded, so no dumps were made.');
     return gaps;
+  }
+
+  async #marked({ signal }: RunContext): Promise<string[]> {
+    const namespaces = this.#claims.map((claim) => claimNameOf(claim).namespace);
+    return [
+      ...markedPlaces(await this.connections.records.list(signal, namespaces)),
+      ...this.#claims.filter(isHalfFilled).map(claimNameOf).map(volumeId),
+    ];
   }
 }

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { throwIfCancelled } from '../../../../core/errors';
 import type { HelperShell } from '../../../../core/ports';
 import { versionProblem } from '../../../../restic/output';
 import { listAt, objectAt, textAt } from '../../../shared/jsonValues';
@@ -13,24 +12,15 @@ import { hasEnded, HELPER_LABEL, isRunning, JOBS, PODS } from '../pods';
 import { runScript, shellIn } from './exec';
 import { admittedPod, CONTAINER, refusedError } from './helperPod';
 import type { HelperRequest } from './helperPod';
+import type { Helper } from './helperPool';
 
 /** We keep moving the Job's deadline. If we are killed, the cluster deletes it with its pod, also one that never started. */
 const LIFETIME_SECONDS = 120;
 const RENEW_MS = 30_000;
 const START_SECONDS = 300;
 
-export interface Helper {
-  shell: HelperShell;
-  node: string | undefined;
-  isRoot: boolean;
-}
-
-/** Runs work with a pod that has restic and the claim. @throws `kubernetes.helperRefused`, `helperFailed` */
-export async function withHelper<T>(
-  run: DataRun,
-  request: HelperRequest,
-  work: (helper: Helper) => Promise<T>,
-): Promise<T> {
+/** @throws `kubernetes.helperRefused`, `helperFailed` */
+export async function startHelper(run: DataRun, request: HelperRequest): Promise<Helper> {
   const { cluster, settings } = run;
   const { namespace, access } = request;
   const admit = () => admittedPod(cluster, request, settings);
@@ -41,7 +31,17 @@ export async function withHelper<T>(
   const deadline = () => ({
     activeDeadlineSeconds: Math.ceil((performance.now() - started) / 1000) + LIFETIME_SECONDS,
   });
-  return run.whileChanged([job], async () => {
+  const deleteJob = await run.recordJob(job);
+  // If this keeps failing, the pod ends, and the work reports that.
+  const renewal = setInterval(
+    () => void cluster.patch(job, { spec: deadline() }).catch(() => undefined),
+    RENEW_MS,
+  );
+  const stop = () => {
+    clearInterval(renewal);
+    return deleteJob();
+  };
+  try {
     const created = await orRefusal(
       cluster.create(job, {
         apiVersion: JOBS.apiVersion,
@@ -51,33 +51,30 @@ export async function withHelper<T>(
       }),
     );
     if (created instanceof Refusal) throw refusedError(created.message);
-    // If this keeps failing, the pod ends, and the work reports that.
-    const renewal = setInterval(
-      () => void cluster.patch(job, { spec: deadline() }).catch(() => undefined),
-      RENEW_MS,
-    );
     const readPod = async () => (await podsOfJob(cluster, job.ref))[0];
-    try {
-      const pod = await untilRunning(
-        readPod,
-        admit,
-        settings.claims?.startSeconds ?? START_SECONDS,
-      );
-      const shell = shellIn(cluster.client, {
-        namespace,
-        pod: pod.metadata.name,
-        container: CONTAINER,
-      });
-      return await checkRestic(shell, cluster.signal)
-        .then(() => work({ shell, isRoot, node: textAt(pod, 'spec', 'nodeName') }))
-        .catch(async (error: unknown) => {
-          throwIfCancelled(cluster.signal);
-          throw endedError(await readPod()) ?? error;
-        });
-    } finally {
-      clearInterval(renewal);
-    }
-  });
+    const pod = await untilRunning(readPod, admit, settings.claims?.startSeconds ?? START_SECONDS);
+    const shell = shellIn(cluster.client, {
+      namespace,
+      pod: pod.metadata.name,
+      container: CONTAINER,
+    });
+    const whyEnded = async () => endedError(await readPod());
+    await checkRestic(shell, cluster.signal).catch(async (error: unknown) => {
+      throw (await whyEnded()) ?? error;
+    });
+    return {
+      job: name,
+      shell,
+      isRoot,
+      access,
+      node: textAt(pod, 'spec', 'nodeName'),
+      whyEnded,
+      stop,
+    };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
 }
 
 function podsOfJob(cluster: Cluster, { namespace, name }: { namespace: string; name: string }) {

@@ -24,6 +24,8 @@ export interface HelperRequest {
   user: ClaimUser | undefined;
   /** Default: the scheduler decides. */
   node?: string | undefined;
+  /** It only reads the repository. */
+  isUnmounted?: boolean;
 }
 
 /**
@@ -67,7 +69,7 @@ export function refusedError(reason: string) {
 }
 
 function helperPod(request: HelperRequest, settings: Settings, isRoot: boolean): JsonObject {
-  const { claim, access } = request;
+  const { claim, access, isUnmounted } = request;
   return {
     metadata: {
       generateName: 'cluster-backup-',
@@ -89,7 +91,10 @@ function helperPod(request: HelperRequest, settings: Settings, isRoot: boolean):
       },
       // Some drivers can't attach a disk read-only while it is in use, so only the mount is.
       volumes: [
-        { name: 'data', persistentVolumeClaim: { claimName: claim } },
+        {
+          name: 'data',
+          ...(isUnmounted ? { emptyDir: {} } : { persistentVolumeClaim: { claimName: claim } }),
+        },
         { name: 'tmp', emptyDir: {} },
       ],
       containers: [

@@ -3,13 +3,14 @@ import type { DataContent } from '../../../../core/incremental/incrementalData';
 import type { PlannedChange } from '../../../../core/plan';
 import type { DataReader } from '../../../../core/ports';
 import { maskSharePasswords } from '../../../../core/util/redact';
+import { parsePath } from '../../../shared/kubernetesObjects/paths';
 import { StepError, waitFor } from '../../restore/write/waitFor';
 import { dumpsOf, runningPodOf } from '../backup/dumps';
 import type { DataRun } from '../dataRun';
 import { runScript, shellIn } from '../helper/exec';
 import { isReady } from '../pods';
 import type { StoredDump } from '../storedData';
-import type { DataPlanning } from './planFill';
+import type { DataPlanning } from './fill';
 
 const READY_SECONDS = 300;
 
@@ -21,6 +22,15 @@ export interface Load {
   dump: StoredDump;
   /** This restore creates or restarts its pod. */
   isStarted: boolean;
+}
+
+/** @param path of a workload or a pod */
+export function isDumpOf(path: string, { namespace, workload }: StoredDump): boolean {
+  const ref = parsePath(path);
+  return (
+    ref?.namespace === namespace &&
+    [workload, workload.replace(/-\d+$/, '')].includes(ref.name ?? '')
+  );
 }
 
 /** Completes the change, which shows the command, so that the user confirms it with the plan. */

@@ -1,7 +1,9 @@
+import pLimit from 'p-limit';
 import type { PlanLine, PlannedChange } from '../../../../core/plan';
 import { applicableLines, info, warning } from '../../../../core/planLines';
 import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
 import { truncatedListText } from '../../../../text/figures';
+import type { Place, PlannedData } from '../../../../core/ports';
 import { pathOf } from '../../../shared/kubernetesObjects/paths';
 import { newNamespaces } from '../../restore/choices';
 import { CLAIMS } from '../../restore/resources/known';
@@ -11,11 +13,13 @@ import type { SourceObject, Step } from '../../restore/step';
 import { podSpecOf } from '../pods';
 import { dumpId, volumeId } from '../storedData';
 import type { StoredData, StoredVolume } from '../storedData';
+import { distinctUsers } from '../site/workloads';
 import { DataSelection } from './dataSelection';
-import { planLoad } from './loads';
+import { planLoad, isDumpOf } from './loads';
 import type { Load } from './loads';
 import { planFill } from './planFill';
-import type { DataPlanning, Fill } from './planFill';
+import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
+import { startedPlaces } from './startGuard';
 
 export interface DataPlan {
   fills: Fill[];
@@ -72,46 +76,38 @@ export async function planData(
       steps.find(({ id }) => id === claimPathOf(volume)),
     ];
     if (content === undefined || step === undefined) continue;
-    const bucket = stored.incremental.repositories.find(
-      ({ name }) => name === content.repository,
-    )?.address;
-    for (const id of selection.pathsIn(content.id, step.isDependency !== true)) {
-      const fill = {
-        claim: volume.claim,
-        namespace: targetOf(volume.namespace),
-        user: volume.user,
-        change: changeOf(id),
-        step,
-        content,
-        below: id.slice(content.id.length),
-        stops: [],
-      };
-      if (fill.change.chosen) await planFill(fill, bucket, planning);
-      fills.push(fill);
-    }
+    fills.push({
+      claim: volume.claim,
+      namespace: targetOf(volume.namespace),
+      user: volume.user,
+      changes: selection.pathsIn(content.id, step.isDependency !== true).map(changeOf),
+      step,
+      content,
+      users: [],
+      lines: [],
+    });
   }
+  await planFills(fills, stored, planning);
+  const active = fills.filter(isActive);
   const loads: Load[] = [];
   const started = [
-    ...steps.filter((step) => isWritten(step) && 'containers' in podSpecOf(step.wanted)),
-    ...fills.flatMap(({ stops }) => stops),
+    ...steps
+      .filter((step) => isWritten(step) && 'containers' in podSpecOf(step.wanted))
+      .map(({ ref }) => pathOf(ref)),
+    ...active.flatMap(({ users }) => users.map(({ id }) => id)),
   ];
   for (const dump of stored.dumps.filter((one) => selection.isNamed(dumpId(one)))) {
     const content = contents.get(dumpId(dump));
     if (content === undefined) continue;
     const namespace = targetOf(dump.namespace);
-    const isStarted = started.some(
-      ({ ref }) =>
-        ref.namespace === namespace &&
-        [dump.workload, dump.workload.replace(/-\d+$/, '')].includes(ref.name),
-    );
+    const isStarted = started.some((path) => isDumpOf(path, { ...dump, namespace }));
     const load = { change: changeOf(content.id), content, dump: { ...dump, namespace }, isStarted };
-    await planLoad(load, planning);
+    if (load.change.chosen) await planLoad(load, planning);
     loads.push(load);
   }
   const restored = new Set(
     steps.filter(({ action }) => action === 'create').map(({ ref }) => ref.namespace),
   );
-  const active = fills.filter(({ change }) => isActiveChange(change));
   for (const { namespace } of active) restored.add(namespace);
   const unloaded = stored.dumps.filter(
     (one) => restored.has(targetOf(one.namespace)) && !selection.isNamed(dumpId(one)),
@@ -119,15 +115,54 @@ export async function planData(
   return { fills, loads, items: linesOf(stored, active, unloaded.map(dumpId).map(changeOf)) };
 }
 
-export const replacesData = ({ id, chosen, action }: PlannedChange): boolean =>
-  chosen && action === 'update' && /^(volume|dump)\//.test(id);
+/** Ends only when no helper is left, also after a failure. */
+async function planFills(
+  fills: readonly Fill[],
+  { incremental }: StoredData,
+  planning: DataPlanning,
+): Promise<void> {
+  const limit = pLimit(planning.run.parallel);
+  const all = fills.map((fill) => {
+    const repository = incremental.repositories.find(
+      ({ name }) => name === fill.content.repository,
+    );
+    return limit(() => planFill(fill, repository?.address, planning));
+  });
+  await Promise.all(all).finally(() => Promise.allSettled(all));
+}
+
+/** @param steps tell which claims belong together before their workload exists */
+export function placesOf(
+  fills: readonly Fill[],
+  steps: readonly Step[],
+): Omit<PlannedData, 'records'> {
+  const active = fills.filter(isActive);
+  const workloads = steps.filter((step) => startedPlaces(step).length > 0);
+  const places = active.map((fill): Place => {
+    const { paths, space, content, changes } = fill;
+    const id = volumeId(fill);
+    const isReplaced = changes.some(replacesData);
+    const applications = workloads
+      .filter((step) => startedPlaces(step).includes(id))
+      .map(({ ref }) => pathOf(ref));
+    return {
+      id,
+      paths,
+      space,
+      isReplaced,
+      applications,
+      change: paths ? undefined : content.id,
+      savedAs: isReplaced ? id : undefined,
+    };
+  });
+  return { places, users: distinctUsers(active.flatMap(({ users }) => users)) };
+}
 
 /** What the safety backup must contain. */
 export function replacedData({ fills, loads }: DataPlan): string[] {
-  const replaces = ({ change }: Fill | Load) => replacesData(change);
   return [
-    ...fills.filter(replaces).map(volumeId),
-    ...loads.filter(replaces).map(({ dump }) => dumpId(dump)),
+    ...fills.filter(({ changes }) => changes.some(replacesData)).map(volumeId),
+    ...loads.filter(({ change }) => replacesData(change)).map(({ dump }) => dumpId(dump)),
   ];
 }
 
@@ -140,7 +175,7 @@ function linesOf(
     .filter(({ wasInUse }) => wasInUse)
     .map(volumeId)
     .filter((id) => fills.some(({ content }) => content.id === id));
-  const changes = fills.map(({ change }) => change);
+  const changes = fills.flatMap((fill) => fill.changes).filter(isActiveChange);
   const stops = [...new Set(changes.flatMap((change) => change.stops ?? []))];
   const question = {
     answer: STORAGE_CLASS_ANSWER,
@@ -149,11 +184,12 @@ function linesOf(
   // A second restore without the new name would load the dumps into the original.
   const isRenamed = unloaded.some(({ target }) => target !== undefined);
   return applicableLines(
+    ...fills.flatMap(({ lines }) => lines),
     stops.length > 0 &&
       warning(
         'kubernetes.stops',
         `Stopped, and started again: ${truncatedListText(stops)}`,
-        'A safety backup is made while they still run, so it lacks their last writes. Pause Argo CD or Flux first.',
+        'If the restore does not finish, they stay stopped. Pause Argo CD or Flux first.',
       ),
     live.length > 0 &&
       warning(

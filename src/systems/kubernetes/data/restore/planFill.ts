@@ -1,135 +1,165 @@
-import { isUtf8 } from 'node:buffer';
-import { pathBytes } from '../../../../core/contents/pathName';
-import { hasCode, toErrorInfo } from '../../../../core/errors';
-import type { DataContent } from '../../../../core/incremental/incrementalData';
-import type { RestoreChoices } from '../../../../core/model';
+import { hasCode } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
-import type { DataReader } from '../../../../core/ports';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
-import { textAt } from '../../../shared/jsonValues';
+import { lookAt, unknownBecause } from '../../../../restic/read/inPlace/helperFiles';
 import { Refusal, uidOf } from '../../restore/cluster';
-import type { Cluster } from '../../restore/cluster';
-import { isNew } from '../../restore/mark';
-import type { Step } from '../../restore/step';
+import { isHalfFilled } from '../../restore/mark';
 import { StepError } from '../../restore/write/waitFor';
-import type { Settings } from '../../settings';
-import type { Changed } from '../dataRun';
+import { isBound, isExclusive } from '../backup/chosenClaims';
 import { admittedPod } from '../helper/helperPod';
-import { claimUserOf } from '../pods';
-import type { ClaimUser } from '../pods';
-import { replicasOf } from './claimUsers';
-import { podsUsing, stop, workloadsOf, workloadsWanting, workloadText } from './workloads';
-import type { ClaimName } from './workloads';
+import type { HelperRequest } from '../helper/helperPod';
+import type { Helper } from '../helper/helperPool';
+import { afterOtherHelpers, readerOf, withHelper } from '../helper/withHelper';
+import { stop } from '../site/holding';
+import { assertMayRecord } from '../site/records';
+import { usersOf, workloadOfUser } from '../site/workloads';
+import { problemText, unpackRequest } from './fill';
+import type { DataPlanning, Fill } from './fill';
+import { bytesOf, planFiles } from './planFiles';
 
-/** A claim has this annotation while its files are written. */
-export const FILLING = 'cluster-backup/filling';
+const isProblem = (error: unknown) =>
+  error instanceof StepError ||
+  error instanceof Refusal ||
+  hasCode(error, /^(restic\.|kubernetes\.(helper|command))/);
 
-/** Writes a volume, or a file or folder in it. */
-export interface Fill extends ClaimName {
-  change: PlannedChange;
-  /** That of the claim. */
-  step: Step;
-  content: DataContent;
-  /** Empty, or a path that starts with `/`, as in the change's ID. */
-  below: string;
-  user: ClaimUser | undefined;
-  stops: Changed[];
-}
-
-export interface DataPlanning {
-  /** For dry runs. */
-  cluster: Cluster;
-  settings: Settings;
-  choices: RestoreChoices;
-  data: DataReader;
-}
-
-export const isHalfFilled = ({ step }: Fill): boolean =>
-  textAt(step.live, 'metadata', 'annotations', FILLING) !== undefined;
-
-/** Completes the change. @param bucket that of the content's repository */
+/** Completes the changes. @param bucket that of the content's repository */
 export async function planFill(
   fill: Fill,
   bucket: string | undefined,
   planning: DataPlanning,
 ): Promise<void> {
+  const open = () => fill.changes.filter(({ chosen, action }) => chosen && action === 'leave');
+  const block = (changes: readonly PlannedChange[], error: unknown) => {
+    if (!isProblem(error)) throw error;
+    for (const change of changes)
+      Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason: problemText(error) });
+  };
+  for (const change of open())
+    await checkChange(fill, change, planning).catch((error: unknown) => block([change], error));
+  const changes = open();
+  if (changes.length === 0) return;
   try {
-    Object.assign(fill.change, await decide(fill, planning));
-    if (fill.change.action !== 'conflict')
-      await planning.data.assertUnpackable(fill.content, bucket, planning.cluster.signal);
+    await planning.data.assertUnpackable(fill.content, bucket, planning.cluster.signal);
+    const decision = await decide(fill, changes, planning);
+    for (const change of changes) Object.assign(change, decision);
   } catch (error) {
-    if (!(
-      error instanceof StepError ||
-      error instanceof Refusal ||
-      hasCode(error, /^(restic\.|kubernetes\.helper)/)
-    ))
-      throw error;
-    Object.assign(fill.change, {
-      action: 'cannot',
-      code: 'dataBlocked',
-      reason: problemText(error),
-    });
+    block(changes, error);
   }
 }
 
-export function problemText(error: unknown): string {
-  if (error instanceof StepError || error instanceof Refusal) return error.message;
-  const { message, next } = toErrorInfo(error);
-  return `${message} ${next}`;
-}
-
-async function decide(fill: Fill, planning: DataPlanning): Promise<Partial<PlannedChange>> {
-  const { cluster, settings, choices } = planning;
-  const { step, change, below } = fill;
-  const { live } = step;
-  if (step.code === 'terminating' || (!live && step.action !== 'create'))
+/** Only the storage tells whether a claim has files. No mark or record does. */
+async function checkChange(
+  fill: Fill,
+  change: PlannedChange,
+  planning: DataPlanning,
+): Promise<void> {
+  const { live, object, code, action } = fill.step;
+  const isWhole = change.id === fill.content.id;
+  if (code === 'terminating' || (!live && action !== 'create'))
     throw new StepError("Its claim can't be restored.");
-  if (!live && below !== '')
-    throw new StepError('Its claim does not exist. Restore the whole volume.');
-  const bytes = await bytesOf(fill, planning);
-  const pods = await podsUsing(cluster, fill);
-  const wanting = await workloadsWanting(cluster, fill);
-  const isUnused = pods.length === 0 && wanting.every((one) => replicasOf(one.live) === 0);
-  const isFresh = !live || (isNew(step) && isUnused && below === '');
-  if (!isFresh && conflictPolicyOf(choices, change.id) !== 'replace') {
-    const state = isHalfFilled(fill)
-      ? 'An interrupted restore has written a part of its files'
-      : 'The claim exists, and its files were not compared';
-    return { action: 'conflict', reason: `${state}. They are kept unless you replace them.` };
+  if (!isBound(live) && !isWhole)
+    throw new StepError(
+      `Its claim ${live ? 'has no volume' : 'does not exist'}. Restore the whole volume.`,
+    );
+  const bytes = await bytesOf(fill, change, planning);
+  const isKept =
+    live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
+  // Looking takes a pod, so it is done only for a claim that was made again.
+  if (!isKept || (isWhole && uidOf(live) !== uidOf(object) && (await isEmpty(fill, planning)))) {
+    change.bytes = bytes;
+    return;
   }
-  if (pods[0] !== undefined) fill.user = claimUserOf(pods[0], fill.claim);
-  fill.stops = await workloadsOf(cluster, pods, wanting);
-  for (const workload of fill.stops) await stop(cluster, workload);
-  const stops = fill.stops.map(workloadText);
-  const common = { bytes, ...(stops.length > 0 && { stops }) };
-  if (isFresh)
+  const state = isHalfFilled(live)
+    ? 'An interrupted restore has written a part of its files'
+    : 'The claim exists, and its files were not compared';
+  Object.assign(change, {
+    action: 'conflict',
+    reason: `${state}. They are kept unless you replace them.`,
+  });
+}
+
+/** Also surveys an empty claim, which saves another helper. */
+async function isEmpty(fill: Fill, planning: DataPlanning): Promise<boolean> {
+  const { cluster } = planning;
+  try {
+    const found = await inspect(fill, await readerOf(cluster, fill), planning, async (helper) => {
+      const state = await lookAt(helper.shell, unpackRequest(fill, 'Checking'), cluster.signal);
+      if (state === 'empty') await survey(fill, helper, planning);
+      return state;
+    });
+    return found === 'empty';
+  } catch (error) {
+    if (!isProblem(error)) throw error;
+    return false;
+  }
+}
+
+async function decide(
+  fill: Fill,
+  changes: readonly PlannedChange[],
+  planning: DataPlanning,
+): Promise<Partial<PlannedChange>> {
+  const { cluster, choices, run } = planning;
+  const { live } = fill.step;
+  await assertMayRecord(cluster, fill.namespace);
+  const reader = await readerOf(cluster, fill);
+  fill.user = reader.user ?? fill.user;
+  fill.users = await usersOf(cluster, fill);
+  for (const user of fill.users) await stop(cluster, user);
+  const stops = fill.users.filter(workloadOfUser).map(({ name }) => name);
+  const common = stops.length > 0 ? { stops } : {};
+  if (
+    !live ||
+    !isBound(live) ||
+    changes.some(({ id }) => conflictPolicyOf(choices, id) !== 'replace')
+  ) {
+    fill.space ??= { because: 'the claim has no volume yet' };
     return {
       ...common,
       action: 'create',
       reason: 'It is filled before its workloads start, unless its volume has files.',
     };
-  const { isRoot } = await admittedPod(cluster, { ...fill, access: 'write' }, settings);
+  }
+  if (changes[0]?.id !== fill.content.id) await planFiles(fill, changes, planning);
+  fill.space = { because: 'only one pod may mount the claim, and it is in use' };
+  const { isRoot } = await afterOtherHelpers(run, fill.namespace, () =>
+    admittedPod(cluster, { ...fill, access: 'write' }, run.settings),
+  );
+  await inspect(fill, reader, planning, (helper) => survey(fill, helper, planning));
+  const logs =
+    (fill.paths?.length ?? 0) > changes.length
+      ? ' A file is restored together with its -wal, -shm and -journal.'
+      : '';
   const owner = isRoot ? '' : " The helper may not run as root, so the files get the pod's user.";
   return {
     ...common,
     action: 'update',
     destructive: true,
     version: uidOf(live),
-    reason: `Its files are replaced, and newer ones are deleted.${owner}`,
+    reason: `Its files are replaced, and newer ones are deleted.${logs}${owner}`,
   };
 }
 
-/** restic would delete a path that the snapshot lacks. */
-async function bytesOf({ content, below }: Fill, { data, cluster }: DataPlanning): Promise<number> {
-  if (below === '') return content.bytes;
-  if (!isUtf8(pathBytes(below)))
-    throw new StepError('Its name is not UTF-8. Restore the folder above it.');
-  const path = content.path + pathBytes(below).toString();
-  let [bytes, isFound] = [0, false];
-  for await (const entry of data.entries({ ...content, path }, cluster.signal)) {
-    isFound ||= entry.path === path;
-    if (entry.type === 'file') bytes += entry.size;
-  }
-  if (!isFound) throw new StepError('The backup does not contain it. Check the path.');
-  return bytes;
+/** Returns undefined if no second pod may mount the claim. */
+async function inspect<T>(
+  fill: Fill,
+  reader: HelperRequest,
+  { run }: DataPlanning,
+  work: (helper: Helper) => Promise<T>,
+): Promise<T | undefined> {
+  if (reader.node !== undefined && isExclusive(fill.step.live)) return undefined;
+  return afterOtherHelpers(run, fill.namespace, () =>
+    withHelper(run, { ...reader, user: reader.user ?? fill.user }, work),
+  );
+}
+
+async function survey(fill: Fill, { shell }: Helper, { data, run }: DataPlanning): Promise<void> {
+  const { space, obstacle } = await data
+    .survey(shell, unpackRequest(fill, 'Checking'), run.context)
+    .catch((error: unknown) => {
+      if (!hasCode(error, 'restic.failed')) throw error;
+      return { space: unknownBecause(error), obstacle: undefined };
+    });
+  if (obstacle !== undefined) throw new StepError(obstacle);
+  fill.space = space;
 }

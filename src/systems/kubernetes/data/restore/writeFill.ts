@@ -1,80 +1,100 @@
-import { pathBytes } from '../../../../core/contents/pathName';
+import { hasCode } from '../../../../core/errors';
 import type { ChangeResult } from '../../../../core/model';
-import { DATA_ROOT } from '../../../../core/ports';
-import type { DataReader } from '../../../../core/ports';
-import { literalPattern } from '../../../../restic/patterns';
+import type { DataReader, PlaceAccess, Replacement } from '../../../../core/ports';
+import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
+import { textAt } from '../../../shared/jsonValues';
 import { uidOf } from '../../restore/cluster';
+import type { Cluster } from '../../restore/cluster';
+import { FILLING, isHalfFilled } from '../../restore/mark';
 import { StepError } from '../../restore/write/waitFor';
+import { isBound } from '../backup/chosenClaims';
+import { deleteJob } from '../dataRun';
 import type { DataRun } from '../dataRun';
-import { runScript } from '../helper/exec';
-import { withHelper } from '../helper/helperJob';
-import { MOUNT } from '../helper/helperPod';
-import { FILLING, isHalfFilled } from './planFill';
-import type { Fill } from './planFill';
-import { podsUsing } from './workloads';
+import type { Helper } from '../helper/helperPool';
+import { afterOtherHelpers, withHelper } from '../helper/withHelper';
+import { claimsOf, HELPER_LABEL, JOBS, PODS } from '../pods';
+import { podsUsing } from '../site/claimUsers';
+import { volumeId } from '../storedData';
+import { unpackRequest } from './fill';
+import type { Fill } from './fill';
 
-const IS_EMPTY = `names=$(ls -A ${MOUNT}) && [ "\${names#lost+found}" = '' ]`;
+export interface DataWriting {
+  run: DataRun;
+  data: DataReader;
+  replacement: Replacement;
+}
 
 /** @param nodes by pod. The new volumes of one pod must be where one node reaches them all */
 export function writeFill(
-  run: DataRun,
-  data: DataReader,
+  writing: DataWriting,
   fill: Fill,
   nodes: Map<string, string | undefined>,
 ): Promise<Omit<ChangeResult, 'id'>> {
-  const { cluster, context } = run;
-  const { change, content, below, step } = fill;
-  const isNew = change.action === 'create';
-  const pod = `${fill.namespace}/${fill.user?.pod ?? change.id}`;
-  const mark = (value: string | null) =>
-    cluster.patch(step, {
-      metadata: { ...(step.live && { uid: uidOf(step.live) }), annotations: { [FILLING]: value } },
-    });
-  const assertUnused = async (when: string) => {
-    const [user] = await podsUsing(cluster, fill);
-    if (user !== undefined)
-      throw new StepError(
-        `the pod ${user.metadata.name} began to use the claim ${when}. Stop what starts it, and restore again`,
-      );
-  };
-  context.progress({ phase: `Starting a helper for ${change.id}` });
-  return withHelper(
-    run,
-    { ...fill, access: 'write', node: isNew ? nodes.get(pod) : undefined },
-    async ({ shell, node, isRoot }) => {
-      nodes.set(pod, node);
-      await assertUnused('before any file was written');
-      if (
-        isNew &&
-        !isHalfFilled(fill) &&
-        (await runScript(shell, [IS_EMPTY], context.signal)).code !== 0
-      )
-        return {
-          result: 'left',
-          warning:
-            'Its volume already has files, which were kept. For those of the backup, restore it again, and replace it.',
-        };
-      await mark('true');
-      // restic sets no owner or mode on its target, and only root may set them on the volume itself.
-      const path = isRoot && below === '' ? DATA_ROOT : MOUNT;
-      const filter =
-        below === ''
-          ? { exclude: `${MOUNT.slice(path.length)}/lost+found` }
-          : { include: literalPattern(pathBytes(below).toString()) };
-      await data.unpack(
-        shell,
-        { ...content, path, filter, phase: `Writing ${change.id}` },
-        context,
-      );
-      await runScript(shell, [`sync -f ${MOUNT} || sync`], context.signal);
-      await assertUnused('while files were written');
-      if (below === '' || !isHalfFilled(fill)) await mark(null);
-      return {
-        result: 'done',
-        ...(!isRoot && {
-          message: "The helper may not run as root, so the files have the pod's user.",
-        }),
-      };
-    },
+  const { run } = writing;
+  const pod = `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;
+  const node = isBound(fill.step.live) ? undefined : nodes.get(pod);
+  return afterOtherHelpers(run, fill.namespace, () =>
+    withHelper(run, { ...fill, access: 'write', node }, (helper) => {
+      nodes.set(pod, helper.node);
+      return writeWith(helper, writing, fill);
+    }),
   );
+}
+
+async function writeWith(
+  { shell, isRoot, job }: Helper,
+  { run, data, replacement }: DataWriting,
+  fill: Fill,
+): Promise<Omit<ChangeResult, 'id'>> {
+  const { cluster, context } = run;
+  const { step } = fill;
+  const request = { ...unpackRequest(fill, 'Writing'), keepsTop: !isRoot };
+  const claim = await cluster.get(step);
+  if (claim === undefined || (step.live && uidOf(claim) !== uidOf(step.live)))
+    throw new StepError('its claim was deleted after the plan was made');
+  await deleteOtherWriters(cluster, fill, job);
+  let found: unknown;
+  const access: PlaceAccess = {
+    look: async () => (found = await lookAt(shell, request, context.signal)),
+    runningUsers: async () =>
+      (await podsUsing(cluster, fill)).map(({ metadata }) => `Pod ${metadata.name}`),
+  };
+  const write = await replacement.begin(volumeId(fill), access).catch((error: unknown) => {
+    if (!hasCode(error, 'core.placeHasFiles') || found !== 'hasData' || isBound(step.live))
+      throw error;
+  });
+  if (!write) {
+    replacement.skip(volumeId(fill));
+    return {
+      result: 'left',
+      warning:
+        'Its volume already has files, which were kept. For those of the backup, restore it again, and replace it.',
+    };
+  }
+  await data.unpack(shell, request, context);
+  if (fill.paths === undefined && isHalfFilled(claim))
+    await cluster.patch(step, { metadata: { annotations: { [FILLING]: null } } });
+  await write.complete();
+  return {
+    result: 'done',
+    ...(!isRoot && {
+      message: "The helper may not run as root, so the files have the pod's user.",
+    }),
+  };
+}
+
+/** The helper of a restore that was killed on another machine can go on writing until its deadline. */
+async function deleteOtherWriters(
+  cluster: Cluster,
+  { namespace, claim }: Fill,
+  own: string,
+): Promise<void> {
+  const pods = await cluster.list(
+    PODS,
+    namespace,
+    (pod) => claimsOf(pod).includes(claim),
+    `${HELPER_LABEL}=write,job-name!=${own}`,
+  );
+  for (const name of pods.flatMap(({ metadata }) => textAt(metadata, 'labels', 'job-name') ?? []))
+    await deleteJob(cluster, { resource: JOBS, ref: { resource: JOBS.id, namespace, name } });
 }

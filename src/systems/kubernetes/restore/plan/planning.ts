@@ -9,6 +9,7 @@ import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster';
 import type { Cluster, Located } from '../cluster';
 import { isOpen, refuse } from '../step';
 import type { SourceObject, Step } from '../step';
+import { asStarted } from '../mark';
 
 /** From this many objects of a list on, the whole list is read. */
 const LIST_FROM = 10;
@@ -76,7 +77,7 @@ export class Planning {
   }
 
   add(source: SourceObject): Step {
-    const wanted = structuredClone(source.object);
+    const wanted = structuredClone(asStarted(source.object));
     const step: Step = {
       ...source,
       action: 'leave',

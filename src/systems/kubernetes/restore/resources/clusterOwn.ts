@@ -1,6 +1,7 @@
 import { listAt, textAt } from '../../../shared/jsonValues';
 import { isGenerated } from '../../../shared/kubernetesObjects/generated';
 import { pathOf } from '../../../shared/kubernetesObjects/paths';
+import { isHelper } from '../../data/pods';
 import type { SourceObject } from '../step';
 import { endOf } from './jobs';
 import { CLAIMS } from './known';
@@ -27,6 +28,7 @@ export function isMadeByCluster({ ref, object }: Pick<SourceObject, 'ref' | 'obj
   );
   return (
     isGenerated(ref, object) ||
+    isHelper(object) ||
     OWN_RESOURCES.includes(ref.resource) ||
     OWN_PATHS.includes(pathOf(ref)) ||
     (ref.resource === CLAIMS && isOfPod) ||

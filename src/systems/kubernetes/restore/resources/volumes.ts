@@ -12,7 +12,7 @@ import type { KubernetesObject } from '../../../shared/kubernetesObjects/object'
 import { pathOf } from '../../../shared/kubernetesObjects/paths';
 import type { ObjectRef } from '../../../shared/kubernetesObjects/paths';
 import { isBeingDeleted, Refusal, uidOf } from '../cluster';
-import { isUnfinished } from '../mark';
+import { isUnfinished, FILLING } from '../mark';
 import type { Planning } from '../plan/planning';
 import { isOpen, note, omit } from '../step';
 import type { SourceObject, Step } from '../step';
@@ -67,8 +67,8 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
   const { wanted, live } = step;
   const spec = objectAt(wanted, 'spec');
   wanted.metadata['annotations'] = {
-    ...omitKeys(objectAt(wanted.metadata, 'annotations'), ...BINDING_ANNOTATIONS),
-    ...pickKeys(objectAt(live, 'metadata', 'annotations'), ...BINDING_ANNOTATIONS),
+    ...omitKeys(objectAt(wanted.metadata, 'annotations'), FILLING, ...BINDING_ANNOTATIONS),
+    ...pickKeys(objectAt(live, 'metadata', 'annotations'), FILLING, ...BINDING_ANNOTATIONS),
   };
   const ref = volumeOfClaim(wanted);
   const isCopy = step.id !== pathOf(step.ref);
@@ -80,8 +80,9 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
     storageClass !== undefined ||
     (step.isFilled === true && isReplaceable(ref && planning.stepAt(ref)));
   if (live !== undefined) {
-    // A claim on another volume has other data, so that stays a difference, unless it had to get a new one.
-    if (ref !== undefined && !isCopy && !wantsNew && !(await isGone(ref, planning))) return;
+    // A claim on another volume has other data, so that stays a difference, unless it is filled or had to get a new one.
+    const needsOld = ref !== undefined && !isCopy && !wantsNew && step.isFilled !== true;
+    if (needsOld && !(await isGone(ref, live, planning))) return;
     wanted['spec'] = {
       ...omitKeys(spec, 'volumeName'),
       ...pickKeys(objectAt(live, 'spec'), 'volumeName'),
@@ -134,8 +135,15 @@ function isReplaceable(volume: Step | undefined): boolean {
   );
 }
 
-async function isGone(ref: ObjectRef, planning: Planning): Promise<boolean> {
-  return !planning.stepAt(ref) && (await planning.read({ ref, resource: VOLUMES })) === undefined;
+/** A missing volume is not restored for a claim that waits for any volume. */
+async function isGone(
+  ref: ObjectRef,
+  claim: KubernetesObject,
+  planning: Planning,
+): Promise<boolean> {
+  const volume = await planning.read({ ref, resource: VOLUMES });
+  if (volumeOfClaim(claim) === undefined) return volume === undefined || volume instanceof Refusal;
+  return !planning.stepAt(ref) && volume === undefined;
 }
 
 export async function adaptVolume(step: Step, planning: Planning): Promise<void> {

@@ -14,9 +14,10 @@ export async function waitFor<T>(
   failure: string,
   ask: () => Promise<T | false | undefined>,
   seconds = WAIT_SECONDS,
+  maxPauseMs = 1000,
 ): Promise<T> {
   const end = performance.now() + seconds * 1000;
-  for (let pauseMs = 50; performance.now() < end; pauseMs = Math.min(1000, pauseMs * 2)) {
+  for (let pauseMs = 50; performance.now() < end; pauseMs = Math.min(maxPauseMs, pauseMs * 2)) {
     const result = await ask();
     if (result !== undefined && result !== false) return result;
     await sleep(pauseMs);

@@ -17,13 +17,21 @@ export interface Outcome {
   message?: string;
 }
 
+/** Writes the data of claims among the objects. `missing` has the steps that could not be written. */
+export interface ClaimData {
+  beforeClaims(missing: ReadonlySet<Step>): Promise<void>;
+  /** Returns the claims that lack their data. */
+  fillClaims(missing: ReadonlySet<Step>): Promise<Step[]>;
+  /** Returns a half-restored volume on which this step would start a pod. */
+  waitsFor(step: Step): Promise<string | undefined>;
+}
+
 /**
  * Writes all objects, and then finishes them. A refused object stops only those that need it, and a lost connection
  * stops all.
  *
  * @param report is called once for each written step
  * @param stop no further object is started, but those that were are finished
- * @param fillClaims runs between the claims and what uses them, and returns the claims that lack their data
  */
 export async function writeSteps(
   client: KubernetesClient,
@@ -31,7 +39,7 @@ export async function writeSteps(
   report: (step: Step, outcome: Outcome) => void,
   { signal, progress }: RunContext,
   stop?: AbortSignal,
-  fillClaims?: (missing: ReadonlySet<Step>) => Promise<Step[]>,
+  data?: ClaimData,
 ): Promise<void> {
   const cluster = new Cluster(client, signal, 'write');
   const limit = pLimit(PARALLEL_REQUESTS);
@@ -57,10 +65,10 @@ export async function writeSteps(
     });
   };
   const write = async (step: Step) => {
-    const needed = step.needs.find((one) => missing.has(one));
+    const needed = step.needs.find((one) => missing.has(one))?.id ?? (await data?.waitsFor(step));
     if (needed !== undefined || isDisconnected || stop?.aborted === true) {
       missing.add(step);
-      report(step, { result: 'notReached', ...(needed && { message: `it needs ${needed.id}` }) });
+      report(step, { result: 'notReached', ...(needed && { message: `it needs ${needed}` }) });
       return;
     }
     const remarks: string[] = [];
@@ -90,7 +98,7 @@ export async function writeSteps(
     limit.map(some, (step) => work(step).catch((error: unknown) => fail(step, error)));
 
   const holdUnfilled = async () => {
-    for (const claim of (await fillClaims?.(missing)) ?? []) {
+    for (const claim of (await data?.fillClaims(missing)) ?? []) {
       missing.add(claim);
       // It keeps its mark, so the next run fills it.
       if (written.delete(claim)) fail(claim, new StepError('it lacks its data'));
@@ -100,6 +108,7 @@ export async function writeSteps(
   for (const isLast of [false, true]) {
     const stages = inStages(steps.filter((step) => interceptsWrites(step) === isLast));
     for (const [at, stage] of stages.entries()) {
+      if (at === CLAIMS_STAGE && !isLast) await data?.beforeClaims(missing);
       await forEach(stage, write);
       if (at === CLAIMS_STAGE && !isLast) await holdUnfilled();
     }

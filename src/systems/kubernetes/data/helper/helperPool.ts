@@ -1,0 +1,53 @@
+import type { HelperShell } from '../../../../core/ports';
+
+export interface Helper {
+  job: string;
+  shell: HelperShell;
+  node: string | undefined;
+  isRoot: boolean;
+  access: 'read' | 'write';
+  /** Undefined while its pod runs. */
+  whyEnded(): Promise<Error | undefined>;
+  stop(): Promise<void>;
+}
+
+const MAX_KEPT = 8;
+
+/** Keeps the helpers of a restore from one step to the next, so that none must start while workloads are stopped. */
+export class HelperPool {
+  #places: readonly string[] = [];
+  readonly #idle = new Map<string, Helper>();
+  readonly #stopping: Promise<void>[] = [];
+
+  keepFor(places: readonly string[]): void {
+    this.#places = [...new Set(places)].slice(0, MAX_KEPT);
+  }
+
+  keeps(place: string): boolean {
+    return this.#places.includes(place);
+  }
+
+  take(place: string): Helper | undefined {
+    const helper = this.#idle.get(place);
+    this.#idle.delete(place);
+    return helper;
+  }
+
+  async giveBack(place: string, helper: Helper): Promise<void> {
+    if (this.keeps(place)) this.#idle.set(place, helper);
+    else await helper.stop();
+  }
+
+  /** Idle helpers write nothing, so nothing waits for their end. One that can't be deleted stays in its journal. */
+  dismiss(): void {
+    this.#places = [];
+    for (const helper of this.#idle.values())
+      this.#stopping.push(helper.stop().catch(() => undefined));
+    this.#idle.clear();
+  }
+
+  async close(): Promise<void> {
+    this.dismiss();
+    await Promise.all(this.#stopping.splice(0));
+  }
+}

@@ -1,0 +1,94 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { hasCode, messageOf, throwIfCancelled } from '../../../../core/errors';
+import { textAt } from '../../../shared/jsonValues';
+import { orRefusal, Refusal } from '../../restore/cluster';
+import type { Cluster } from '../../restore/cluster';
+import type { DataRun } from '../dataRun';
+import { claimsOf, claimUserOf, hasEnded, HELPER_LABEL, isHelper, isRunning, PODS } from '../pods';
+import type { ClaimName } from '../site/claimUsers';
+import { workloadsWanting } from '../site/workloads';
+import { volumeId } from '../storedData';
+import { startHelper } from './helperJob';
+import { admittedPod } from './helperPod';
+import type { HelperRequest } from './helperPod';
+import type { Helper } from './helperPool';
+
+/** A deleted helper counts for a quota until its pod has ended. */
+const QUOTA_RELEASE_MS = 60_000;
+/** The cluster counts again a moment after that. */
+const QUOTA_COUNT_MS = 3000;
+
+export const exceedsQuota = (error: unknown) =>
+  hasCode(error, 'kubernetes.helperRefused') && messageOf(error).includes('exceeded quota');
+
+/** A helper that reads next to the claim's pod. It has a `node` if the claim is in use. */
+export async function readerOf(
+  cluster: Cluster,
+  { namespace, claim }: ClaimName,
+): Promise<HelperRequest> {
+  const pods = await cluster.list(
+    PODS,
+    namespace,
+    (pod) => !isHelper(pod) && claimsOf(pod).includes(claim),
+  );
+  const active =
+    pods.find(isRunning) ?? pods.find((pod) => !hasEnded(pod) && textAt(pod, 'spec', 'nodeName'));
+  const stopped =
+    pods.length > 0 ? [] : await orRefusal(workloadsWanting(cluster, { namespace, claim }));
+  const model = active ?? pods[0] ?? (stopped instanceof Refusal ? undefined : stopped[0]?.live);
+  const user = model && claimUserOf(model, claim);
+  return { namespace, claim, access: 'read', user, node: textAt(active, 'spec', 'nodeName') };
+}
+
+/** Runs work with a pod that has restic and the claim. @throws `kubernetes.helperRefused`, `helperFailed` */
+export async function withHelper<T>(
+  run: DataRun,
+  request: HelperRequest,
+  work: (helper: Helper) => Promise<T>,
+): Promise<T> {
+  const helper = await helperFor(run, request);
+  const result = await work(helper).catch(async (error: unknown) => {
+    try {
+      throwIfCancelled(run.context.signal);
+      throw (await helper.whyEnded()) ?? error;
+    } finally {
+      await helper.stop();
+    }
+  });
+  await run.helpers.giveBack(volumeId(request), helper);
+  return result;
+}
+
+async function helperFor(run: DataRun, request: HelperRequest): Promise<Helper> {
+  const place = volumeId(request);
+  const kept = run.helpers.take(place);
+  const isAble = kept?.access === 'write' || kept?.access === request.access;
+  if (isAble && !(await kept.whyEnded().catch(() => true))) return kept;
+  await kept?.stop();
+  run.context.progress({ phase: `Starting a helper for ${place}` });
+  if (!run.helpers.keeps(place)) return startHelper(run, request);
+  // A writer with an fsGroup would change the modes of the files before they are saved.
+  const isHarmless =
+    request.user?.fsGroup === undefined ||
+    (await admittedPod(run.cluster, { ...request, access: 'write' }, run.settings)).isRoot;
+  return startHelper(run, isHarmless ? { ...request, access: 'write' } : request);
+}
+
+/** Tries again for a while if a quota is used up by the helpers of earlier steps. */
+export async function afterOtherHelpers<T>(
+  { cluster, helpers }: DataRun,
+  namespace: string,
+  work: () => Promise<T>,
+): Promise<T> {
+  const hadHelpers = (await cluster.list(PODS, namespace, undefined, HELPER_LABEL)).length > 0;
+  const end = performance.now() + (hadHelpers ? QUOTA_RELEASE_MS : QUOTA_COUNT_MS);
+  for (;;) {
+    try {
+      return await work();
+    } catch (error) {
+      if (!exceedsQuota(error) || performance.now() > end) throw error;
+    }
+    await helpers.close();
+    await sleep(500);
+  }
+}

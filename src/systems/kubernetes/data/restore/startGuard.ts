@@ -1,0 +1,64 @@
+import { overwrites } from '../../../../core/operations/replace/marks';
+import type { PlannedData } from '../../../../core/ports';
+import { pathOf } from '../../../shared/kubernetesObjects/paths';
+import { orRefusal, Refusal } from '../../restore/cluster';
+import type { Cluster } from '../../restore/cluster';
+import { asHeld, isHalfFilled, isHeld } from '../../restore/mark';
+import { CLAIM_RESOURCE } from '../../restore/resources/volumes';
+import { endOf } from '../../restore/resources/jobs';
+import { isWritten, note, refuse } from '../../restore/step';
+import type { Step } from '../../restore/step';
+import { wantedPlaces } from '../site/claimUsers';
+import type { NamespaceRecords } from '../site/records';
+import { volumeId } from '../storedData';
+
+/** The claims on which a pod starts when this step is written. */
+export function startedPlaces(step: Step): string[] {
+  const starts =
+    isWritten(step) && !isHeld(step.wanted) && endOf(step.status && step.wanted) === undefined;
+  return starts ? wantedPlaces(step.wanted) : [];
+}
+
+/**
+ * Keeps held workloads stopped when they are written, and refuses the other steps that would start a pod on a claim
+ * that stays half restored.
+ */
+export async function guardStarts(
+  cluster: Cluster,
+  store: NamespaceRecords,
+  steps: readonly Step[],
+  { places, users }: Omit<PlannedData, 'records'>,
+): Promise<PlannedData> {
+  const using = steps.filter((step) => startedPlaces(step).length > 0);
+  for (const step of steps.filter(isWritten)) {
+    const isUser = users.some(({ id }) => id === pathOf(step.ref));
+    if (!isUser && !(step.live && isHeld(step.live))) continue;
+    step.wanted = asHeld(step.wanted);
+    if (!isUser) note(step, 'An unfinished restore has stopped it, and it stays stopped.');
+  }
+  const namespaces = new Set([
+    ...using.map(({ ref }) => ref.namespace ?? ''),
+    ...places.map(({ id }) => id.split('/')[1] ?? ''),
+  ]);
+  const records = namespaces.size === 0 ? [] : await store.list(cluster.signal, [...namespaces]);
+  const marks = records.flatMap((record) => record.marks);
+  for (const namespace of namespaces) {
+    const claims = await orRefusal(cluster.list(CLAIM_RESOURCE, namespace, isHalfFilled));
+    if (claims instanceof Refusal) continue;
+    marks.push(
+      ...claims.map(({ metadata }) => ({ id: volumeId({ namespace, claim: metadata.name }) })),
+    );
+  }
+  const staying = marks.filter((mark) => !places.some((place) => overwrites(place, mark)));
+  for (const step of using) {
+    const mark = staying.find(({ id }) => startedPlaces(step).includes(id));
+    if (mark === undefined) continue;
+    step.acceptable = false;
+    refuse(
+      step,
+      'halfRestored',
+      `It would start on ${mark.id}, which is half restored. Restore that volume too, and replace it.`,
+    );
+  }
+  return { places, users, records };
+}

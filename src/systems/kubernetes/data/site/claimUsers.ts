@@ -1,0 +1,44 @@
+import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
+import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import type { Cluster } from '../../restore/cluster';
+import { asStarted, replicasOf } from '../../restore/mark';
+import { claimsOf, hasEnded, isHelper, PODS } from '../pods';
+import { volumeId } from '../storedData';
+
+export interface ClaimName {
+  namespace: string;
+  claim: string;
+}
+
+export function claimNameOf({ metadata }: KubernetesObject): ClaimName {
+  return { namespace: metadata.namespace ?? '', claim: metadata.name };
+}
+
+/** Those that are being deleted count too, because they can still write. */
+export function podsUsing(
+  cluster: Cluster,
+  { namespace, claim }: ClaimName,
+): Promise<KubernetesObject[]> {
+  return cluster.list(
+    PODS,
+    namespace,
+    (pod) => !isHelper(pod) && !hasEnded(pod) && claimsOf(pod).includes(claim),
+  );
+}
+
+/** The claims that its pods use, or will when they are created or started again. */
+export function wantedClaims(workload: KubernetesObject): string[] {
+  const replicas = replicasOf(asStarted(workload));
+  if (replicas === 0) return [];
+  const first = Number(valueAt(workload, 'spec', 'ordinals', 'start') ?? 0);
+  const own = listAt(workload, 'spec', 'volumeClaimTemplates').flatMap((template) => {
+    const prefix = `${textAt(template, 'metadata', 'name') ?? ''}-${workload.metadata.name}`;
+    return Array.from({ length: replicas }, (_, at) => `${prefix}-${first + at}`);
+  });
+  return [...claimsOf(workload), ...own];
+}
+
+export function wantedPlaces(workload: KubernetesObject): string[] {
+  const { namespace = '' } = workload.metadata;
+  return wantedClaims(workload).map((claim) => volumeId({ namespace, claim }));
+}

@@ -1,0 +1,120 @@
+import { messageOf } from '../../../../core/errors';
+import type { User } from '../../../../core/restoreRecord';
+import { objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
+import type { JsonObject } from '../../../shared/jsonValues';
+import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import { kubernetesErrors } from '../../errors';
+import { orRefusal, Refusal, uidOf } from '../../restore/cluster';
+import type { Cluster, Located } from '../../restore/cluster';
+import { isSame } from '../../restore/differences';
+import { asHeld, asStarted, isHalfFilled, isHeld, replicasOf, STOPPED } from '../../restore/mark';
+import { CLAIM_RESOURCE } from '../../restore/resources/volumes';
+import { StepError, waitFor } from '../../restore/write/waitFor';
+import { podsUsing, wantedClaims } from './claimUsers';
+import { awaitedClaims, workloadOfUser } from './workloads';
+
+const STOP_SECONDS = 600;
+/** Each pause adds to the time for which a workload is stopped. */
+const STOP_PAUSE_MS = 200;
+
+/** Changes the label and the replicas in one write, so the label always has the number to return to. */
+async function scale(
+  cluster: Cluster,
+  workload: Located,
+  change: (live: KubernetesObject) => Promise<JsonObject | false> | JsonObject | false,
+): Promise<void> {
+  await waitFor('it could not be scaled', async () => {
+    const live = await cluster.get(workload);
+    const wanted = live && (await change(live));
+    if (!live || !wanted) return true;
+    const labels = { [STOPPED]: textAt(wanted, 'metadata', 'labels', STOPPED) ?? null };
+    const result = await orRefusal(
+      cluster.patch(workload, {
+        metadata: { ...pickKeys(live.metadata, 'resourceVersion'), labels },
+        spec: pickKeys(objectAt(wanted, 'spec'), 'replicas', 'suspend'),
+      }),
+    );
+    if (result instanceof Refusal && ![404, 409].includes(result.status)) throw result;
+    return !(result instanceof Refusal);
+  });
+}
+
+/** An autoscaler leaves a workload without replicas alone. */
+export async function stop(cluster: Cluster, user: User): Promise<void> {
+  const workload = workloadOfUser(user);
+  if (workload) await scale(cluster, workload, (live) => replicasOf(live) > 0 && asHeld(live));
+}
+
+/**
+ * Whoever has scaled it meanwhile keeps that number.
+ *
+ * @param lacksData finds the claims that an earlier version has left unfinished, without a record
+ * @throws StepError if it has such a claim
+ */
+export function start(
+  cluster: Cluster,
+  workload: Located,
+  lacksData = isHalfFilled,
+): Promise<void> {
+  return scale(cluster, workload, async (live) => {
+    const claims = isHeld(live)
+      ? await cluster.list(CLAIM_RESOURCE, workload.ref.namespace, lacksData)
+      : [];
+    const name = wantedClaims(live).find((one) =>
+      claims.some(({ metadata }) => metadata.name === one),
+    );
+    if (name !== undefined)
+      throw new StepError(
+        `its claim ${name} is half restored. Restore that volume again, and replace it`,
+      );
+    return asStarted(live) !== live && asStarted(live);
+  });
+}
+
+export async function hold(cluster: Cluster, users: readonly User[]): Promise<void> {
+  try {
+    for (const user of users) await stop(cluster, user);
+    for (const name of users.flatMap(awaitedClaims)) {
+      const isUnused = async () => (await podsUsing(cluster, name)).length === 0;
+      await waitFor(
+        `the pods that use ${name.claim} did not end`,
+        isUnused,
+        STOP_SECONDS,
+        STOP_PAUSE_MS,
+      );
+    }
+  } catch (error) {
+    if (!(error instanceof StepError || error instanceof Refusal)) throw error;
+    throw kubernetesErrors.notStopped({
+      message: `The workloads could not be stopped: ${error.message}.`,
+    });
+  }
+}
+
+export async function release(
+  cluster: Cluster,
+  users: readonly User[],
+): Promise<Map<string, string>> {
+  const problems = new Map<string, string>();
+  for (const user of users) {
+    const workload = workloadOfUser(user);
+    if (workload === undefined) continue;
+    await start(cluster, workload).catch((error: unknown) => {
+      problems.set(
+        user.id,
+        `${user.name} was not started: ${messageOf(error).replace(/\.$/, '')}.`,
+      );
+    });
+  }
+  return problems;
+}
+
+/** Holding a workload gives it a new version. Returns that one, unless somebody has changed more. */
+export async function heldVersion(
+  cluster: Cluster,
+  located: Located,
+  planned: KubernetesObject,
+): Promise<KubernetesObject> {
+  const now = await cluster.get(located);
+  return now && uidOf(now) === uidOf(planned) && isSame(located.ref, now, planned) ? now : planned;
+}

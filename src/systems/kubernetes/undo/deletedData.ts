@@ -1,0 +1,60 @@
+import type { PlannedData } from '../../../core/ports';
+import type { User } from '../../../core/restoreRecord';
+import { textAt } from '../../shared/jsonValues';
+import { parsePath } from '../../shared/kubernetesObjects/paths';
+import { isBound } from '../data/backup/chosenClaims';
+import { controllerOf } from '../data/pods';
+import { stop } from '../data/site/holding';
+import { assertMayRecord } from '../data/site/records';
+import { distinctUsers, usersOf } from '../data/site/workloads';
+import { volumeId } from '../data/storedData';
+import { isBeingDeleted, Refusal } from '../restore/cluster';
+import type { Cluster } from '../restore/cluster';
+import { CLAIMS } from '../restore/resources/known';
+import { CLAIM_RESOURCE, volumeOfClaim } from '../restore/resources/volumes';
+import { StepError } from '../restore/write/waitFor';
+
+/** The files that an undo saves before it deletes their claims. */
+export interface DeletedData extends Omit<PlannedData, 'records'> {
+  /** The names of their volumes. */
+  volumes: string[];
+  /** Why the pods of a claim can't be stopped, by its ID. It is read while they run. */
+  running: Map<string, string>;
+}
+
+/** @param deleted the paths of all objects that are deleted, also with another one */
+export async function planDeletedData(
+  cluster: Cluster,
+  deleted: Iterable<string>,
+): Promise<DeletedData> {
+  const data: DeletedData = { places: [], users: [], volumes: [], running: new Map() };
+  for (const path of deleted) {
+    const { resource, namespace = '', name = '' } = parsePath(path) ?? {};
+    if (resource !== CLAIMS) continue;
+    const live = await cluster.get({
+      resource: CLAIM_RESOURCE,
+      ref: { resource, namespace, name },
+    });
+    if (!live || !isBound(live) || isBeingDeleted(live)) continue;
+    // A block device has no files, and an ephemeral volume ends with its pod.
+    if (textAt(live, 'spec', 'volumeMode') === 'Block' || controllerOf(live)['kind'] === 'Pod')
+      continue;
+    const id = volumeId({ namespace, claim: name });
+    data.volumes.push(volumeOfClaim(live)?.name ?? '');
+    try {
+      data.users.push(...(await stoppableUsers(cluster, namespace, name)));
+      data.places.push({ id, isReplaced: true, savedAs: id });
+    } catch (error) {
+      if (!(error instanceof StepError || error instanceof Refusal)) throw error;
+      data.running.set(id, error.message);
+    }
+  }
+  return { ...data, users: distinctUsers(data.users) };
+}
+
+async function stoppableUsers(cluster: Cluster, namespace: string, claim: string): Promise<User[]> {
+  const users = await usersOf(cluster, { namespace, claim });
+  if (users.length > 0) await assertMayRecord(cluster, namespace);
+  for (const user of users) await stop(cluster, user);
+  return users;
+}
