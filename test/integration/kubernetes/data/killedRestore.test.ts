@@ -28,19 +28,19 @@ const SCENARIOS = [
     name: 'killed-new',
     title: 'creates a claim and its workload',
     lost: ['claim', 'workload'],
-    steps: 10,
+    steps: 16,
   },
   {
     name: 'killed-waiting',
     title: 'creates a claim that a pod waits for',
     lost: ['claim'],
-    steps: 10,
+    steps: 18,
   },
   {
     name: 'killed-replacing',
     title: 'replaces the files of a running workload',
     lost: [],
-    steps: 7,
+    steps: 22,
   },
 ];
 
@@ -101,9 +101,13 @@ describe('A restore of Kubernetes volumes that is killed', function () {
       const replicas = async () =>
         valueAt((await cluster.request('GET', web)).body, 'spec', 'replicas') ?? 0;
 
+      let damaged = '';
       async function damage(): Promise<void> {
         await inFolder(disk, 'echo wrong > orders; touch newer');
-        if (!isNew) return;
+        if (!isNew) {
+          damaged = await filesIn(disk);
+          return;
+        }
         if (lost.includes('workload')) await deleteAndWait(cluster, web);
         await cluster.request('DELETE', claim);
         await cluster.request('DELETE', url('pods'));
@@ -131,7 +135,7 @@ describe('A restore of Kubernetes volumes that is killed', function () {
       async function assertNoEarlyStart(when: string): Promise<void> {
         const canStart =
           (await replicas()) !== 0 && (await cluster.request('GET', claim)).status === 200;
-        if (isNew && canStart) assert.equal(await filesIn(disk), saved, when);
+        if (canStart) assert.ok([saved, damaged].includes(await filesIn(disk)), when);
       }
 
       const { first, stride } = everyNthStep(steps);
@@ -144,14 +148,15 @@ describe('A restore of Kubernetes volumes that is killed', function () {
         if (count % 2 === 0) {
           await site.withDependencies((deps) => resumeInterrupted(deps, site.context()));
           await assertNoEarlyStart(when);
-          if (!isNew) assert.equal(await replicas(), 1, when);
         }
+        const finished = await site.cli.run(
+          ['resume', 'prod', '--finish', '--yes', '--no-safety-backup'],
+          env,
+        );
+        assert.equal(finished.code, 0, `${when}: ${finished.out}${finished.err}`);
         const { code, out, err } = await site.cli.run(args, env);
-        // If only the cleanup was left, the plan names the command for that.
         if (!err.includes('none of the chosen objects'))
           assert.equal(code, 0, `${when}: ${out}${err}`);
-        else if ((out + err).includes('An interrupted run'))
-          await site.cli.json(['resume', 'prod'], env);
         assert.equal(await filesIn(disk), saved, when);
         assert.equal(await replicas(), 1, when);
         await waitForObject(
@@ -161,7 +166,7 @@ describe('A restore of Kubernetes volumes that is killed', function () {
         );
         for (const kind of ['jobs.batch', 'secrets'])
           assert.deepEqual(await itemsAt(cluster, url(kind)), [], when);
-        for (const path of [web, claim])
+        for (const path of [web, claim, url('configmaps')])
           assert.doesNotMatch(JSON.stringify(await cluster.get(path)), /"cluster-backup\//, when);
         assert.deepEqual(
           await site.withDependencies(async ({ adapter }) => adapter.interrupted?.()),

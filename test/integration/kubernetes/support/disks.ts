@@ -91,6 +91,19 @@ export const userOf = (namespace: string, name: string, annotations: object = {}
   },
 });
 
+/** Writes the file `last` when it is stopped. Because of its password, a plan compares its generation. */
+export function lastWriterOf(namespace: string, name: string) {
+  const workload = userOf(namespace, name);
+  const { spec } = workload.spec.template;
+  spec.terminationGracePeriodSeconds = 30;
+  spec.containers = spec.containers.map((container) => ({
+    ...container,
+    env: [{ name: 'PASSWORD', value: 'made up' }],
+    command: ['sh', '-c', 'trap "echo order > /files/last; exit" TERM; sleep 9999 & wait'],
+  }));
+  return workload;
+}
+
 export function untilReady(
   cluster: RunningKubernetes,
   namespace: string,

@@ -1,0 +1,52 @@
+import assert from 'node:assert/strict';
+import type { RestoreRecord, WayOut } from '../../../../../src/core/restoreRecord';
+import { joined, partIn } from '../../../../../src/systems/kubernetes/data/site/recordParts';
+
+const places = ['volume/shop/data', 'volume/bank/data'];
+const recordWith = (way: Partial<WayOut>): RestoreRecord => ({
+  version: 1,
+  id: '0'.repeat(26),
+  since: '2026-01-01T00:00:00Z',
+  hasEnded: true,
+  users: ['shop', 'bank'].map((name) => ({
+    id: `namespace/${name}/deployments.apps/web`,
+    name,
+    places,
+    state: {},
+  })),
+  marks: places.map((id) => ({ id })),
+  completed: [],
+  finish: [{ backup: 'monday', choices: {}, ...way }],
+  back: [],
+});
+
+describe("A namespace's part of a restore's record", () => {
+  it('names no other namespace, and no command', () => {
+    const choices = {
+      conflicts: { 'volume/bank/data': 'replace' },
+      answers: { 'load:shop/db/dump': 'psql' },
+    } as const;
+    const part = partIn('shop', recordWith({ choices }));
+    assert.doesNotMatch(JSON.stringify(part), /bank|psql/);
+    assert.deepEqual(part.finish[0]?.choices.only, [{ kind: 'namespace', name: 'shop' }]);
+    assert.deepEqual(part.finish[0].choices.except, ['dump/shop/db/dump']);
+  });
+
+  it('has no way out that reads or writes anything else', () => {
+    const ways: Partial<WayOut>[] = [
+      { path: '/backups/other' },
+      { backup: '../other' },
+      { choices: { only: [{ kind: 'cluster', name: 'persistentvolumes' }] } },
+      { choices: { rename: { 'namespace/bank': 'shop' } } },
+      { choices: { rename: { 'namespace:shop': 'bank' } } },
+    ];
+    for (const way of ways) assert.deepEqual(partIn('shop', recordWith(way)).finish, []);
+  });
+
+  it("gets the administrator's ways out until another namespace has finished", () => {
+    const whole = recordWith({});
+    const shop = partIn('shop', whole);
+    assert.deepEqual(joined([shop, partIn('bank', whole)], whole).finish, whole.finish);
+    assert.deepEqual(joined([shop], whole).finish, shop.finish);
+  });
+});
