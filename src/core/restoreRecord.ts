@@ -31,6 +31,8 @@ const markSchema = z.object({
   paths: texts.optional(),
   /** A safety backup has its previous state. */
   isSaved: z.boolean().optional(),
+  /** Equal for places that are used together. */
+  group: text.optional(),
 });
 /** Says that a place may have a mix of two states. It never says that its files are worthless. */
 export type Mark = z.infer<typeof markSchema>;
@@ -62,6 +64,8 @@ export const restoreRecordSchema = z.object({
   /** Each list is run in order. It has several restores if different ones were interrupted on the same place. */
   finish: z.array(wayOutSchema),
   back: z.array(wayOutSchema),
+  /** Those of all attempts. If someone has used a half-restored place, a later one is the only backup of that work. */
+  safetyBackups: texts.optional(),
 });
 /** What a restore has stopped and begun to write. It is stored in the cluster, so that every machine finds it. */
 export type RestoreRecord = z.infer<typeof restoreRecordSchema>;

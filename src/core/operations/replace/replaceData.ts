@@ -87,8 +87,11 @@ async function holdAndSave(run: ReplacementRun, request: ReplaceRequest<unknown>
   await begin();
 }
 
-/** The backups that the ways out of these records need. */
+/** The backups that are kept until the restores of these records have ended. */
 export function backupsOf(records: readonly RestoreRecord[]): string[] {
   const marked = records.filter(({ marks }) => marks.length > 0);
-  return marked.flatMap(({ finish, back }) => [...finish, ...back].map(({ backup }) => backup));
+  return marked.flatMap(({ finish, back, safetyBackups = [] }) => [
+    ...[...finish, ...back].map(({ backup }) => backup),
+    ...safetyBackups,
+  ]);
 }

@@ -14,7 +14,7 @@ import type { Mark, RestoreRecord, User } from '../../restoreRecord';
 import { defined } from '../../util/defined';
 import { concerns, distinct, groupsOf, mergeUsers, overwrites } from './marks';
 import type { Records } from './records';
-import { waysOutOf, type Writing } from './waysOut';
+import { filledByChance, isGoingBack, waysOutOf, type Writing } from './waysOut';
 
 /** Programs are started again also after a cancel. Each may first wait for the health of another. */
 const RELEASE_TIMEOUT_MS = 600_000;
@@ -75,12 +75,17 @@ export class ReplacementRun implements Replacement {
 
   async settle(): Promise<void> {
     if (!this.isMarked) return;
-    const { complete, mixed } = this.sortPlaces();
-    const done = complete.flatMap(({ id, change }) => (change === undefined ? [] : { id, change }));
-    await this.update((record, inherited) => ({
-      marks: this.marksOf(mixed, inherited),
-      completed: distinct([...record.completed, ...done]),
-    }));
+    await this.update((record, inherited) => {
+      const { complete, mixed } = this.sortPlaces(inherited);
+      const done = complete.flatMap(({ id, change }) =>
+        change === undefined ? [] : { id, change },
+      );
+      const others = record.completed.filter(({ id }) => !done.some((one) => one.id === id));
+      return {
+        marks: this.marksOf(mixed, inherited),
+        completed: isGoingBack(this.plan, inherited) ? others : [...others, ...done],
+      };
+    });
     this.isMarked = false;
   }
 
@@ -116,33 +121,42 @@ export class ReplacementRun implements Replacement {
 
   /** Marks all open places at once, because a crash between two of them leaves a mix too. */
   private async mark(): Promise<void> {
-    const { mixed, untouched } = this.sortPlaces();
-    const writing = { ...this.plan, safetyBackup: this.safetyBackup };
-    await this.update((_, inherited) => ({
-      marks: this.marksOf([...mixed, ...untouched], inherited),
-      ...waysOutOf(writing, inherited),
-    }));
+    const { safetyBackup } = this;
+    await this.update((_, inherited) => {
+      const { mixed, untouched } = this.sortPlaces(inherited);
+      return {
+        marks: this.marksOf([...mixed, ...untouched], inherited),
+        safetyBackups: (inherited.safetyBackups ?? []).concat(safetyBackup ?? []),
+        ...waysOutOf({ ...this.plan, safetyBackup }, inherited),
+      };
+    });
     this.isMarked = true;
   }
 
   private marksOf(places: readonly Place[], inherited: RestoreRecord): Mark[] {
-    const { complete } = this.sortPlaces();
+    const { complete } = this.sortPlaces(inherited);
+    const groups = groupsOf(places, this.plan.users);
     const earlier = inherited.marks.filter((mark) => !complete.some((p) => overwrites(p, mark)));
     const own = places.map(({ id, paths, savedAs }) => {
       const before = earlier.find((mark) => mark.id === id);
       const isSaved = before ? before.isSaved : Boolean(savedAs && this.safetyBackup);
-      return { id, ...defined({ paths, isSaved }) };
+      const group = groups.find((all) => all.some((one) => one.id === id))?.[0]?.id;
+      return { id, ...defined({ paths, isSaved, group }) };
     });
     return distinct([...earlier, ...own]);
   }
 
   /** Sorts the places by the state of their groups. */
-  private sortPlaces(): Record<'complete' | 'mixed' | 'untouched', Place[]> {
+  private sortPlaces(
+    inherited: RestoreRecord,
+  ): Record<'complete' | 'mixed' | 'untouched', Place[]> {
     const sorted = { complete: [] as Place[], mixed: [] as Place[], untouched: [] as Place[] };
     const places = this.plan.places.filter(({ id }) => this.states.get(id) !== 'skipped');
+    const filled = filledByChance(this.plan, inherited);
     for (const group of groupsOf(places, this.plan.users)) {
       const states = group.map(({ id }) => this.states.get(id));
-      if (states.every((state) => state === 'complete')) sorted.complete.push(...group);
+      const isWritten = states.every((state) => state === 'complete');
+      if (isWritten && !group.some((one) => filled.includes(one))) sorted.complete.push(...group);
       else if (states.every((state) => state === undefined)) sorted.untouched.push(...group);
       else sorted.mixed.push(...group);
     }
@@ -172,6 +186,7 @@ export class ReplacementRun implements Replacement {
       completed: distinct(marked.flatMap(({ completed }) => completed)),
       finish: distinct(marked.flatMap(({ finish }) => finish)),
       back: distinct(marked.toReversed().flatMap(({ back }) => back)),
+      safetyBackups: distinct(marked.flatMap(({ safetyBackups = [] }) => safetyBackups)),
     };
     try {
       if (earlier.length > 0) await this.records.save(inherited);

@@ -9,7 +9,7 @@ import {
   type UnfinishedRestore,
   type WayOut,
 } from '../../restoreRecord';
-import { overwrites } from './marks';
+import { distinct, overwrites } from './marks';
 
 /** The code of the blocker for a restore that another machine has begun. */
 export const OTHER_RESTORE_CODE = 'core.otherRestore';
@@ -43,15 +43,43 @@ export interface Writing {
   objects: readonly ItemSelector[];
 }
 
+export function isGoingBack({ finish }: Pick<Writing, 'finish'>, earlier: RestoreRecord): boolean {
+  return earlier.back.some(({ backup }) => backup === finish?.backup);
+}
+
+/**
+ * Returns the half-restored places that are written only because they are empty, while others of their group keep
+ * their files. Nobody has chosen that mix, so they stay part of the earlier restore.
+ */
+export function filledByChance(
+  { places, finish }: Pick<Writing, 'places' | 'finish'>,
+  { marks }: RestoreRecord,
+): Place[] {
+  const kept = marks.filter(
+    (mark) =>
+      !places.some((one) => overwrites(one, mark)) && !finish?.choices.except?.includes(mark.id),
+  );
+  const groups = new Set(kept.map(({ id, group = id }) => group));
+  const waiting = new Set(
+    marks.filter(({ id, group = id }) => groups.has(group)).map(({ id }) => id),
+  );
+  return places.filter(({ id, isReplaced }) => !isReplaced && waiting.has(id));
+}
+
 /** Adds a restore to the ways out of the unfinished ones that it continues. */
 export function waysOutOf(
   { places, finish, safetyBackup, objects }: Writing,
   earlier: RestoreRecord,
 ): Pick<RestoreRecord, 'finish' | 'back'> {
-  const isGoingBack = earlier.back.some(({ backup }) => backup === finish?.backup);
-  if (isGoingBack) return { finish: earlier.finish, back: earlier.back };
+  const filled = filledByChance({ places, finish }, earlier);
+  const own = places.filter((one) => !filled.includes(one));
+  if (own.length === 0 || isGoingBack({ finish }, earlier))
+    return { finish: earlier.finish, back: earlier.back };
 
   const isSuperseded = earlier.marks.every((mark) => places.some((one) => overwrites(one, mark)));
+  // Each place is in one of the restores. Otherwise its programs would start between them.
+  const changesOf = (some: Place[]) => some.flatMap(({ change }) => change ?? []);
+  const remaining = isSuperseded ? [] : earlier.finish.map((way) => without(way, changesOf(own)));
   // This safety backup has a mix of what was marked before, so those places go back to the earlier one.
   const marked = markedPlaces([earlier]);
   const saved = places.flatMap(({ id, savedAs }) => (marked.has(id) ? [] : (savedAs ?? [])));
@@ -62,9 +90,14 @@ export function waysOutOf(
   };
   const back = safetyBackup && saved.length > 0 ? [{ backup: safetyBackup, choices }] : [];
   return {
-    finish: [...(isSuperseded ? [] : earlier.finish), ...(finish ? [finish] : [])],
+    finish: distinct([...remaining, ...(finish ? [without(finish, changesOf(filled))] : [])]),
     back: [...back, ...earlier.back],
   };
+}
+
+function without(way: WayOut, changes: readonly string[]): WayOut {
+  const except = [...new Set([...(way.choices.except ?? []), ...changes])];
+  return { ...way, choices: { ...way.choices, except } };
 }
 
 function selectorOfPlace(id: string): ItemSelector {
@@ -77,7 +110,7 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
   const marked = markedPlaces([record]);
   const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
   const prepared = (way: WayOut, leftOut: readonly string[]): WayOut => {
-    const choices = { ...way.choices, except: [...(way.choices.except ?? []), ...leftOut] };
+    const { choices } = without(way, leftOut);
     return { ...way, choices: withBlockerAccepted(choices, OTHER_RESTORE_CODE, !hasEnded) };
   };
   return {
