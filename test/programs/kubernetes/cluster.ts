@@ -6,7 +6,7 @@ import { type KubernetesApi, connectApi } from './api';
 import { startApiServer, startControllers, startEtcd } from './controlPlane';
 import { makeAuthority } from '../authority';
 import { SERVER_NAMES, writeKubeconfig } from './credentials';
-import { IMAGE, startKubelet, startRuntime } from './kubelet';
+import { IMAGE, restartNodePrograms, startKubelet, startRuntime } from './kubelet';
 import { type Machine, NODE_NAME, makeMachine } from './machine';
 import {
   type KubernetesVersion,
@@ -56,6 +56,8 @@ export interface RunningKubernetes extends KubernetesApi {
   readonly etcdctl: Client;
   /** Returns the path of a kubeconfig with a new client certificate. */
   readonly kubeconfigFor: (user: string, groups?: readonly string[]) => Promise<string>;
+  /** Kills containerd and the kubelet, and starts them again. */
+  readonly restartNodePrograms: () => Promise<void>;
   /** Returns the latest output of the cluster's programs. */
   readonly output: () => string;
   /** Stops all processes of the cluster and deletes its files. */
@@ -159,6 +161,7 @@ async function startOn(
       '--command-timeout=3m',
     ),
     kubeconfigFor,
+    restartNodePrograms: () => restartNodePrograms(machine),
     output,
     stop,
   };

@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { makeBusyboxImage } from '../docker/images';
 import { runInNode } from '../docker/labNode';
 import { cgroupOf } from '../docker/leftovers';
-import { listensAtPath } from '../listening';
+import { listensAtPath, listensOnPort } from '../listening';
 import { removeFolder } from '../folders';
 import { type Log, noLog } from '../log';
 import { run } from '../processes';
@@ -14,6 +14,7 @@ import { ensureKubernetes, ensureRuntime } from './programs';
 
 /** Busybox. Its default command sleeps, so it is also the pause image. */
 export const IMAGE = 'localhost/busybox:1';
+const KUBELET_PORT = 10250;
 const SOCKET = '/run/containerd/containerd.sock';
 
 // The kubelet and containerd write to fixed paths, which become private. The kubelet would also change six kernel
@@ -132,6 +133,13 @@ async function importArchive(node: Machine['node'], image: string): Promise<void
   const { containerd } = await ensureRuntime(noLog);
   const ctr = ['--address', SOCKET, '--connect-timeout', '3m', '--namespace', 'k8s.io'];
   await runInNode(node, join(containerd, 'ctr'), ...ctr, 'images', 'import', '--local', image);
+}
+
+export async function restartNodePrograms(machine: Machine): Promise<void> {
+  await machine.restart('containerd');
+  await machine.until('containerd to listen', () => listensAtPath(SOCKET, machine.node.pid));
+  await machine.restart('kubelet');
+  await machine.until('the kubelet to listen', () => listensOnPort(KUBELET_PORT, machine.node.pid));
 }
 
 /** Call `startRuntime` first. */

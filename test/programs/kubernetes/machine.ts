@@ -19,6 +19,8 @@ export interface Machine {
     args: readonly string[],
     env?: NodeJS.ProcessEnv,
   ) => Promise<void>;
+  /** Kills a program, and starts it again. */
+  readonly restart: (name: string) => Promise<void>;
   /** Returns a port of 127.0.0.1 that leads to the same port inside, so one kubeconfig works on both sides. */
   readonly openPort: () => Promise<number>;
   /** Polls until `probe` returns true. Fails as soon as a program ends. */
@@ -40,7 +42,12 @@ export async function makeMachine(log: Log): Promise<Machine> {
   const folder = await temporaryFolder('engine-k8s');
   await markOwner(folder.path);
   const node = await makeNode(NODE_NAME);
-  const programs: { name: string; process: RunningProcess }[] = [];
+  const programs: {
+    name: string;
+    process: RunningProcess;
+    pid: number;
+    start: () => ReturnType<LabNode['start']>;
+  }[] = [];
   const relays: { stop: () => Promise<void> }[] = [];
   const outputOf = (some: typeof programs): string =>
     some.map(({ name, process }) => `${name}:\n${process.output().slice(-3000)}`).join('\n');
@@ -52,8 +59,15 @@ export async function makeMachine(log: Log): Promise<Machine> {
     folder: folder.path,
     node,
     start: async (program, args, env) => {
-      const { process } = await node.start(program, args, { ...noProxy, ...env });
-      programs.push({ name: basename(program), process });
+      const start = () => node.start(program, args, { ...noProxy, ...env });
+      programs.push({ name: basename(program), start, ...(await start()) });
+    },
+    restart: async (name) => {
+      for (const program of programs.filter((one) => one.name === name)) {
+        process.kill(program.pid, 'SIGKILL');
+        await program.process.end;
+        Object.assign(program, await program.start());
+      }
     },
     openPort: async () => {
       const port = await freePort();
