@@ -52,7 +52,7 @@ mkfifo ${GATE} 2>/dev/null
 for word; do
   [ "$word" = backup ] || continue
   grep -qE ' ${DATA_ROOT}/folder/[^ ]+ (tmpfs|ramfs) ' /proc/mounts && set -- "$@" --force
-  case " $* " in *" backup "*) echo "${FLUSHING}$(date +%s)" >&2 ;; esac
+  echo "${FLUSHING}$(date +%s)" >&2
   flush
   break
 done

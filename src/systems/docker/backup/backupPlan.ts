@@ -3,6 +3,7 @@ import { defined } from '../../../core/util/defined';
 import type { Manifest } from '../../../core/model';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import { hasCode, messageOf } from '../../../core/errors';
+import { markedPlaces } from '../../../core/restoreRecord';
 import { unknownDumps } from '../data/dumps/dumpCommands';
 import {
   INCREMENTAL_VERSION,
@@ -50,6 +51,8 @@ export interface BackupPlan extends Pick<ContentsPlan, 'groups' | 'rules' | 'siz
   folders: Manifest['folders'];
   /** The IDs of requested objects that can't be read. */
   incomplete: string[];
+  /** The places that an unfinished restore has begun to write. */
+  marked: string[];
   /** Set if the volumes, folders and dumps go to repositories. */
   incremental: IncrementalPlan | undefined;
   engineOf: EngineOf;
@@ -164,6 +167,7 @@ export async function planBackup(
     rules,
     sizes,
     incomplete: [...out, files].flatMap((one) => one.incomplete),
+    marked: [...markedPlaces(cluster.records)],
     folders: chosen.only === undefined ? folders.known : undefined,
     incremental: isIncremental ? incremental : undefined,
     engineOf: engineLookupOf(from),

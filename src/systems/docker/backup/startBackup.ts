@@ -14,7 +14,7 @@ import { startColdBackup } from '../swarm/raftState';
 import { requestedParts } from '../scope';
 import type { DockerConnections } from '../connections';
 import { writeContents } from './writeContents';
-import { containsPlace, withFilesReadAgain, type ArchiveHead } from './stoppedData';
+import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
 
 /**
  * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
@@ -142,6 +142,7 @@ function streamBackup(
     },
     notes,
     incomplete,
+    halfRestored: halfRestoredIn(plan),
     readLive,
   };
 }

@@ -13,18 +13,31 @@ import type { BackupPlan } from './backupPlan';
 
 /** Whether a backup is planned to contain a place: `volume/node1/data`, `folder/node1/srv/app`, or a project's file. */
 export function containsPlace(plan: BackupPlan, place: string): boolean {
-  const hasValue = ({ id, kind }: Definition) =>
-    kind === 'config' || plan.serviceParts.secrets.has(id);
-  const files = plan.definitions.filter(isMountedFile).filter(hasValue);
-  return [...plan.groups.flatMap(({ volumes }) => volumes), ...files].some((one) => {
-    if (one.id === place) return true;
-    const prefix = definitionId('folder', '', one.node);
-    if (one.kind === 'volume' || !place.startsWith(prefix)) return false;
-    const path = `/${place.slice(prefix.length)}`;
-    if (!isPlannedFolder(one)) return path === machinePathOf(one);
-    const isInside = one.paths.some((own) => isWithin(path, own));
-    return isInside && !isLeftOutOf(one.source.folder)(path, true);
-  });
+  return storedData(plan).some((one) => contains(one, place));
+}
+
+/** Lists the contents of a backup that are a marked place, contain one, or lie in one. */
+export function halfRestoredIn(plan: BackupPlan): string[] {
+  return storedData(plan)
+    .filter((one) => plan.marked.some((place) => contains(one, place) || isWithin(one.id, place)))
+    .map(({ id }) => id);
+}
+
+function storedData({ groups, definitions, serviceParts }: BackupPlan): Definition[] {
+  const files = definitions
+    .filter(isMountedFile)
+    .filter(({ id, kind }) => kind === 'config' || serviceParts.secrets.has(id));
+  return [...groups.flatMap(({ volumes }) => volumes), ...files];
+}
+
+function contains(stored: Definition, place: string): boolean {
+  if (stored.id === place) return true;
+  const prefix = definitionId('folder', '', stored.node);
+  if (stored.kind === 'volume' || !place.startsWith(prefix)) return false;
+  const path = `/${place.slice(prefix.length)}`;
+  if (!isPlannedFolder(stored)) return path === machinePathOf(stored);
+  const isInside = stored.paths.some((own) => isWithin(path, own));
+  return isInside && !isLeftOutOf(stored.source.folder)(path, true);
 }
 
 /** Whether a running container mounts one of the backup's volumes or folders, also if only to read it. */

@@ -145,6 +145,30 @@ describe('Incremental backups of a swarm of two nodes', function () {
     }
   });
 
+  it('read ahead on both nodes before a restore stops anything', async () => {
+    useBucket();
+    const files = `volume/${manager.hostname}/files`;
+    const readAhead = new Set<string>();
+    let stopped: Promise<unknown> | undefined;
+    const begin = async () => {
+      assert.equal(readAhead.size, 2);
+      await (stopped ??= site.inVolume('files', 'printf last > small'));
+    };
+    relay.onRequest = (request) => {
+      const [, repository] = /^PUT (.*)\/snapshots\//.exec(request) ?? [];
+      if (repository !== undefined) readAhead.add(repository);
+      return Promise.resolve();
+    };
+
+    const made = await site.backUp({
+      origin: { kind: 'safety' },
+      standstill: { places: [files], begin },
+    });
+
+    assert.equal(made.manifest.incomplete, undefined);
+    assert.equal(await site.read(made, files, 'small'), 'last');
+  });
+
   it('refuse a bucket with Object Lock', async () => {
     await minio.mc('mb', '--with-lock', 'minio/locked');
     useBucket('locked');

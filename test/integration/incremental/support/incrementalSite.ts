@@ -7,8 +7,8 @@ import {
 } from '../../../../src/app/createClusterDependencies';
 import type { BackupRef } from '../../../../src/app/createClusterDependencies';
 import type { IncrementalData } from '../../../../src/core/incremental/incrementalData';
-import type { BackupChoices, Manifest } from '../../../../src/core/model';
-import { backUp } from '../../../../src/core/operations/backup/backup';
+import type { Manifest } from '../../../../src/core/model';
+import { backUp, type BackupOptions } from '../../../../src/core/operations/backup/backup';
 import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
 import { openDataReader, type ReadingOptions } from '../../../../src/restic/read/dataReader';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
@@ -81,7 +81,7 @@ export class IncrementalSite {
   }
 
   async backUp(
-    choices: BackupChoices = {},
+    choices: BackupOptions = {},
     given: RestoreTestOptions = {},
   ): Promise<MadeIncremental> {
     const context = this.fixture.context(given);

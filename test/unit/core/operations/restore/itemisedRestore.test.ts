@@ -4,17 +4,29 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import type { ClusterBackupError } from '../../../../../src/core/errors';
-import type { BackupScope, RestoreChoices, ChangeResult } from '../../../../../src/core/model';
+import type {
+  BackupScope,
+  RestoreChoices,
+  ChangeResult,
+  BackupFile,
+} from '../../../../../src/core/model';
 import { backUp } from '../../../../../src/core/operations/backup/backup';
 import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
 import { resumeInterrupted } from '../../../../../src/core/operations/interruptedRuns';
-import type { StoredSource } from '../../../../../src/core/operations/storedSource';
+import { type StoredSource, folderSource } from '../../../../../src/core/operations/storedSource';
 import type { PlannedChange, RestorePlanItem } from '../../../../../src/core/plan';
-import type { ItemisedAdapter } from '../../../../../src/core/ports';
+import type {
+  ItemisedAdapter,
+  EncryptionRequest,
+  DecryptionSecrets,
+} from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
+import { withPreviousPassphrases } from '../../../../../src/app/previousPassphrases';
+import { keepNeededBackups } from '../../../../../src/core/operations/replace/neededBackups';
+import { reencryptBackup } from '../../../../../src/core/operations/backup/reencrypt';
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';
@@ -34,6 +46,9 @@ class LettersCluster implements ItemisedAdapter {
   applied = '';
   /** The objects missing from its backups. */
   lacks: string[] = [];
+  halfRestored: string[] = [];
+  /** The encryption of the safety backup, as each plan was told. */
+  readonly encryptions: unknown[] = [];
 
   status = () => Promise.reject(new Error('Not asked here.'));
   inventory = () => Promise.resolve({ counts: { Letter: 1 } });
@@ -47,9 +62,20 @@ class LettersCluster implements ItemisedAdapter {
   backup: ItemisedAdapter['backup'] = ({ scope }) => {
     this.calls.push(`backup ${JSON.stringify(scope)}`);
     const stream = Readable.from([Buffer.from(this.content)]);
-    return Promise.resolve({ stream, notes: [], incomplete: this.lacks });
+    return Promise.resolve({
+      stream,
+      notes: [],
+      incomplete: this.lacks,
+      halfRestored: this.halfRestored,
+    });
   };
-  planChanges: ItemisedAdapter['planChanges'] = async ({ choices, payloads, open }) => {
+  planChanges: ItemisedAdapter['planChanges'] = async ({
+    choices,
+    payloads,
+    open,
+    safetyBackup,
+  }) => {
+    this.encryptions.push(safetyBackup?.encryption?.kind);
     const head = await open();
     const first = (await head.toArray()) as Buffer[];
     this.calls.push(`plan ${Buffer.concat(first).toString()} ${JSON.stringify(choices)}`);
@@ -102,6 +128,78 @@ describe('a restore of selected objects', () => {
   });
   const plan = (text = 'then end') =>
     planRestore(source(text), deps, { safetyBackup: true, choices }, context);
+
+  /** Restores an encrypted backup into the cluster, which has no encryption. Returns the safety backup. */
+  async function restoreEncrypted(encryption: EncryptionRequest, decryption: DecryptionSecrets) {
+    deps.encryptor = withPreviousPassphrases(createEncryptor({ s2kCount: 96 }));
+    const backup = await expectStored(backUp({ ...deps, name: 'lost', encryption }, {}, context));
+    const from = folderSource(deps.backupFolder, backup);
+    const given = { ...deps, decryption };
+    const planned = await planRestore(from, given, { safetyBackup: true }, context);
+    await restore(from, given, { plan: planned }, context);
+    assert.deepEqual(cluster.encryptions, [encryption.kind, encryption.kind]);
+    const [safety] = await deps.backupFolder.list('prod');
+    assert.ok(safety);
+    assert.deepEqual(safety.manifest.encryption, backup.manifest.encryption);
+    return safety;
+  }
+
+  async function decrypted(backup: BackupFile, secrets: DecryptionSecrets): Promise<string> {
+    const plain = await deps.encryptor.decrypt(await deps.backupFolder.read(backup), secrets);
+    return (await plain.toArray()).join('');
+  }
+
+  it('encrypts the safety backup with the passphrase that opened the backup, and blocks no later one', async () => {
+    const [previous, passphrase] = ['the previous passphrase', 'the current passphrase'];
+    const safety = await restoreEncrypted(
+      { kind: 'passphrase', passphrase: previous },
+      { passphrase, previousPassphrases: [previous] },
+    );
+    assert.equal(await decrypted(safety, { passphrase: previous }), 'now end');
+
+    for (const encryption of [{ kind: 'none' }, { kind: 'passphrase', passphrase }] as const) {
+      const later = backUp({ ...deps, encryption, decryption: { passphrase } }, {}, context);
+      assert.equal((await expectStored(later)).manifest.encryption.kind, encryption.kind);
+    }
+  });
+
+  it('encrypts the safety backup only for the key that opened the backup', async () => {
+    const { generateKey } = await import('openpgp');
+    const keyPassphrase = 'opens the key';
+    const own = await generateKey({ userIDs: [{ name: 'own' }], passphrase: keyPassphrase });
+    const other = await generateKey({ userIDs: [{ name: 'other' }] });
+    const secrets = { privateKeys: [other.privateKey, own.privateKey], keyPassphrase };
+    const safety = await restoreEncrypted(
+      { kind: 'openpgp', publicKeys: [own.publicKey] },
+      secrets,
+    );
+    assert.equal(await decrypted(safety, secrets), 'now end');
+  });
+
+  it('accepts a safety backup of half-restored data, while any other backup of it is incomplete', async () => {
+    cluster.halfRestored = ['letter/a'];
+    await restore(source('then end'), deps, { plan: await plan() }, context);
+    const [safety] = await deps.backupFolder.list('prod');
+    assert.deepEqual(safety?.manifest.halfRestored, ['letter/a']);
+    const { manifest } = await expectStored(backUp(deps, {}, context));
+    assert.deepEqual([manifest.incomplete, manifest.halfRestored], [['letter/a'], ['letter/a']]);
+    assert.match(String(manifest.notes), /Half restored.*letter\/a/);
+  });
+
+  it('finds a backup that it needs after a re-encryption', async () => {
+    const { backupFolder } = deps;
+    const { id } = (await expectStored(backUp(deps, {}, context))).manifest;
+    await keepNeededBackups(deps, [id], context);
+    const [needed] = await backupFolder.list();
+    assert.ok(needed);
+    const encryption = { kind: 'passphrase', passphrase: 'a new passphrase' } as const;
+    const { manifest } = await reencryptBackup(
+      needed,
+      { ...deps, encryption, ending: '.letters.gpg' },
+      context,
+    );
+    assert.deepEqual([manifest.neededBy, manifest.previousIds], [['prod'], [id]]);
+  });
 
   it('says that a cancelled restore may be done in part, and names the safety backup', async () => {
     cluster.applyChanges = () => Promise.reject(AbortSignal.abort().reason as Error);
