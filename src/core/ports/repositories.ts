@@ -50,6 +50,8 @@ export interface PlacedEntry extends Pick<
   /** Relative to the place, with one character for each byte. */
   name: string;
   type: DataEntry['type'] | 'socket';
+  /** `major:minor` of a character device, and otherwise empty. */
+  device: string;
   /** In whole seconds. */
   mtime: number;
 }
@@ -86,6 +88,8 @@ export interface DataReader {
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
   /** As `assertPresent`, and also throws if no helper can read the repository. @param bucket as `RepositoryRef.address` */
   assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
+  /** Throws if this helper runs no command, or can't open a bucket in time. */
+  assertReachable(shell: HelperShell, at: DataPath, context: RunContext): Promise<void>;
   /** Reads all data that `unpack` may need. Only a bucket is read by a helper, which needs no mount. */
   assertReadable(withShell: WithShell, request: UnpackRequest, context: RunContext): Promise<void>;
   /** Changes nothing, and reads no data of the repository. With `compares`, the helper may read the existing files. */

@@ -65,8 +65,15 @@ export function openDataReader(options: ReadingOptions): DataReader {
     },
     async assertUnpackable(at, bucket, signal) {
       await this.assertPresent(at, signal);
+      const { assertOwnBucket } = await import('./inPlace/helperRestore');
+      assertOwnBucket(await open(at.repository, signal), bucket);
+    },
+    async assertReachable(shell, at, context) {
       const { assertReachable } = await import('./inPlace/helperRestore');
-      assertReachable(await open(at.repository, signal), bucket);
+      await assertReachable(
+        { repository: await open(at.repository, context.signal), shell },
+        context,
+      );
     },
     async assertReadable(withShell, request, context) {
       const { assertReadable } = await import('./inPlace/unpack');

@@ -28,7 +28,7 @@ import {
   resumeAbandonedPauses,
 } from './data/pause/pauseRecords';
 import { applyChanges } from './restore/apply/restoreRun';
-import { verifyData } from './data/incremental/restore/neededData';
+import { prepareData } from './restore/prepareData';
 import { planChanges } from './restore/plan/planChanges';
 import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './swarm/undo/replaceConfig';
@@ -74,7 +74,7 @@ export function createDockerAdapter(
       ];
     },
     planChanges: (request, context) => planChanges(swarm, request, context),
-    verifyData,
+    verifyData: (request, context) => prepareData(swarm, request, context),
     comparesContent: true,
     applyChanges: (request, context) => applyChanges(swarm, request, context),
     close: () => swarm.close(),

@@ -2,10 +2,12 @@ import type { ConnectedCluster, EncryptedTempFile } from '../../core/ports';
 import { ClusterEngines, type Environment } from './cluster/engines';
 import { swarmConnectionSchema, type SwarmConnection } from './swarm/definition';
 import { VOLUME_RETRY_DELAYS_MS } from './backup/retries';
+import { Preparation } from './restore/preparation';
 
 /** The engines of a swarm cluster, and its other connection settings. */
 export class DockerConnections extends ClusterEngines {
   readonly connection: SwarmConnection;
+  readonly preparation = new Preparation();
 
   /**
    * @param retryDelaysMs the delays between attempts when an engine is busy or does not respond

@@ -4,7 +4,7 @@
  * that has several names.
  */
 import type { UnpackRequest } from '../../../core/ports';
-import { BLOCK_BYTES, foldersAbove } from './helperFiles';
+import { BLOCK_BYTES, foldersAbove, inBlocks } from './helperFiles';
 import type { LiveEntry } from './liveEntries';
 import { isAtOrBelow, type Pair } from './pairs';
 import { firstNames, hasSameAccess, sameListingTest } from './sameListing';
@@ -18,8 +18,6 @@ export type Step =
 
 /** A smaller file is hardly more than one chunk, so restic would write all of it anyway. */
 const MIN_PATCHED_BYTES = 1 << 20;
-
-const inBlocks = (bytes: number) => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
 export class Clearing {
   /** As `Space.growth`. All space is freed first, so the end is the worst moment. */

@@ -13,6 +13,8 @@ export type Selection = Pick<UnpackRequest, 'path' | 'include' | 'exclude'>;
 export const BLOCK_BYTES = 4096;
 const BATCH_BYTES = 1 << 20;
 
+export const inBlocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
+
 interface Script {
   /** Completes "The helper could not". */
   purpose: string;

@@ -8,6 +8,9 @@ import { reasonOf } from '../../output';
 import type { Repository } from '../../repository';
 import { runInHelper, STALL_MINUTES } from '../../save/helperRun';
 import { serveRepository } from '../../save/tunnel';
+import { runScript } from './helperFiles';
+
+const PROBE_SECONDS = 30;
 
 const count = z.number().default(0);
 
@@ -30,7 +33,7 @@ const messageSchema = z.union([
 ]);
 
 /** A helper gets the keys of the bucket that helpers write to, but never those of a location. */
-export function assertReachable(
+export function assertOwnBucket(
   { place: { address } }: Repository,
   ownBucket: string | undefined,
 ): void {
@@ -41,12 +44,28 @@ export function assertReachable(
   });
 }
 
+/** As `DataReader.assertReachable`. restic itself would try again for 15 minutes. */
+export async function assertReachable(
+  target: { repository: Repository; shell: HelperShell },
+  context: RunContext,
+): Promise<void> {
+  if (isRemote(target.repository.place.address))
+    await readInHelper(
+      target,
+      { purpose: 'open the bucket', args: ['cat', 'config'], isProbe: true },
+      context,
+    );
+  else await runScript(target.shell, { purpose: 'run a command', script: ':' }, context.signal);
+}
+
 interface Reading {
   /** Completes "restic could not". */
   purpose: string;
   args: readonly string[];
   /** Only for a command that reports its progress. */
   phase?: string;
+  /** Gives up soon. */
+  isProbe?: boolean;
   /** Gets the files whose bytes a verbose restore writes. */
   onChanged?: ((item: string) => void) | undefined;
 }
@@ -54,22 +73,28 @@ interface Reading {
 /** Runs restic in a helper that may only read the repository. @returns how many entries a restore has selected */
 export async function readInHelper(
   target: { repository: Repository; shell: HelperShell },
-  { purpose, args, phase, onChanged }: Reading,
+  { purpose, args, phase, isProbe, onChanged }: Reading,
   context: RunContext,
 ): Promise<number> {
   const stop = new AbortController();
   const signal = AbortSignal.any([context.signal, stop.signal]);
   const failure = (reason: string) =>
     resticErrors.failed({ message: `restic could not ${purpose}: ${reason}.` });
-  const stall = setTimeout(
-    () => stop.abort(failure(`it made no progress for ${STALL_MINUTES} minutes`)),
-    STALL_MINUTES * 60_000,
-  );
-  if (phase === undefined) clearTimeout(stall);
+  const stall = isProbe
+    ? setTimeout(
+        () => stop.abort(failure(`it got no answer in ${PROBE_SECONDS} seconds`)),
+        PROBE_SECONDS * 1000,
+      )
+    : setTimeout(
+        () => stop.abort(failure(`it made no progress for ${STALL_MINUTES} minutes`)),
+        STALL_MINUTES * 60_000,
+      );
+  if (phase === undefined && !isProbe) clearTimeout(stall);
   const said: { error?: string; last?: string; progress?: number; count?: number } = {};
   const onLine = (line: string) => {
     const { data } = messageSchema.safeParse(tryParse((): unknown => JSON.parse(line)));
-    if (data === undefined) said.last = reasonOf(line);
+    if (isProbe && line.includes('retrying after')) stop.abort(failure(reasonOf(line)));
+    else if (data === undefined) said.last = reasonOf(line);
     else if ('error' in data) said.error ??= reasonOf(data.error.message);
     else if (data.message_type === 'verbose_status') {
       if (data.action === 'updated' || (data.action === 'restored' && data.size > 0))

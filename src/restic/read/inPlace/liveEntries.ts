@@ -48,7 +48,7 @@ function scriptFor({ include, exclude = [] }: Selection): string {
 while read -r _ path _; do printf '%s\\n' "$path"; done < /proc/mounts
 set -o pipefail
 ${findIncluded(include)} -print0 ${pathTest(exclude)} -prune |
-  xargs -0 stat -c '%n//%f %s %b %h %d:%i %u %g %Y' |
+  xargs -0 stat -c '%n//%f %s %b %h %d:%i %t:%T %u %g %Y' |
   sed "$2" | tr / '\\001' | sort
 echo "end $?"; read -r _`;
 }
@@ -90,7 +90,8 @@ export async function* listLive(
 
 function parseEntry(line: string, mounts: readonly string[]): LiveEntry {
   const [path = '', fields = ''] = line.split('\x01\x01');
-  const [hex = '', size, blocks, links, inode = '', uid, gid, mtime] = fields.split(' ');
+  const [hex = '', size, blocks, links, inode = '', device = '', uid, gid, mtime] =
+    fields.split(' ');
   const mode = parseInt(hex, 16);
   const type = TYPES[mode >> 12];
   if (type === undefined || mtime === undefined)
@@ -106,6 +107,7 @@ function parseEntry(line: string, mounts: readonly string[]): LiveEntry {
     gid: Number(gid),
     mtime: Number(mtime),
     inode,
+    device: type === 'character' ? device.replace(/\w+/g, (one) => `${parseInt(one, 16)}`) : '',
     links: Number(links),
     allocated: Number(blocks) * 512,
     mount: mounts.includes(name) ? 'point' : isBelowMount ? 'below' : undefined,

@@ -13,7 +13,7 @@ export function sameListingTest(): (pair: Pair) => boolean {
     if (live === undefined || saved === undefined) return live?.type === 'socket';
     if (live.type !== saved.type || !hasSameAccess(live, saved)) return false;
     if (live.type === 'directory') return true;
-    if (live.mtime !== saved.mtime) return false;
+    if (live.mtime !== saved.mtime || live.device !== saved.device) return false;
     return (
       live.type !== 'file' || (live.size === saved.size && firstLive(live) === firstSaved(saved))
     );

@@ -21,18 +21,33 @@ const BATCH_ENTRIES = 1000;
 /** Enough for about half a million entries. What does not fit is listed again. */
 const MAX_CACHE_BYTES = 16 << 20;
 
+const SHARED_MS = 60_000;
+
+interface Cache {
+  listings: Map<string, Buffer[]>;
+  holes: Map<string, Map<string, number>>;
+  bytes: number;
+}
+
+let recent: Cache | undefined;
+
+/** A restore follows its plan, but has a reader of its own. A snapshot's ID is its checksum, so nothing gets stale. */
+function recentCache(): Cache {
+  if (recent === undefined) setTimeout(() => (recent = undefined), SHARED_MS).unref();
+  return (recent ??= { listings: new Map(), holes: new Map(), bytes: 0 });
+}
+
 /** Lists snapshots, and remembers the result: what a plan has listed does not make the programs' stop longer. */
 export class SavedEntries {
-  private readonly listings = new Map<string, Buffer[]>();
-  private readonly holes = new Map<string, Map<string, number>>();
-  private cachedBytes = 0;
+  private cache: Cache | undefined;
 
   constructor(readonly repository: Repository) {}
 
   /** @throws if the path is no folder of the snapshot */
   async *list(at: DataPath, signal: AbortSignal): AsyncGenerator<SavedEntry, undefined> {
+    const cache = (this.cache ??= recentCache());
     const key = at.snapshot + at.path;
-    const cached = this.listings.get(key);
+    const cached = cache.listings.get(key);
     for (const batch of cached ?? [])
       yield* JSON.parse(String(inflateRawSync(batch))) as SavedEntry[];
     if (cached !== undefined) return;
@@ -40,19 +55,20 @@ export class SavedEntries {
     const batches: Buffer[] = [];
     for await (const entries of this.read(at, signal)) {
       yield* entries;
-      if (this.cachedBytes > MAX_CACHE_BYTES) continue;
+      if (cache.bytes > MAX_CACHE_BYTES) continue;
       const batch = deflateRawSync(JSON.stringify(entries), { level: 1 });
-      this.cachedBytes += batch.length;
+      cache.bytes += batch.length;
       batches.push(batch);
     }
-    if (this.cachedBytes <= MAX_CACHE_BYTES) this.listings.set(key, batches);
+    if (cache.bytes <= MAX_CACHE_BYTES) cache.listings.set(key, batches);
   }
 
   /** Returns the bytes of a file that take no space if restic creates it. */
   async holesIn({ snapshot }: DataPath, file: SavedEntry, signal: AbortSignal): Promise<number> {
     if (file.size < HOLE_BYTES) return 0;
-    const holes = this.holes.get(snapshot) ?? (await this.findHoles(snapshot, signal));
-    this.holes.set(snapshot, holes);
+    const cache = (this.cache ??= recentCache());
+    const holes = cache.holes.get(snapshot) ?? (await this.findHoles(snapshot, signal));
+    cache.holes.set(snapshot, holes);
     return Math.min(file.size, holes.get(file.path) ?? 0);
   }
 
@@ -68,6 +84,7 @@ export class SavedEntries {
     const { repository } = this;
     const start = Buffer.byteLength(at.path) + 1;
     const batch: SavedEntry[] = [];
+    const devices = new Map<string, string>();
     let isFolder = false;
     for await (const one of withRawPaths(
       listEntries(repository, at, signal),
@@ -79,11 +96,37 @@ export class SavedEntries {
       const name = (one.rawPath ?? Buffer.from(path).toString('latin1')).slice(start);
       const mtime = Math.floor(Date.parse(one.mtime) / 1000);
       isFolder ||= type === 'directory';
-      batch.push({ name, path, type, size, mode, uid, gid, mtime, inode, links, link });
+      if (type === 'character' && !devices.has(name))
+        await this.addDevices(devices, at, posix.dirname(name), signal);
+      batch.push({
+        device: devices.get(name) ?? '',
+        name,
+        path,
+        type,
+        size,
+        mode,
+        uid,
+        gid,
+        mtime,
+        inode,
+        links,
+        link,
+      });
       if (batch.length === BATCH_ENTRIES) yield batch.splice(0);
     }
     if (!isFolder) throw noFolderError(at);
     yield batch;
+  }
+
+  /** Only the listing of a single folder has the numbers of devices. */
+  private async addDevices(
+    devices: Map<string, string>,
+    at: DataPath,
+    folder: string,
+    signal: AbortSignal,
+  ) {
+    for await (const { name, type, device } of listChildren(this.repository, at, folder, signal))
+      if (type === 'character') devices.set(posix.join(folder, name), device);
   }
 
   /** `find` reports a file once for each use of a chunk. */

@@ -18,6 +18,10 @@ import { noFolderError, type SavedEntries } from './savedEntries';
 
 /** restic tests each path against each pattern. */
 const MAX_PATTERNS = 200;
+/** A helper may not set the others, and labels of SELinux belong to the machine. */
+const ATTRIBUTES = ['user.*', 'system.*', 'security.capability'].map(
+  (name) => `--include-xattr=${name}`,
+);
 const DRY_RUN = ['--dry-run', '--verbose=2'];
 const ONLY_LINE_FEED = Buffer.from('[^\x01-\t\v-\u{10FFFF}]').toString('latin1');
 /** `sync` without a path would also wait for every other disk of the machine. */
@@ -89,7 +93,7 @@ done < ${links.file}`;
     progress({ phase });
     const patterns = await this.selection();
     if (isLeftAlone !== undefined || !(await this.isEmpty())) await this.clear(patterns);
-    const count = await this.restore(patterns, ['--sparse', '--verify']);
+    const count = await this.restore(patterns, ['--sparse', '--verify', ...ATTRIBUTES]);
     if (count === 0 && this.target !== path) throw noFolderError(this.request);
     await runScript(
       this.shell,

@@ -12,6 +12,9 @@ import { ContainerRun } from '../../compose/projects/containerRun';
 import { waitUntilUnused } from '../../swarm/restore/holdServices';
 import { RunState } from './runState';
 import { ImageRun } from '../../images/imageRun';
+import { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { repositoryContents } from '../../data/incremental/restore/repositoryContent';
+import { BLOCKER_CODES } from '../model';
 import { walkBackup } from '../../data/incremental/restore/walkBackup';
 import { applyDumps, areDumpChanges } from '../../data/dumps/restoreDumps';
 import { moveFolders } from '../folders/moveFolders';
@@ -51,6 +54,7 @@ class RestoreRun extends RunState {
   private readonly containers = new ContainerRun(this);
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
+  private restic: NodeRestic | undefined;
 
   async run(): Promise<ChangeResult[]> {
     try {
@@ -99,6 +103,8 @@ class RestoreRun extends RunState {
   private async begin(head: SwarmHead): Promise<void> {
     const { request, context } = this;
     this.source = moveFolders(buildRestoreSource(head, request.content), request.choices);
+    const contents = repositoryContents(head, request.content.incremental, request.data, context);
+    this.restic = new NodeRestic(this.swarm, this.helpers, contents, context);
     let reached = await this.swarm.reach(context.signal, context.log);
     const definition = this.source.definitions.find(({ kind }) => kind === 'swarm');
     const address = request.choices.answers?.['initSwarm'] ?? '';
@@ -162,6 +168,9 @@ class RestoreRun extends RunState {
     let work: VolumeTask;
     try {
       work = this.volumeTask(change);
+      // restic would write into files that programs have open, while the engine replaces them.
+      if (change.code !== BLOCKER_CODES.volumeInUse)
+        work.restic = await this.restic?.find(work.on, folder);
       if (!writesFolder(change, this)) await this.beginWriting(change, () => lookAtVolume(work));
     } catch (error) {
       this.fail(change.id, error);

@@ -7,6 +7,8 @@ import type { TarEntry } from '../../../shared/tar/tarHeaders';
 import { TarReader } from '../../../shared/tar/tarReader';
 import { differsFromListing } from '../../data/incremental/restore/compareListing';
 import type { RepositoryContent } from '../../data/incremental/restore/repositoryContent';
+import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { folderPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { isWithin } from '../../data/folders/folder';
 import type { FolderFacts, SourceContent } from '../model';
@@ -26,6 +28,7 @@ interface Comparison {
   targets: TargetFolders;
   records: VolumeRecords;
   backup: SavedBackup;
+  restic: NodeRestic;
   cachedReads?: CachedReads | undefined;
 }
 
@@ -39,7 +42,7 @@ interface Candidate {
 /** Looks at the places of the backup's folders, and compares them within the same limit as volumes. */
 export async function compareFolders(
   changes: readonly PlannedChange[],
-  { targets, records, backup, cachedReads: previous = {} }: Comparison,
+  { targets, records, backup, restic, cachedReads: previous = {} }: Comparison,
   context: RunContext,
 ): Promise<{ folders: Map<string, FolderFacts>; cachedReads: CachedReads }> {
   const { source, choices } = targets.input;
@@ -73,7 +76,7 @@ export async function compareFolders(
     }
   }
   for (const [{ target, content, facts, key }, saved] of await readSaved(
-    await withoutDiffering(candidates, backup, context),
+    await withoutDecided(candidates, { backup, restic }, context),
     backup,
   )) {
     try {
@@ -88,10 +91,10 @@ export async function compareFolders(
   return { folders, cachedReads };
 }
 
-/** Notes the differences that a repository's listing shows. Returns the candidates that have to be read. */
-async function withoutDiffering(
+/** Notes what restic on the node or a repository's listing can tell. Returns the candidates that have to be read. */
+async function withoutDecided(
   candidates: readonly Candidate[],
-  backup: SavedBackup,
+  { backup, restic }: Pick<Comparison, 'backup' | 'restic'>,
   context: RunContext,
 ): Promise<Candidate[]> {
   const open: Candidate[] = [];
@@ -100,7 +103,11 @@ async function withoutDiffering(
     const listed = backup.inRepositories.get(content.folder);
     try {
       await listed?.assertPresent();
-      if (listed && (await differsInListing(target, listed, context))) noteComparison(facts, false);
+      const onNode = await restic.find(target.machine.on, content.folder);
+      const isSame = (await onNode?.survey(folderPlace(target), true))?.isSame;
+      if (isSame !== undefined) noteComparison(facts, isSame);
+      else if (listed && (await differsInListing(target, listed, context)))
+        noteComparison(facts, false);
       else open.push(candidate);
     } catch (error) {
       if (context.signal.aborted || isCancellation(error)) throw error;

@@ -3,7 +3,7 @@ import { parentOf } from './deleteEntries';
 
 /**
  * The entries of an existing folder while the backup's content is written over it. What is not written is newer, and is
- * deleted in the end. Names are relative, with one character for each byte.
+ * deleted. Names are relative, with one character for each byte.
  */
 export class ExistingEntries {
   /** Whether each entry is a folder. Parents come first. */

@@ -1,19 +1,20 @@
 import { posix } from 'node:path';
-import { Readable } from 'node:stream';
+import type { Readable } from 'node:stream';
 import { coreErrors } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import type { RunContext } from '../../../../core/ports';
 import { asError } from '../../../../core/util/catchErrors';
-import { HELPER_MOUNT } from '../../cluster/helperContainers';
 import { snapshotErrors } from '../../../shared/snapshotErrors';
-import { tarOfEmptyEntries, type EmptyEntry } from '../../../shared/tar/emptyEntries';
 import { EntryPicker } from '../../../shared/tar/entryPicker';
-import { isRestorableTime, normalizeEntryPath } from '../../../shared/tar/entryStates';
 import type { EntryNames } from '../../../shared/tar/renamedEntry';
 import { decodeRawName, type TarEntry } from '../../../shared/tar/tarHeaders';
 import { textAt } from '../../../shared/jsonValues';
 import type { ContentSummary } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
+import { plainName } from '../../data/incremental/restore/listContents';
+import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
+import { folderPlace } from '../../data/incremental/restore/resticPlace';
+import type { Listing } from '../preparation';
 import type { SourceContent } from '../model';
 import { assertContentUnchanged } from '../source';
 import { FLUSH_TIMEOUT_SECONDS, TarUpload } from '../volumes/tarUpload';
@@ -23,10 +24,15 @@ import { deleteEntries, parentOf, readEntries } from './deleteEntries';
 import { ExistingEntries } from './existingEntries';
 import type { TargetFolder } from './targetFolder';
 
+/** Each deletion takes two requests, so a file that shrinks by less is just replaced. */
+const LARGE_BYTES = 64 << 10;
+
 interface FolderTask {
   change: PlannedChange;
   target: TargetFolder;
   content: SourceContent | undefined;
+  /** The content's entries. A folder that is replaced through the engine needs them. */
+  listing: Listing | undefined;
   records: VolumeRecords;
   context: RunContext;
   /** Receives the error, or undefined on success. */
@@ -34,15 +40,18 @@ interface FolderTask {
 }
 
 /**
- * Writes a content over a folder or file of a machine, and then deletes what is newer. It never fails the archive walk.
+ * Deletes what is newer in a folder of a machine, and writes a content over the rest, or over a file. It never fails the
+ * archive walk. After a failure the written files stay.
  */
 export class FolderSink implements ContentSink {
   private readonly picker: EntryPicker;
   private readonly existing: ExistingEntries;
   /** The folders that were written. Nothing is written elsewhere, and so nothing through a link. */
-  private readonly folders = new Map<string, EmptyEntry>();
+  private readonly folders = new Set<string>();
   /** Existing entries of another kind than those that were just picked. */
   private inTheWay: string[] = [];
+  /** The sizes of large existing files. */
+  private readonly large = new Map<string, number>();
   private upload: TarUpload | undefined;
   private failure: Error | undefined;
 
@@ -53,10 +62,8 @@ export class FolderSink implements ContentSink {
 
   /** Prepares the place and starts sending. @throws if that fails */
   async begin(): Promise<this> {
-    const { change, target, context } = this.task;
-    const { realPath, status, folder, machine } = target;
-    if (status.state === 'unknown') throw status.error;
-    const found = status.state === 'exists' ? status.type : undefined;
+    const { change, target } = this.task;
+    const found = this.existingType;
     if (found === 'folder') await this.readExisting();
     const hasData = found === 'folder' ? this.existing.hasFiles : found !== undefined;
     if (hasData && change.destructive !== true) {
@@ -64,17 +71,20 @@ export class FolderSink implements ContentSink {
         message: `${target.path} got data after the plan was made.`,
       });
     }
-    const isOtherKind = found !== undefined && found !== folder.Type;
-    if (isOtherKind && this.existing.protects('')) throw this.protectedError('');
-    const parent = posix.dirname(realPath);
-    if (isOtherKind)
-      await deleteEntries(machine.helpers, { folder: parent }, [this.fileName], context);
-    const root = folder.Type === 'file' ? parent : realPath;
-    // Nobody else may enter the folder until the content has set its owner and mode.
-    const closed = { Path: realPath, Mode: 0o700, UID: 0, GID: 0 };
-    await createFolder(machine.helpers, root, [closed, ...folder.Parents], context.signal);
+    if (change.destructive === true && found === 'folder' && target.folder.Type === 'folder')
+      await this.makeRoom();
+    const root = await this.createRoot();
     this.upload = new TarUpload(this.subject, (body, failed) => this.send(root, body, failed));
     return this;
+  }
+
+  /** Instead of `begin`: restic does all of the work. @throws if that fails */
+  async unpack(restic: ContentOnNode): Promise<undefined> {
+    const { change, target } = this.task;
+    await this.createRoot();
+    await restic.unpack(folderPlace(target, change.destructive === true));
+    await this.record();
+    this.task.onDone(undefined);
   }
 
   async write(chunk: Buffer): Promise<void> {
@@ -96,7 +106,6 @@ export class FolderSink implements ContentSink {
       assertContentUnchanged(change.id, summary, content);
       await this.upload?.write(this.picker.end());
       await this.upload?.end();
-      if (change.destructive === true) await this.deleteNewer();
       await this.record();
       this.task.onDone(undefined);
     } catch (error) {
@@ -117,6 +126,28 @@ export class FolderSink implements ContentSink {
     return entryNameOf(posix.basename(this.task.target.realPath));
   }
 
+  private get existingType() {
+    const { status } = this.task.target;
+    if (status.state === 'unknown') throw status.error;
+    return status.state === 'exists' ? status.type : undefined;
+  }
+
+  /** @returns the folder to write to */
+  private async createRoot(): Promise<string> {
+    const { target, context } = this.task;
+    const { realPath, folder, machine } = target;
+    const parent = posix.dirname(realPath);
+    if (this.existingType !== undefined && this.existingType !== folder.Type) {
+      if (this.existing.protects('')) throw this.protectedError('');
+      await deleteEntries(machine.helpers, { folder: parent }, [this.fileName], context);
+    }
+    const root = folder.Type === 'file' ? parent : realPath;
+    // Nobody else may enter the folder until the content has set its owner and mode.
+    const closed = { Path: realPath, Mode: 0o700, UID: 0, GID: 0 };
+    await createFolder(machine.helpers, root, [closed, ...folder.Parents], context.signal);
+    return root;
+  }
+
   private async readExisting(): Promise<void> {
     const { change, target, context } = this.task;
     const { helpers } = target.machine;
@@ -124,28 +155,27 @@ export class FolderSink implements ContentSink {
     // What lies on another file system is not listed, and so is never deleted.
     const isIsolated = change.destructive === true;
     await helpers.use({ ...target.mount, isIsolated }, context.signal, async (container) =>
-      readEntries(await helpers.read(container, context.signal), (name, entry) =>
-        this.existing.add(name, entry.type === 'directory', target.isKept(name, entry)),
-      ),
+      readEntries(await helpers.read(container, context.signal), (name, entry) => {
+        this.existing.add(name, entry.type === 'directory', target.isKept(name, entry));
+        if (entry.size >= LARGE_BYTES) this.large.set(name, entry.size);
+        // A second name would keep the space of a file that is replaced.
+        if (entry.type === 'hardlink' && this.large.has(plainName(entry.rawLink)))
+          this.large.set(name, Infinity);
+      }),
     );
   }
 
   private pick(entry: TarEntry): boolean | EntryNames {
     const { target } = this.task;
-    const { type, mode, uid, gid, mtime } = entry;
+    const { type } = entry;
     if (target.folder.Type === 'file') return type === 'file' && { path: `./${this.fileName}` };
     const name = plainName(entry.rawPath);
     const isFolder = type === 'directory';
     if (this.isLeftAlone(name, entry)) return false;
     if (name === '' ? !isFolder : !this.folders.has(parentOf(name))) throw this.strayError(entry);
     if (type === 'hardlink') this.checkHardLink(entry);
-    if (this.existing.replace(name, isFolder)) {
-      if (this.existing.protects(name)) throw this.protectedError(name);
-      this.inTheWay.push(name);
-    }
-    const times = { mtime: isRestorableTime(mtime) ? mtime : 0 };
-    const path = `${HELPER_MOUNT}/${name}`;
-    if (isFolder) this.folders.set(name, { path, mode, uid, gid, ...times });
+    if (this.isOtherKind(name, isFolder)) this.inTheWay.push(name);
+    if (isFolder) this.folders.add(name);
     else if (this.folders.has(name)) throw this.strayError(entry);
     return true;
   }
@@ -166,13 +196,28 @@ export class FolderSink implements ContentSink {
     if (!this.folders.has(parentOf(other))) throw this.strayError(entry);
   }
 
-  private async deleteNewer(): Promise<void> {
-    const newer = this.existing.newer((name) => this.folders.has(name));
-    if (newer.length === 0) return;
-    await this.delete(newer);
-    // Deleting has changed the times of their folders.
-    const parents = [...new Set(newer.map(parentOf))].flatMap((one) => this.folders.get(one) ?? []);
-    await this.send(this.task.target.realPath, Readable.from([tarOfEmptyEntries(parents)]));
+  /** Notes that an entry is written. */
+  private isOtherKind(name: string, isFolder: boolean): boolean {
+    const isOther = this.existing.replace(name, isFolder);
+    if (isOther && this.existing.protects(name)) throw this.protectedError(name);
+    return isOther;
+  }
+
+  /** The engine deletes each file just before it writes that file. All other space has to be freed first. */
+  private async makeRoom(): Promise<void> {
+    const { listing, target } = this.task;
+    if (listing === undefined) throw new Error(`${this.subject} was not listed.`);
+    const names: string[] = [];
+    for (const [name, { isFolder, size }] of listing) {
+      if (this.isLeftAlone(name, { type: isFolder ? 'directory' : 'file' })) continue;
+      const shrinks =
+        (this.large.get(name) ?? 0) - size >= LARGE_BYTES && !target.nested.includes(name);
+      if (this.isOtherKind(name, isFolder) || shrinks) names.push(name);
+    }
+    await this.delete([
+      ...names,
+      ...this.existing.newer((name) => listing.get(name)?.isFolder === true),
+    ]);
   }
 
   private async delete(names: readonly string[]): Promise<void> {
@@ -180,9 +225,9 @@ export class FolderSink implements ContentSink {
     await deleteEntries(machine.helpers, { folder: realPath }, names, this.task.context);
   }
 
-  private send(folder: string, body: Readable, ...stops: AbortSignal[]): Promise<void> {
+  private send(folder: string, body: Readable, failed: AbortSignal): Promise<void> {
     const { machine } = this.task.target;
-    const signal = AbortSignal.any([this.task.context.signal, ...stops]);
+    const signal = AbortSignal.any([this.task.context.signal, failed]);
     // This mount reaches nested file systems, so the engine must not delete a folder by itself.
     const options = { timeout: FLUSH_TIMEOUT_SECONDS, signal, keepsKinds: true };
     return machine.helpers.use({ folder, writable: true }, signal, (container) =>
@@ -214,8 +259,4 @@ export class FolderSink implements ContentSink {
       message: `${this.subject} has ${JSON.stringify(path)} outside of its folders.`,
     });
   }
-}
-
-function plainName(raw: string): string {
-  return normalizeEntryPath(posix.normalize(raw));
 }

@@ -37,7 +37,9 @@ export async function openFolderSink(
     const message = `${destructive === true ? 'Replaced' : 'Written to'} ${target.path} on ${task.on.node}.`;
     const onDone = (failure: Error | undefined) =>
       failure === undefined ? results.done(id, message) : results.failed(id, failure.message);
-    return await new FolderSink({ change, target, content, records, context, onDone }).begin();
+    const listing = swarm.preparation.listings.get(content?.folder ?? '');
+    const sink = new FolderSink({ change, target, content, listing, records, context, onDone });
+    return await (task.restic ? sink.unpack(task.restic) : sink.begin());
   } catch (error) {
     run.fail(id, error);
     return undefined;

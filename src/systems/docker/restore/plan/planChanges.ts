@@ -1,5 +1,5 @@
 import type { BackupScope } from '../../../../core/model';
-import type { CachedReads, PlannedChange } from '../../../../core/plan';
+import type { PlannedChange } from '../../../../core/plan';
 import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
 import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
 import { RunHelpers } from '../../cluster/helperContainers';
@@ -38,6 +38,9 @@ import { findImages } from '../../images/findImages';
 import { locateImages } from '../../images/locateImage';
 import { assertDataPresent, withRefusedDevices } from '../../data/incremental/restore/neededData';
 import { openSavedBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
+import { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { Disks } from '../space/disks';
+import { measurePlaces } from '../space/placeSpace';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
 import { projectNotices } from '../../compose/projects/notices';
 import { withProjectNeeds } from '../../compose/projects/selection';
@@ -46,8 +49,8 @@ type Request = Parameters<ItemisedAdapter['planChanges']>[0];
 type OpenRequest = Request & { backup: SavedBackup };
 
 /**
- * Plans a restore, object by object. It changes nothing, except for a temporary container and empty image when a volume
- * is read for comparison.
+ * Plans a restore, object by object. It changes nothing, except for temporary containers that look at volumes and
+ * folders, and their images.
  *
  * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`, `restic.*`
  */
@@ -88,15 +91,17 @@ async function planSelection(
     helpers,
     context,
   );
-  const { changes, input, cachedReads } = await planned.finally(() => helpers.close());
+  const { changes, input, cachedReads, data, blockers } = await planned.finally(() =>
+    helpers.close(),
+  );
   const items = [
+    ...blockers,
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
     ...moveBlockers(saved, request.choices),
     ...moveNotices(saved, choices, changes),
   ];
-  const data = plannedData(changes, emptyPlanning(input), live);
   return { items, changes, data, safety: safetyBackupScope(changes, input), cachedReads };
 }
 
@@ -109,13 +114,14 @@ async function buildPlan(
     choices,
     payloads,
     backup,
+    content,
     cachedReads: previousReads,
     safetyBackup,
     ownPorts,
   }: OpenRequest & Required<Pick<TargetFacts, 'ownPorts'>>,
   helpers: RunHelpers,
   context: RunContext,
-): Promise<{ changes: PlannedChange[]; input: PlanInput; cachedReads: CachedReads }> {
+) {
   let input: PlanInput = {
     source,
     target: live.target,
@@ -125,7 +131,9 @@ async function buildPlan(
   };
   const first = withNamedVolumes(input, assumeUnnamedVolumesUnchanged(input));
   const records = new VolumeRecords(swarm.state);
+  const restic = new NodeRestic(swarm, helpers, backup.inRepositories, context);
   const comparison = {
+    restic,
     source,
     backup,
     live,
@@ -169,7 +177,18 @@ async function buildPlan(
     source: await withRefusedDevices(input.source, second, backup),
     facts,
   };
-  return { changes: planObjects(finalInput), input: finalInput, cachedReads };
+  const changes = planObjects(finalInput);
+  const planning = emptyPlanning(finalInput);
+  const data = plannedData(changes, planning, live);
+  const blockers = await measurePlaces(data.places, localChanges(changes, planning), {
+    ...comparison,
+    source: finalInput.source,
+    files: content.counts['File'] ?? Infinity,
+    targets,
+    disks: new Disks(swarm, restic, context.signal),
+    signal: context.signal,
+  });
+  return { changes, input: finalInput, cachedReads, data, blockers };
 }
 
 /** Looks for the images of the containers that may be created. */

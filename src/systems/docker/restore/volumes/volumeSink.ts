@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Readable } from 'node:stream';
-import { coreErrors } from '../../../../core/errors';
+import { coreErrors, throwIfCancelled } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import type { PlannedChange } from '../../../../core/plan';
 import type { PlaceAccess } from '../../../../core/ports';
@@ -23,6 +23,7 @@ import { NO_IDS } from '../../swarm/restore/decideSwarm';
 import { buildCreateRequest } from '../../archive/createRequest';
 import { assertContentUnchanged } from '../source';
 import type { ChangeTask } from '../apply/changeTask';
+import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
 import { emptyInPlace } from '../folders/deleteEntries';
 
 export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | 'context'> {
@@ -32,6 +33,8 @@ export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | '
   content: SourceContent | undefined;
   records: VolumeRecords;
   helpers: RunHelpers;
+  /** With it, restic writes the content on the node. */
+  restic?: ContentOnNode | undefined;
   /** The existing volume is kept, because only its content differs. */
   isInPlace: boolean;
   /** Deletes the containers that keep the engine from deleting the volume. */
@@ -116,10 +119,10 @@ export async function lookAtVolume({
   return state === 'empty' ? 'empty' : 'hasData';
 }
 
-async function emptyVolume({ change, on, records, helpers, context }: VolumeTask) {
+async function emptyVolume({ change, on, records, helpers, restic, context }: VolumeTask) {
   const volume = change.target ?? change.name;
   await records.forget(engineId(on), volume);
-  if (change.destructive === true)
+  if (change.destructive === true && restic === undefined)
     await emptyInPlace(await helpers.on(on.engine), { volume }, [], context);
 }
 
@@ -145,8 +148,9 @@ export class VolumeSink implements ContentSink {
     private readonly onDone: (failure: unknown) => void,
   ) {}
 
-  /** Creates the volume and starts sending. */
-  async begin(): Promise<this> {
+  /** Creates the volume and starts sending. @returns undefined if no tar is needed */
+  async begin(): Promise<this | undefined> {
+    if (this.work.restic) return this.unpack(this.work.restic);
     try {
       await createTargetVolume(this.work, () => (this.isCreated = true));
       const subject = `The content of ${this.work.change.id}`;
@@ -162,17 +166,12 @@ export class VolumeSink implements ContentSink {
   }
 
   async end(summary: ContentSummary): Promise<void> {
-    const { content, records, on, change } = this.work;
+    const { content, change } = this.work;
     try {
       if (this.failure !== undefined) throw asError(this.failure);
       assertContentUnchanged(change.id, summary, content);
       await this.upload?.end();
-      const volume = change.target ?? change.name;
-      const signal = AbortSignal.timeout(30_000);
-      const identity = await readVolumeIdentity(on.engine, volume, signal);
-      const record = { node: on.node, volume, identity, sha256: summary.sha256 };
-      await records.write(engineId(on), record);
-      this.onDone(undefined);
+      await this.finish();
     } catch (error) {
       await this.abort(asError(error));
     }
@@ -196,6 +195,31 @@ export class VolumeSink implements ContentSink {
     this.onDone(this.failure);
   }
 
+  private async unpack(restic: ContentOnNode): Promise<undefined> {
+    const { change, context } = this.work;
+    try {
+      await createTargetVolume(this.work, () => (this.isCreated = true));
+      await restic.unpack({ store: { volume: change.target ?? change.name } });
+      await this.finish();
+    } catch (error) {
+      await this.abort(asError(error));
+      throwIfCancelled(context.signal);
+    }
+  }
+
+  private async finish(): Promise<void> {
+    const { content, records, on, change } = this.work;
+    const volume = change.target ?? change.name;
+    const identity = await readVolumeIdentity(on.engine, volume, AbortSignal.timeout(30_000));
+    await records.write(engineId(on), {
+      node: on.node,
+      volume,
+      identity,
+      sha256: content?.sha256 ?? '',
+    });
+    this.onDone(undefined);
+  }
+
   private async send(body: Readable, failed: AbortSignal): Promise<void> {
     const { on, change, helpers, context } = this.work;
     const volume = change.target ?? change.name;
@@ -208,8 +232,15 @@ export class VolumeSink implements ContentSink {
 }
 
 /** Returns the result message for a restored volume. */
-export function volumeRestoredMessage({ change: { code, action }, isInPlace }: VolumeTask): string {
-  if (isInPlace) return 'Emptied, and filled with its content.';
+export function volumeRestoredMessage({
+  change: { code, action },
+  isInPlace,
+  restic,
+}: VolumeTask): string {
+  if (isInPlace)
+    return restic
+      ? 'Its files were replaced where they differed.'
+      : 'Emptied, and filled with its content.';
   if (code === BLOCKER_CODES.volumeInUse)
     return 'Its content was restored. Files that are not in the backup stayed.';
   return action === 'update'

@@ -17,6 +17,7 @@ import type { DockerEngine } from '../../engine/engine';
 import { InnerTar } from '../../archive/contentVerifier';
 import { definitionId, RESTORED_LABEL } from '../../archive/layout';
 import { differsFromListing } from '../../data/incremental/restore/compareListing';
+import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { matchesRestoredContent } from './lostTimes';
 import { candidateNames, type SourceContent, type VolumeState } from '../model';
@@ -110,6 +111,7 @@ interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   backup: SavedBackup;
   records: VolumeRecords;
   helpers: RunHelpers;
+  restic: NodeRestic;
   cachedReads?: CachedReads | undefined;
 }
 
@@ -128,7 +130,16 @@ export interface VolumeComparison {
  */
 export async function compareVolumes(
   changes: readonly PlannedChange[],
-  { source, backup, live, choices, records, helpers, cachedReads: previous = {} }: Comparison,
+  {
+    source,
+    backup,
+    live,
+    choices,
+    records,
+    helpers,
+    restic,
+    cachedReads: previous = {},
+  }: Comparison,
   context: RunContext,
 ): Promise<VolumeComparison> {
   const states = new Map<string, VolumeState>();
@@ -166,7 +177,7 @@ export async function compareVolumes(
           engine,
           volumeName,
           content,
-          { helpers, backup, isTooLarge },
+          { helpers, backup, restic, isTooLarge },
           context,
         ));
       const prefersRecord = found === 'differs' || found === 'unknown';
@@ -229,19 +240,24 @@ async function recordedState(
 }
 
 async function compareVolume(
-  { engine, node }: NodeEngine,
+  on: NodeEngine,
   volume: string,
   content: SourceContent,
-  { helpers, backup, isTooLarge }: Pick<Comparison, 'helpers' | 'backup'> & { isTooLarge: boolean },
+  {
+    helpers,
+    backup,
+    restic,
+    isTooLarge,
+  }: Pick<Comparison, 'helpers' | 'backup' | 'restic'> & { isTooLarge: boolean },
   { signal, log, progress }: RunContext,
 ): Promise<VolumeState> {
-  const phase = `Comparing the volume ${volume} on ${node}`;
+  const phase = `Comparing the volume ${volume} on ${on.node}`;
   const total = content.bytes ?? 0;
   const reportProgress = (done: number) =>
     progress({ phase, done: Math.min(done, total), total, unit: 'bytes' });
   try {
     reportProgress(0);
-    const engineHelpers = await helpers.on(engine);
+    const engineHelpers = await helpers.on(on.engine);
     return await engineHelpers.use({ volume }, signal, async (container) => {
       const read = () => engineHelpers.read(container, signal);
       const listed = backup.inRepositories.get(content.folder);
@@ -254,6 +270,9 @@ async function compareVolume(
         if (state === 'empty' && total > MAX_EMPTY_TAR_BYTES) return state;
       } else {
         if (state === 'empty' && listed.stored.files > 0) return state;
+        const onNode = await restic.find(on, content.folder);
+        const isSame = (await onNode?.survey({ store: { volume } }, !isTooLarge))?.isSame;
+        if (isSame !== undefined) return isSame ? 'same' : state;
         if (isTooLarge) return 'unknown';
         if (await differsFromListing(listed, await read(), reportProgress)) return state;
       }

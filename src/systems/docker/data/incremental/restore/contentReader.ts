@@ -44,7 +44,7 @@ export class ContentReader {
   /** Reads a content that is a mounted file. */
   async *singleFile(): DataItems {
     const { path, bytes } = this.content;
-    const item = await this.child('..', rawNameOf(posix.basename(path)));
+    const [item] = await this.childrenNamed('..', [rawNameOf(posix.basename(path))]);
     if (item?.type !== 'file' || item.size !== bytes) throw this.mismatch('the file is missing');
     yield item;
     yield* this.bytes('', bytes);
@@ -75,10 +75,12 @@ export class ContentReader {
       .filter((one) => one.name !== '');
   }
 
-  async child(folder: string, name: string): Promise<DataChild | undefined> {
+  /** Looks up several names with one start of restic. */
+  async childrenNamed(folder: string, names: readonly string[]): Promise<DataChild[]> {
+    const found: DataChild[] = [];
     for await (const child of this.reader.children(this.content, folder, this.signal))
-      if (child.name === name) return child;
-    return undefined;
+      if (names.includes(child.name) && found.push(child) === names.length) break;
+    return found;
   }
 
   /** Lists the pipes and devices in a folder of any name. */

@@ -1,3 +1,5 @@
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
 import type { DataContent, IncrementalData } from '../../../../../core/incremental/incrementalData';
 import type { DataReader, RunContext } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
@@ -20,10 +22,29 @@ export class RepositoryContent {
   constructor(
     readonly stored: DataContent,
     readonly summary: ContentSummary,
-    private readonly origin: { mounted: MountedFolder | undefined; isPodman: boolean },
+    private readonly origin: {
+      mounted: MountedFolder | undefined;
+      isPodman: boolean;
+      bucket: string | undefined;
+    },
     private readonly data: DataReader | undefined,
     private readonly context: RunContext,
   ) {}
+
+  /** As `RepositoryRef.address`. */
+  get bucket(): string | undefined {
+    return this.origin.bucket;
+  }
+
+  /** Otherwise it is a dump or a mounted file. */
+  get isFolder(): boolean {
+    return !isPlainContent(this.summary.folder) && this.origin.mounted?.Type !== 'file';
+  }
+
+  /** Reads all of it on this machine. */
+  assertReadable(): Promise<void> {
+    return finished(Readable.from(this.read('Reading the backup of')).resume());
+  }
 
   /** Finds restic, the repository and the snapshot, without reading data. */
   assertPresent(): Promise<void> {
@@ -95,7 +116,7 @@ export class RepositoryContent {
     return new ContentReader(this.repositories(), this.stored, this.context.signal);
   }
 
-  private repositories(): DataReader {
+  repositories(): DataReader {
     if (this.data !== undefined) return this.data;
     throw resticErrors.noRepository({
       message: `The data of ${this.stored.id} is not in the backup's file, because the backup is incremental.`,
@@ -121,7 +142,10 @@ export function repositoryContents(
     const stored = byId.get(ids.get(summary.folder) ?? '');
     if (stored === undefined) continue;
     const mounted = folderSchema.safeParse(folders.find(({ id }) => id === stored.id)?.value).data;
-    const origin = { mounted, isPodman: manifest.engine.podman === true };
+    const bucket = incremental?.repositories.find(
+      ({ name }) => name === stored.repository,
+    )?.address;
+    const origin = { mounted, bucket, isPodman: manifest.engine.podman === true };
     contents.set(summary.folder, new RepositoryContent(stored, summary, origin, data, context));
   }
   return contents;

@@ -1,4 +1,5 @@
 import { posix } from 'node:path';
+import { mainFileOf } from '../../../../../core/operations/replace/relatedFiles';
 import { decodeRawName } from '../../../../shared/tar/tarHeaders';
 import type { ContentReader } from './contentReader';
 import { linkKeyOf, parentNameOf, type DataItem, type DataItems } from './dataItem';
@@ -45,14 +46,14 @@ async function findRoots(
   names: readonly string[],
   known: Map<string, Root>,
 ): Promise<Root[] | undefined> {
-  const roots: Root[] = [];
-  for (const name of pathsToRead(names, reader.content.bytes)) {
-    if (name === '') return undefined;
-    const root = known.get(name) ?? (await lookUp(reader, name));
-    known.set(name, root);
-    roots.push(root);
+  const paths = pathsToRead(names, reader.content.bytes);
+  if (paths.includes('')) return undefined;
+  const unknown = paths.filter((path) => !known.has(path));
+  for (const folder of new Set(unknown.map(parentNameOf))) {
+    const siblings = unknown.filter((path) => parentNameOf(path) === folder);
+    for (const [name, root] of await lookUp(reader, folder, siblings)) known.set(name, root);
   }
-  return roots;
+  return paths.flatMap((path) => known.get(path) ?? []);
 }
 
 /** Returns paths that contain all of these names and that restic can be asked for, in the order of a walk. */
@@ -68,7 +69,9 @@ export function pathsToRead(names: readonly string[], contentBytes: number): str
     .map((name) => name.replaceAll('\0', '/'));
   const paths: string[] = [];
   for (const name of sorted) if (!contains(paths.at(-1), name)) paths.push(name);
-  if (paths.length <= FEW_PATHS + contentBytes / BYTES_FOR_A_LOOKUP) return paths;
+  // A file's logs are looked up with it, and rarely exist.
+  const lookups = new Set(paths.map(mainFileOf)).size;
+  if (lookups <= FEW_PATHS + contentBytes / BYTES_FOR_A_LOOKUP) return paths;
   let [common = ''] = paths;
   while (!contains(common, paths.at(-1) ?? '')) common = parentNameOf(common);
   return [common];
@@ -78,14 +81,21 @@ function contains(folder: string | undefined, name: string): boolean {
   return folder === '' || (folder !== undefined && `${name}/`.startsWith(`${folder}/`));
 }
 
-async function lookUp(reader: ContentReader, name: string): Promise<Root> {
-  const folder = parentNameOf(name);
-  const both = [reader.foldersDownTo(folder), reader.child(folder, posix.basename(name))] as const;
+async function lookUp(
+  reader: ContentReader,
+  folder: string,
+  names: readonly string[],
+): Promise<[string, Root][]> {
+  const baseNames = names.map((name) => posix.basename(name));
+  const both = [reader.foldersDownTo(folder), reader.childrenNamed(folder, baseNames)] as const;
   await Promise.allSettled(both);
   const parents = await both[0];
   // restic fails to look into a folder that does not exist.
-  const child = (parents.at(-1)?.name ?? '') === folder ? await both[1] : undefined;
-  return { parents, item: child && { ...child, name } };
+  const children = (parents.at(-1)?.name ?? '') === folder ? await both[1] : [];
+  return names.map((name) => {
+    const child = children.find((one) => one.name === posix.basename(name));
+    return [name, { parents, item: child && { ...child, name } }];
+  });
 }
 
 async function firstNames(reader: ContentReader, roots: readonly Root[]): Promise<string[]> {

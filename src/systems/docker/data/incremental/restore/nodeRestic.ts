@@ -1,0 +1,142 @@
+import { posix } from 'node:path';
+import { messageOf, throwIfCancelled } from '../../../../../core/errors';
+import { incrementalSettingsOf, RESTIC_IMAGE } from '../../../../../core/incremental/settings';
+import { DATA_ROOT } from '../../../../../core/ports';
+import type { HelperShell, RunContext, Survey, UnpackRequest } from '../../../../../core/ports';
+import { runScript } from '../../../../../restic/read/inPlace/helperFiles';
+import type { NodeEngine } from '../../../cluster/engines';
+import type { HelperMount, RunHelpers } from '../../../cluster/helperContainers';
+import type { DockerConnections } from '../../../connections';
+import { isPodman } from '../../../images/engineImages';
+import { ensureHelperImage } from '../backup/helperImage';
+import { withResticOn, type HelperHost } from '../backup/resticHelper';
+import type { RepositoryContent, RepositoryContents } from './repositoryContent';
+import { isHardware, type ResticPlace } from './resticPlace';
+
+/** Decides for each content whether restic restores it on its node. Otherwise a tar passes through this machine. */
+export class NodeRestic {
+  private readonly found = new Map<string, ContentOnNode>();
+
+  constructor(
+    private readonly swarm: DockerConnections,
+    private readonly helpers: RunHelpers,
+    private readonly contents: RepositoryContents,
+    private readonly context: RunContext,
+  ) {}
+
+  /** Pulls restic's image if it is missing. @param folder the content's, in the archive */
+  async find(on: NodeEngine, folder: string | undefined): Promise<ContentOnNode | undefined> {
+    const content = this.contents.get(folder ?? '');
+    if (content === undefined || !isSuitable(on, content)) return undefined;
+    await content.assertPresent();
+    const { id, repository } = content.stored;
+    const host = { ...(await this.hostOn(on)), needsNetwork: content.bucket !== undefined };
+    const { hasRestic } = this.swarm.preparation;
+    const { where } = on.engine;
+    const works = hasRestic.get(`${where} ${repository}`) ?? this.probe(host, content);
+    hasRestic.set(`${where} ${repository}`, works);
+    if (!(await works)) return undefined;
+    const found =
+      this.found.get(`${where} ${id}`) ?? new ContentOnNode(host, content, this.context);
+    this.found.set(`${where} ${id}`, found);
+    return found;
+  }
+
+  get image(): string {
+    return incrementalSettingsOf(this.swarm.connection.incremental)?.image ?? RESTIC_IMAGE;
+  }
+
+  async hostOn({ node, engine }: NodeEngine): Promise<HelperHost> {
+    const { image } = this;
+    return { node, engine, image, helpers: await this.helpers.on(engine), needsNetwork: false };
+  }
+
+  private async probe(host: HelperHost, content: RepositoryContent): Promise<boolean> {
+    const { context } = this;
+    const { signal, log } = context;
+    const reader = content.repositories();
+    try {
+      await reader.assertUnpackable(content.stored, content.bucket, signal);
+      await ensureHelperImage(host, context);
+      await withResticOn(host, [], signal, (shell) =>
+        reader.assertReachable(shell, content.stored, context),
+      );
+      return true;
+    } catch (error) {
+      throwIfCancelled(signal);
+      log.info(`The data for ${host.node} passes through this machine. ${messageOf(error)}`);
+      return false;
+    }
+  }
+}
+
+function isSuitable(
+  on: NodeEngine,
+  { isFolder, stored: { path, special } }: RepositoryContent,
+): boolean {
+  // In a user namespace the engine skips devices, while restic would fail.
+  const lacksDevices = /name=(rootless|userns)/.test(String(on.info['SecurityOptions']));
+  const isMountable = path.startsWith(`${DATA_ROOT}/`) && posix.normalize(path) === path;
+  return isFolder && isMountable && !isPodman(on) && !(lacksDevices && special > 0);
+}
+
+/** A content that restic reads on a node. A place of any name is mounted at the path that the snapshot has. */
+export class ContentOnNode {
+  private readonly surveys = new Map<string, Survey>();
+
+  constructor(
+    private readonly host: HelperHost,
+    private readonly content: RepositoryContent,
+    private readonly context: RunContext,
+  ) {}
+
+  assertReadable(): Promise<void> {
+    const request = this.requestFor(undefined, 'Reading the backup of');
+    return this.content
+      .repositories()
+      .assertReadable((work) => this.withShell(undefined, work), request, this.context);
+  }
+
+  /** A place is surveyed once. @param place undefined for one that is still to be created */
+  async survey(place: ResticPlace | undefined, compares = false): Promise<Survey> {
+    const { context } = this;
+    const key = JSON.stringify([place?.store]);
+    const request = { ...this.requestFor(place, 'Comparing'), compares };
+    context.progress({ phase: request.phase });
+    const survey =
+      this.surveys.get(key) ??
+      (await this.withShell(place?.store, async (shell) => {
+        const standIn = {
+          purpose: 'create a folder',
+          script: 'mkdir -p "$1"',
+          args: [request.path],
+        };
+        if (place === undefined) await runScript(shell, standIn, context.signal);
+        return this.content.repositories().survey(shell, request, context);
+      }));
+    this.surveys.set(key, survey);
+    return survey;
+  }
+
+  unpack(place: ResticPlace): Promise<void> {
+    return this.withShell({ ...place.store, writable: true }, (shell) =>
+      this.content.repositories().unpack(shell, this.requestFor(place, 'Restoring'), this.context),
+    );
+  }
+
+  private requestFor(place: ResticPlace | undefined, action: string): UnpackRequest {
+    const { stored } = this.content;
+    const devices: UnpackRequest['isLeftAlone'] = (_name, _live, saved) => isHardware(saved);
+    return {
+      ...stored,
+      phase: `${action} ${stored.id}`,
+      exclude: place?.exclude,
+      isLeftAlone: place?.isLeftAlone ?? (stored.special > 0 ? devices : undefined),
+    };
+  }
+
+  private withShell<T>(mount: HelperMount | undefined, work: (shell: HelperShell) => Promise<T>) {
+    const mounts = mount ? [{ ...mount, target: this.content.stored.path }] : [];
+    return withResticOn(this.host, mounts, this.context.signal, work);
+  }
+}

@@ -1,0 +1,33 @@
+import type { PlacedEntry, UnpackRequest } from '../../../../../core/ports';
+import { isHardwareDevice } from '../../../../shared/tar/entryChecker';
+import type { Store } from '../../../restore/folders/deleteEntries';
+import type { TargetFolder } from '../../../restore/folders/targetFolder';
+import { rawNameOf } from './dataItem';
+
+/** A volume or folder of the target, and what a restore leaves alone there. */
+export interface ResticPlace extends Pick<UnpackRequest, 'exclude' | 'isLeftAlone'> {
+  store: Store;
+}
+
+function asInTar({ type, device }: PlacedEntry) {
+  return { type: type === 'socket' ? 'file' : type, device } as const;
+}
+
+export function isHardware(entry: PlacedEntry | undefined): boolean {
+  return entry !== undefined && isHardwareDevice(asInTar(entry));
+}
+
+/** @param deletes whether what the content lacks is deleted */
+export function folderPlace(target: TargetFolder, deletes = true): ResticPlace {
+  const { realPath, mount, nested, isKept, isForbidden } = target;
+  const covered = 'covered' in mount ? mount.covered : [];
+  return {
+    store: { folder: realPath },
+    exclude: covered.map(rawNameOf).filter((name) => isKept(name, { type: 'directory' })),
+    isLeftAlone(name, live, saved) {
+      if (live !== undefined && isKept(name, asInTar(live))) return true;
+      if (saved !== undefined) return isHardware(saved) || isForbidden(name, asInTar(saved));
+      return !deletes || live?.type === 'socket' || nested.includes(name);
+    },
+  };
+}

@@ -1,0 +1,17 @@
+/** An entry of a content, as the engine would write it. */
+export interface ListedEntry {
+  isFolder: boolean;
+  /** 0 for the further names of a file. */
+  size: number;
+}
+
+/** By relative names, with one character for each byte. */
+export type Listing = ReadonlyMap<string, ListedEntry>;
+
+/** What a restore finds out before any program stops, and relies on while it writes. */
+export class Preparation {
+  /** Whether restic can restore on a node, by engine and repository. */
+  readonly hasRestic = new Map<string, Promise<boolean>>();
+  /** The contents that replace folders through the engine, by their folders in the archive. */
+  readonly listings = new Map<string, Listing>();
+}

@@ -1,0 +1,86 @@
+import { hasCode, rewordError } from '../../../core/errors';
+import type { PlannedChange } from '../../../core/plan';
+import type { ItemisedAdapter, RunContext } from '../../../core/ports';
+import { isActiveChange } from '../../../core/restoreChoices';
+import { RunHelpers } from '../cluster/helperContainers';
+import type { DockerConnections } from '../connections';
+import { listContents } from '../data/incremental/restore/listContents';
+import { NodeRestic } from '../data/incremental/restore/nodeRestic';
+import { openSavedBackup } from '../data/incremental/restore/walkBackup';
+import { savedFolderOf } from './folders/savedFolder';
+import { targetNodeFor } from './plan/planner';
+import type { ListedEntry } from './preparation';
+import { buildRestoreSource } from './source';
+import { readTarget, type LiveTarget } from './target';
+
+type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
+
+/** As `ItemisedAdapter.verifyData`. It also fills the `Preparation`. Single files are left out, because each plan reads them. */
+export async function prepareData(
+  swarm: DockerConnections,
+  request: Request,
+  context: RunContext,
+): Promise<void> {
+  const changes = request.changes.filter(isActiveChange);
+  // On a new machine nothing can be lost, and reading twice would make the outage longer.
+  if (changes.every(onlyAdds)) return;
+  if (request.content.incremental === undefined && !changes.some(isPlace)) return;
+  const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
+  try {
+    await readNeeded(swarm, helpers, { ...request, changes }, context);
+  } catch (error) {
+    if (!hasCode(error, /^(restic|snapshot)\./)) throw error;
+    throw rewordError(error, ({ message }) => ({ message: `${message} Nothing was changed.` }));
+  } finally {
+    await helpers.close();
+  }
+}
+
+const isPlace = ({ kind }: PlannedChange) => kind === 'volume' || kind === 'folder';
+
+function onlyAdds(change: PlannedChange): boolean {
+  const { action, destructive, stops, stopsContainers } = change;
+  return (
+    (action === 'create' || isPlace(change)) &&
+    destructive !== true &&
+    (stops ?? stopsContainers) === undefined
+  );
+}
+
+async function readNeeded(
+  swarm: DockerConnections,
+  helpers: RunHelpers,
+  request: Request,
+  context: RunContext,
+) {
+  const backup = await openSavedBackup(request, context);
+  const source = buildRestoreSource(backup.head, request.content);
+  const restic = new NodeRestic(swarm, helpers, backup.inRepositories, context);
+  let live: LiveTarget | undefined;
+  const findOn = async (node: string, folder: string) => {
+    live ??= await readTarget(await swarm.reach(context.signal, context.log), context);
+    const input = { source, target: live.target, choices: request.choices };
+    const on = live.engines.get(targetNodeFor(node, input)?.name ?? '');
+    return on && restic.find(on, folder);
+  };
+  const asTar = new Set<string>();
+  const listings = new Map<string, Map<string, ListedEntry>>();
+  for (const { id, destructive } of request.changes) {
+    await backup.inRepositories.get(source.dumps?.get(id)?.folder ?? '')?.assertReadable();
+    const folder = source.contents.get(id)?.folder;
+    const definition = source.definitions.find((one) => one.id === id);
+    if (folder === undefined || definition === undefined) continue;
+    const isInRepository = backup.inRepositories.has(folder);
+    const onNode = isInRepository ? await findOn(definition.node ?? '', folder) : undefined;
+    await onNode?.assertReadable();
+    if (onNode !== undefined) continue;
+    if (destructive === true && savedFolderOf(definition, source)?.folder.Type === 'folder')
+      listings.set(folder, new Map());
+    if (isInRepository || listings.has(folder)) asTar.add(folder);
+  }
+  if (listings.size > 0) context.progress({ phase: 'Listing the files in the backup' });
+  await listContents(backup, asTar, (folder, name, entry) =>
+    listings.get(folder)?.set(name, entry),
+  );
+  for (const [folder, listing] of listings) swarm.preparation.listings.set(folder, listing);
+}

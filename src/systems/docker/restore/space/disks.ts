@@ -1,0 +1,149 @@
+import * as z from 'zod';
+import { throwIfCancelled } from '../../../../core/errors';
+import { DATA_ROOT, type HelperShell, type Unknown } from '../../../../core/ports';
+import {
+  BLOCK_BYTES,
+  diskOf,
+  inBlocks,
+  unknownBecause,
+} from '../../../../restic/read/inPlace/helperFiles';
+import { listLive } from '../../../../restic/read/inPlace/liveEntries';
+import { normalizeEntryPath } from '../../../shared/tar/entryStates';
+import { TarReader } from '../../../shared/tar/tarReader';
+import type { NodeEngine } from '../../cluster/engines';
+import type { HelperMount } from '../../cluster/helperContainers';
+import type { DockerConnections } from '../../connections';
+import { withResticOn } from '../../data/incremental/backup/resticHelper';
+import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { inspectImage, isPodman } from '../../images/engineImages';
+import type { Store } from '../folders/deleteEntries';
+import { externalStorageOf } from '../plan/decideVolume';
+import { isLocalPath, listLocal, localDiskOf, type Disk, type UsedEntry } from './localDisk';
+
+const volumeSchema = z.looseObject({ Mountpoint: z.string() });
+const ZEROS = Buffer.alloc(BLOCK_BYTES);
+
+type IsDeleted = (name: string, isFolder: boolean) => boolean;
+
+/** Measures existing volumes and folders. An engine reports no free space, so this machine or restic's image has to. */
+export class Disks {
+  private readonly known = new Map<string, Disk>();
+
+  constructor(
+    private readonly swarm: DockerConnections,
+    private readonly restic: NodeRestic,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /** Pulls no image. */
+  async diskOf(on: NodeEngine, store: Store): Promise<Disk | Unknown> {
+    const key = JSON.stringify([on.engine.where, store]);
+    try {
+      const path = await this.localPathOf(on, store);
+      const disk =
+        this.known.get(key) ??
+        (path === undefined ? undefined : await localDiskOf(path)) ??
+        (await this.inHelper(on, store, (shell) => diskOf(shell, DATA_ROOT, this.signal)));
+      if (disk !== undefined) this.known.set(key, disk);
+      const lack = isPodman(on)
+        ? 'runs Podman'
+        : `lacks the image ${this.restic.image}, which can measure it`;
+      return disk ?? { because: `this machine can't see the disk, and ${on.node} ${lack}` };
+    } catch (error) {
+      throwIfCancelled(this.signal);
+      return unknownBecause(error);
+    }
+  }
+
+  /** Returns the space that deleting entries frees. */
+  async freedIn(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<number> {
+    const path = await this.localPathOf(on, store);
+    const add = (entries: AsyncIterable<UsedEntry>) => this.addUp(entries, isDeleted);
+    return (
+      (path === undefined ? undefined : await add(listLocal(path)).catch(() => undefined)) ??
+      (await this.inHelper(on, store, (shell) => add(this.listInHelper(shell)))) ??
+      this.freedInTar(on, store, isDeleted)
+    );
+  }
+
+  private async localPathOf(on: NodeEngine, store: Store): Promise<string | undefined> {
+    const path = 'folder' in store ? store.folder : await this.folderOf(on, store.volume);
+    return path !== undefined && (await isLocalPath(this.swarm, on, path)) ? path : undefined;
+  }
+
+  private async folderOf({ engine }: NodeEngine, volume: string): Promise<string | undefined> {
+    const request = { purpose: 'describe a volume', signal: this.signal };
+    const value = await engine.json(
+      `/volumes/${encodeURIComponent(volume)}`,
+      request,
+      volumeSchema,
+    );
+    return externalStorageOf({ value }) === undefined ? value.Mountpoint : undefined;
+  }
+
+  private async inHelper<T>(
+    on: NodeEngine,
+    store: Store,
+    work: (shell: HelperShell) => Promise<T>,
+  ) {
+    const { restic, signal } = this;
+    if (isPodman(on) || (await inspectImage(on.engine, restic.image, signal)) === undefined)
+      return undefined;
+    return withResticOn(
+      await restic.hostOn(on),
+      [{ ...shallow(store), target: DATA_ROOT }],
+      signal,
+      work,
+    );
+  }
+
+  private async *listInHelper(shell: HelperShell): AsyncGenerator<UsedEntry> {
+    for await (const one of listLive(shell, { path: DATA_ROOT }, true, this.signal))
+      if (one.name !== '' && one.mount === undefined)
+        yield { ...one, isFolder: one.type === 'directory' };
+  }
+
+  /** A file is freed with its last name. */
+  private async addUp(entries: AsyncIterable<UsedEntry>, isDeleted: IsDeleted): Promise<number> {
+    const names = new Map<string, number>();
+    let freed = 0;
+    for await (const { name, isFolder, allocated, inode, links } of entries) {
+      throwIfCancelled(this.signal);
+      if (!isDeleted(name, isFolder)) continue;
+      const deleted = (names.get(inode) ?? 0) + 1;
+      if (isFolder || deleted >= links) freed += allocated;
+      else names.set(inode, deleted);
+    }
+    return freed;
+  }
+
+  /** A tar shows holes as zeros, so zeros do not count. */
+  private async freedInTar(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<number> {
+    const { helpers } = await this.restic.hostOn(on);
+    const found = { counts: false, freed: 0 };
+    const reader = new TarReader(
+      {
+        entry({ rawPath, type, size }) {
+          found.counts = isDeleted(normalizeEntryPath(rawPath), type === 'directory');
+          if (found.counts) found.freed += type === 'directory' ? BLOCK_BYTES : inBlocks(size);
+        },
+        data(buffer, start, end) {
+          for (let at = start; found.counts && at < end; at += BLOCK_BYTES) {
+            const length = Math.min(BLOCK_BYTES, end - at);
+            if (buffer.compare(ZEROS, 0, length, at, at + length) === 0) found.freed -= length;
+          }
+        },
+      },
+      { what: 'The engine’s tar', allowTrailingZeros: true },
+    );
+    await helpers.use(shallow(store), this.signal, async (container) => {
+      for await (const chunk of await helpers.read(container, this.signal))
+        reader.push(chunk as Buffer);
+    });
+    return found.freed;
+  }
+}
+
+function shallow(store: Store): HelperMount {
+  return 'folder' in store ? { ...store, isShallow: true } : store;
+}

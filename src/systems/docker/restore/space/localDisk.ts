@@ -1,0 +1,72 @@
+/** Looks at the disks of an engine that runs on this machine. */
+import { lstat, opendir, readFile, stat, statfs } from 'node:fs/promises';
+import { hostname, release } from 'node:os';
+import { posix } from 'node:path';
+import type { Space } from '../../../../core/ports';
+import type { NodeEngine } from '../../cluster/engines';
+import type { DockerConnections } from '../../connections';
+import { isWithin } from '../../data/folders/folder';
+import { findOwnContainerIds } from '../../data/pause/ownContainer';
+
+export type Disk = Omit<Space, 'growth'>;
+
+/** A socket can also lead to a virtual machine, to another machine, or out of the container that we run in. */
+export async function isLocalPath(
+  swarm: DockerConnections,
+  { engine, info }: NodeEngine,
+  path: string,
+): Promise<boolean> {
+  const root = info.DockerRootDir ?? '';
+  if (swarm.targetOf(engine)?.host.kind !== 'socket' || info['KernelVersion'] !== release())
+    return false;
+  if (info.Name === hostname() && (await findOwnContainerIds()).length === 0) return true;
+  return (
+    isWithin(path, root) &&
+    (await readFile(`${root}/engine-id`, 'utf8').catch(() => '')) === info.ID
+  );
+}
+
+/** Only root may enter Docker's folder. A folder above it tells the same, unless a disk is mounted in between. */
+export async function localDiskOf(path: string): Promise<Disk | undefined> {
+  try {
+    const { bavail, bsize, blocks } = await statfs(path);
+    const machine = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
+    const disk = `${machine}/${(await stat(path)).dev}`;
+    return blocks === 0 ? undefined : { disk, free: bavail * bsize };
+  } catch {
+    const mounts = await readFile('/proc/mounts', 'utf8').catch(() => undefined);
+    const isPlain = mounts?.includes(` ${path.replaceAll(' ', '\\040')} `) === false;
+    return isPlain && path !== '/' ? localDiskOf(posix.dirname(path)) : undefined;
+  }
+}
+
+export interface UsedEntry {
+  /** Relative, with one character for each byte. */
+  name: string;
+  isFolder: boolean;
+  /** On the disk. */
+  allocated: number;
+  inode: string;
+  links: number;
+}
+
+/** @throws if this user may not read all folders */
+export async function* listLocal(path: string, below = ''): AsyncGenerator<UsedEntry> {
+  const bytesOf = (name: string) =>
+    Buffer.concat([Buffer.from(`${path}/`), Buffer.from(name, 'latin1')]);
+  const { dev } = await stat(bytesOf(below));
+  for await (const child of await opendir(bytesOf(below), { encoding: 'latin1' })) {
+    const name = posix.join(below, child.name);
+    const found = await lstat(bytesOf(name)).catch(() => undefined);
+    if (found?.dev !== dev) continue;
+    const isFolder = found.isDirectory();
+    yield {
+      name,
+      isFolder,
+      allocated: found.blocks * 512,
+      inode: String(found.ino),
+      links: found.nlink,
+    };
+    if (isFolder) yield* listLocal(path, name);
+  }
+}

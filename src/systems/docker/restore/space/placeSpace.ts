@@ -1,0 +1,220 @@
+import { posix } from 'node:path';
+import { throwIfCancelled } from '../../../../core/errors';
+import type { PlanLine } from '../../../../core/plan';
+import { blocker } from '../../../../core/planLines';
+import type { Place, Space, Unknown } from '../../../../core/ports';
+import {
+  BLOCK_BYTES,
+  inBlocks,
+  mostGrowth,
+  unknownBecause,
+} from '../../../../restic/read/inPlace/helperFiles';
+import type { NodeEngine } from '../../cluster/engines';
+import type { LocalChange } from '../../compose/projects/stops';
+import { isWithin } from '../../data/folders/folder';
+import { linkKeyOf } from '../../data/incremental/restore/dataItem';
+import { listContents } from '../../data/incremental/restore/listContents';
+import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { folderPlace, type ResticPlace } from '../../data/incremental/restore/resticPlace';
+import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
+import type { Store } from '../folders/deleteEntries';
+import type { TargetFolder } from '../folders/targetFolder';
+import type { TargetFolders } from '../folders/targetFolders';
+import { BLOCKER_CODES, type RestoreSource } from '../model';
+import { externalStorageOf } from '../plan/decideVolume';
+import type { ListedEntry } from '../preparation';
+import type { LiveTarget } from '../target';
+import type { Disks } from './disks';
+
+const TAR_HEADER_BYTES = 512;
+
+interface Measuring {
+  source: RestoreSource;
+  backup: SavedBackup;
+  /** How many files the whole backup has. */
+  files: number;
+  live: LiveTarget;
+  targets: TargetFolders;
+  restic: NodeRestic;
+  disks: Disks;
+  signal: AbortSignal;
+}
+
+interface Written extends LocalChange {
+  place: Place;
+  on: NodeEngine;
+  /** The content's, in the archive. */
+  folder: string;
+  target: TargetFolder | undefined;
+  /** Undefined if the volume or folder is created. */
+  existing: ResticPlace | undefined;
+}
+
+/**
+ * Sets `space` on the places that get a whole content. Files are counted only if a disk has no room for all contents
+ * next to what exists.
+ *
+ * @returns the blockers that were found on the way
+ */
+export async function measurePlaces(
+  places: readonly Place[],
+  changes: readonly LocalChange[],
+  from: Measuring,
+): Promise<PlanLine[]> {
+  const blockers: PlanLine[] = [];
+  const rough: Written[] = [];
+  for (const one of await writtenPlaces(places, changes, from)) {
+    await setSpace(one, from, async () => {
+      const survey = one.place.isReplaced && one.existing ? await surveyOf(one, from) : undefined;
+      if (survey?.obstacle !== undefined)
+        blockers.push(
+          blocker('swarm.pathInTheWay', `${one.place.id} can't be replaced`, survey.obstacle),
+        );
+      if (survey === undefined) rough.push(one);
+      return survey?.space ?? roughSpaceOf(one, from);
+    });
+  }
+  const spaces = places.flatMap(({ space }) => (space && 'disk' in space ? space : []));
+  const isTight = ({ disk, free }: Space) =>
+    spaces.reduce((sum, one) => sum + (one.disk === disk ? Math.max(0, one.growth) : 0), 0) > free;
+  const tight = rough.flatMap((one) => {
+    const { space } = one.place;
+    return space && 'disk' in space && isTight(space) ? { ...one, space } : [];
+  });
+  const tars = await tarsInFile(tight, from);
+  for (const one of tight) {
+    await setSpace(one, from, async () => {
+      const exact = (await surveyOf(one, from))?.space ?? {
+        growth: await growthBy(
+          tars.get(one.folder) ?? (await tarFromRepository(one, from)),
+          one,
+          from,
+        ),
+      };
+      return 'growth' in exact ? { ...one.space, growth: exact.growth } : exact;
+    });
+  }
+  return blockers;
+}
+
+async function writtenPlaces(
+  places: readonly Place[],
+  changes: readonly LocalChange[],
+  { source, live, targets }: Measuring,
+) {
+  const written: Written[] = [];
+  for (const local of changes) {
+    const { id, action, name, target: volume = name } = local.change;
+    const place = places.find(({ change }) => change === id);
+    const folder = source.contents.get(id)?.folder;
+    const on = live.engines.get(local.node ?? '');
+    if (place === undefined || folder === undefined || on === undefined) continue;
+    const target = targets.has(id) ? await targets.find(id).catch(() => undefined) : undefined;
+    const exists = target
+      ? target.status.state === 'exists' && target.status.type === 'folder'
+      : action === 'update';
+    const existing = target ? folderPlace(target) : { store: { volume } };
+    written.push({ ...local, place, folder, on, target, existing: exists ? existing : undefined });
+  }
+  return written;
+}
+
+async function setSpace(
+  { place }: Written,
+  { signal }: Measuring,
+  measure: () => Promise<Space | Unknown>,
+) {
+  place.space = await measure().catch(unknownBecause);
+  throwIfCancelled(signal);
+}
+
+/** Undefined if the engine writes the place. */
+async function surveyOf({ change, on, folder, existing }: Written, { restic }: Measuring) {
+  if (change.code === BLOCKER_CODES.volumeInUse) return undefined;
+  return (await restic.find(on, folder))?.survey(existing);
+}
+
+async function roughSpaceOf(one: Written, from: Measuring): Promise<Space | Unknown> {
+  const { on, folder, change } = one;
+  const store = one.existing?.store ?? (await storeAround(one));
+  if ('because' in store) return store;
+  let disk = await from.disks.diskOf(on, store);
+  // This pulls the image, if the restore is going to.
+  if ('because' in disk && (await from.restic.find(on, folder)))
+    disk = await from.disks.diskOf(on, store);
+  if ('because' in disk) return disk;
+  const bytes = from.source.contents.get(change.id)?.bytes ?? 0;
+  // A backup in one file reports no counts for each content.
+  const files = Math.min(from.files, bytes / TAR_HEADER_BYTES);
+  const counts = from.backup.inRepositories.get(folder)?.stored ?? {
+    bytes,
+    files,
+    directories: files,
+  };
+  return { ...disk, growth: mostGrowth(counts) };
+}
+
+/** Returns the existing folder in which a place is created. */
+async function storeAround({ target, definition, on }: Written): Promise<Store | Unknown> {
+  if (target !== undefined) {
+    let folder = posix.dirname(target.realPath);
+    while (folder !== '/' && (await target.machine.paths.status(folder)).state === 'missing')
+      folder = posix.dirname(folder);
+    return { folder };
+  }
+  if (externalStorageOf(definition) !== undefined)
+    return { because: 'storage outside Docker can be measured only through an existing volume' };
+  return { folder: `${on.info.DockerRootDir ?? '/var/lib/docker'}/volumes` };
+}
+
+/** What the engine writes for a content. It fills the holes of sparse files. */
+class TarSize {
+  bytes = 0;
+  /** The paths of other objects that the content lacks, and that therefore stay. */
+  readonly foreign: Set<string>;
+
+  constructor({ target }: Written) {
+    this.foreign = new Set(target?.nested);
+  }
+
+  add(name: string, { isFolder, size }: ListedEntry): void {
+    this.bytes += isFolder && name !== '' ? BLOCK_BYTES : inBlocks(size);
+    this.foreign.delete(name);
+  }
+}
+
+async function tarsInFile(written: readonly Written[], { backup }: Measuring) {
+  const inFile = written.filter(({ folder }) => !backup.inRepositories.has(folder));
+  const tars = new Map(inFile.map((one) => [one.folder, new TarSize(one)]));
+  await listContents(backup, new Set(tars.keys()), (folder, name, entry) =>
+    tars.get(folder)?.add(name, entry),
+  );
+  return tars;
+}
+
+async function tarFromRepository(one: Written, { backup }: Measuring): Promise<TarSize> {
+  const tar = new TarSize(one);
+  const linked = new Set<string | undefined>();
+  for await (const item of backup.inRepositories.get(one.folder)?.list() ?? []) {
+    const key = linkKeyOf(item);
+    const size = key !== undefined && linked.has(key) ? 0 : item.size;
+    tar.add(item.name, { isFolder: item.type === 'directory', size });
+    linked.add(key);
+  }
+  return tar;
+}
+
+async function growthBy(
+  { bytes, foreign }: TarSize,
+  { place, change, on, target, existing }: Written,
+  { disks }: Measuring,
+) {
+  // Open files keep their space.
+  if (!place.isReplaced || change.code === BLOCKER_CODES.volumeInUse) return bytes;
+  if (existing === undefined)
+    return bytes - (target?.status.state === 'exists' ? inBlocks(target.status.size) : 0);
+  const isDeleted = (name: string, isFolder: boolean) =>
+    target?.isKept(name, { type: isFolder ? 'directory' : 'file' }) !== true &&
+    ![...foreign].some((one) => isWithin(name, one));
+  return bytes - (await disks.freedIn(on, existing.store, isDeleted));
+}
