@@ -76,17 +76,20 @@ export function clusterState(
     reasons: findings.verdict.reasons.map(localized),
   };
   const severity = verdict?.state === 'notRestorable' ? 'bad' : 'warning';
+  const status = health.state === 'known' ? health.status : undefined;
+  const unfinished = status?.unfinished && unfinishedProblem(status.unfinished);
   const reasons = (verdict?.reasons ?? []).map((reason): ClusterProblem => ({
     ...reason,
     severity,
+    // The cluster reports more about it than the manifests do.
+    ...(reason.code === RESTORE_UNFINISHED && unfinished),
     isReason: true,
   }));
   const error = health.state === 'unreachable' ? health.error : undefined;
-  const status = health.state === 'known' ? health.status : undefined;
   const label = error?.code === 'config.secretMissing' ? 'needs a secret' : 'not reachable';
   // The cause comes before its effects.
   const others = applicableEntries([
-    status?.unfinished && unfinishedProblem(status.unfinished),
+    !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
     idle && idleSchedulesProblem(idle),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.
@@ -166,7 +169,7 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
 
 function unfinishedProblem(all: readonly UnfinishedRestore[]): ClusterProblem {
   const severity = all.every(({ mayBeRunning }) => mayBeRunning) ? 'warning' : 'bad';
-  return problemFromError(severity, RESTORE_UNFINISHED, 'restore unfinished', {
+  return problemFromError(severity, RESTORE_UNFINISHED, 'restore not finished', {
     message: `A restore is unfinished. ${unfinishedText(all)}`,
     next: waysAdvice(all),
   });

@@ -12,6 +12,7 @@ import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet } from '../core/sheet';
 import { counted } from '../text/figures';
 import { encryptionText, contentsSummaryText } from '../text/terminal';
+import { missingObjectsOf, resumeAdvice } from '../core/backups/halfRestored';
 import { hostedStateDisplay } from './hosted';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
@@ -38,12 +39,14 @@ export function newBackupSheet(
   { manifest, path }: BackupFile,
   duration?: string,
 ): Sheet {
-  const { cluster, incomplete, readLive, gaps = [], notes = [] } = manifest;
+  const { cluster, halfRestored, readLive, gaps = [], notes = [] } = manifest;
+  const incomplete = missingObjectsOf(manifest);
   const encrypted = encryptionText(manifest.encryption);
   const undecided = undecidedWarning(manifest);
   const state = applicableEntries([
     manifest.incremental ? 'file and listing verified' : 'verified',
     incomplete && 'INCOMPLETE',
+    halfRestored && 'HALF RESTORED',
     undecided && `WITHOUT ${foldersText(undecidedFoldersOf(manifest))}`,
   ]);
   const problems = applicableEntries([
@@ -66,6 +69,11 @@ export function newBackupSheet(
         tone: 'warning',
         title: `The backup of "${cluster}" is ${problem}`,
       })),
+      halfRestored && {
+        tone: 'warning',
+        title: `The backup of "${cluster}" was made during an unfinished restore.`,
+        next: resumeAdvice(cluster),
+      },
       ...gaps.map(({ text, next }): Notice => ({ tone: 'warning', title: text, next })),
       undecided && { tone: 'warning', ...undecided },
       notUnderstoodNotice(manifest.verification?.notUnderstood),

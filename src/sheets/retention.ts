@@ -109,6 +109,7 @@ const KEEP_REASON_LABELS: Readonly<Record<string, string>> = {
   pin: 'pinned',
   scheduled: 'no limit set',
   newestVerified: 'newest intact backup',
+  unfinishedRestore: 'needed by an unfinished restore',
   restored: 'last used for a restore',
   damaged: 'not counted: damaged',
   missing: 'not counted: its file is missing',

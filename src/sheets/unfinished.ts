@@ -1,15 +1,18 @@
 import type { Way } from '../app/messages/planMessages';
+import { distinct } from '../core/operations/replace/marks';
 import type { AnyPlan } from '../core/plan';
 import { countActions } from '../core/restoreChoices';
 import type { UnfinishedRestore, WayOut } from '../core/restoreRecord';
 import { applicableEntries } from '../core/sheet';
 
-/** The code of the cluster's problem. */
-export const RESTORE_UNFINISHED = 'restoreUnfinished';
+/** The code of the cluster's problem, and of the verdict's reason. */
+export const RESTORE_UNFINISHED = 'unfinishedRestore';
 
 /** The restores of one way out, in the order in which they are run. Going back begins with the newest. */
 export function stepsOf(all: readonly UnfinishedRestore[], direction: 'finish' | 'back'): WayOut[] {
-  return (direction === 'back' ? all.toReversed() : all).flatMap((one) => one[direction]);
+  const ordered = direction === 'back' ? all.toReversed() : all;
+  // A crash can leave two records of one restore.
+  return distinct(ordered.flatMap((one) => one[direction]));
 }
 
 export function isHalfRestored(all: readonly UnfinishedRestore[]): boolean {

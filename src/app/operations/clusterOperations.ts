@@ -1,7 +1,11 @@
 import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
 import { listHosted } from '../../core/operations/clusterDependencies';
-import { interruptedWork, resumeInterrupted } from '../../core/operations/interruptedRuns';
+import {
+  hasRestoreRecords,
+  interruptedWork,
+  resumeInterrupted,
+} from '../../core/operations/interruptedRuns';
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
@@ -30,7 +34,7 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   const hasLeftovers = onCluster(
     async (deps, p: ResumeParams, c) =>
       (await interruptedWork(deps.adapter)).length > 0 ||
-      (p.isLocalOnly !== true && (await listUnfinished(deps, c)).length > 0),
+      (p.isLocalOnly !== true && (await hasRestoreRecords(deps, c))),
   );
   const resume = asActivity(
     (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),

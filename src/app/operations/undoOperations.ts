@@ -6,6 +6,7 @@ import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operatio
 import { undo } from '../../core/operations/undo/undo';
 import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import { withSafetyEncryption } from '../../core/operations/restore/safetyEncryption';
 import type { ResolvedCluster } from '../config/resolvedCluster';
 import type { SourceRef } from '../createClusterDependencies';
 import { openBackupContents, withTempFiles } from './openContents';
@@ -30,10 +31,11 @@ export interface UndoTarget {
 export function createUndoOperations({ options, onCluster, record, threaded }: Runtime) {
   async function withSources<T>(
     { cluster, from, to }: UndoTarget,
-    deps: ClusterDependencies,
+    configured: ClusterDependencies,
     context: RunContext,
-    work: (sources: UndoSources) => Promise<T>,
+    work: (sources: UndoSources, deps: ClusterDependencies) => Promise<T>,
   ): Promise<T> {
+    let deps = configured;
     // Refuses other cluster types before anything is read.
     await undoerOf(deps);
     const toClose: OpenContents[] = [];
@@ -42,11 +44,12 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
       const read = await openBackupContents(source, decryption, options, c);
       toClose.push(read);
       const { stored, reader, contents } = read;
+      deps = await withSafetyEncryption(deps, stored, decryption);
       const manifest = stored.backup?.manifest ?? stored.manifest;
       return { name: stored.name, manifest, report: await reader.partial(), contents };
     };
     try {
-      return await work({
+      const sources: UndoSources = {
         backups: to
           ? [await open(from, context), await open(to, context)]
           : [await open(from, context)],
@@ -60,14 +63,15 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
         },
         async openBackup(id, c) {
           const source = { kind: 'backup', backupFolder: cluster.backupFolder, id } as const;
-          const opened = await open({ source }, c).catch(() => {
+          const opened = await open({ source, decryption: deps.decryption }, c).catch(() => {
             throwIfCancelled(c.signal);
             // A private key is not part of the configuration, but it was given for the other backups.
             return open({ ...(to ?? from), source }, c);
           });
           return opened.contents;
         },
-      });
+      };
+      return await work(sources, deps);
     } finally {
       for (const { close } of toClose) close();
     }
@@ -76,7 +80,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
   return {
     /** @throws the damage of a backup, `core.unsupported`, and the errors of a backup */
     planUndo: onCluster((deps, params: UndoTarget & UndoOptions, context): Promise<UndoPlan> =>
-      withSources(params, deps, context, (sources) => planUndo(sources, deps, params, context)),
+      withSources(params, deps, context, (sources, on) => planUndo(sources, on, params, context)),
     ),
 
     /** Carries out a confirmed plan. If some objects can't be written, the result has an `error`. */
@@ -87,7 +91,7 @@ export function createUndoOperations({ options, onCluster, record, threaded }: R
       const { activityId: id, cluster, plan } = params;
       const subject = `undo from ${plan.from.name} to ${plan.to.name}`;
       const run = onCluster((deps, _, c) =>
-        withSources(params, deps, c, (sources) => undo(sources, threaded(deps), plan, c)),
+        withSources(params, deps, c, (sources, on) => undo(sources, threaded(on), plan, c)),
       );
       // Earlier releases read the same activity log, so an undo is recorded as a restore.
       return record(

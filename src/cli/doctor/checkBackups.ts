@@ -56,9 +56,10 @@ export function checkBackups(
     ...(backup.hosted && { backup: backup.id, at: new Date(backup.created).toISOString() }),
   });
   const failing = [
+    'unfinishedRestore',
     'onlyCopy',
     'overdue',
-    ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'partial']),
+    ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'halfRestored', 'partial']),
   ];
   const problem = reasons.find(({ code }) => failing.includes(code));
   if (problem !== undefined) return finding('bad', `. ${problem.text}`, problem.next);

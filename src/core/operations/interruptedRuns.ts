@@ -49,6 +49,18 @@ export async function cleanUpKilledBackup(
     log.info(`Cleaned up after a crash: ${leftover}.`);
 }
 
+/** The manifests count too: they outlast a restore that was ended from a machine with another backup folder. */
+export async function hasRestoreRecords(
+  deps: ClusterDependencies,
+  context: RunContext,
+): Promise<boolean> {
+  if (deps.adapter.site === undefined) return false;
+  if ((await listUnfinished(deps, context)).length > 0) return true;
+  // An unreadable backup folder must not prevent the cleanup of the cluster.
+  const backups = await deps.backupFolder.list().catch(() => []);
+  return backups.some(({ manifest }) => manifest.neededBy?.includes(deps.name));
+}
+
 /**
  * Like `finishInterrupted`, but takes the lock itself. It changes nothing while another process works on the cluster.
  * It also releases what the ended restores of other machines hold without need.
@@ -61,7 +73,7 @@ export async function resumeInterrupted(
   keepsFiles = false,
 ): Promise<string[]> {
   const { site } = deps.adapter;
-  const hasRecords = (await listUnfinished(deps, context)).length > 0;
+  const hasRecords = await hasRestoreRecords(deps, context);
   if (!hasRecords && (await interruptedWork(deps.adapter)).length === 0) return [];
   const purpose = 'complete an interrupted run';
   const lock = await lockIfPossible(deps.backupFolder, deps.name, purpose, context.log);

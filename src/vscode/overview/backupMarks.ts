@@ -60,6 +60,7 @@ function stateOf(backup: Backup, requirement: Requirement): [MarkStyle, string] 
   if (backup.isExport) return ['minor', 'export'];
   if (backup.isOtherFile) return ['minor', 'not a backup'];
   if (!isProtection(backup) || lacksParts(backup, requirement)) return ['minor', 'partial'];
+  if (backup.halfRestored !== undefined) return ['warning', 'half restored'];
   if (backup.incomplete !== undefined) return ['warning', 'incomplete'];
   if (backup.gaps?.[0] !== undefined) return ['warning', backup.gaps[0].label];
   if (backup.undecidedFolders?.some((one) => requirement.folderDecisions?.(one) !== 'excluded'))

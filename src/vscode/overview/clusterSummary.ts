@@ -56,7 +56,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     argument: { entry, way },
   }));
   const remedies = state.lines
-    .filter(({ code }) => code !== RESTORE_UNFINISHED)
+    .filter(({ code }) => code !== RESTORE_UNFINISHED || waysOut.length === 0)
     .flatMap((problem) => remedyOf(findings, problem) ?? [])
     .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
   const facts = applicableEntries([

@@ -50,7 +50,8 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   rehearsalOverdue: remedy(commands.rehearseRestore, 'Rehearse…', 'rehearse'),
   pruneStopped: remedy(commands.pruneCluster, 'Show Why', 'see why'),
   noLeader: remedy(commands.recoverCluster, 'Recover…', 'recover'),
-  restoreUnfinished: remedy(commands.resolveRestore, 'Resolve…', 'resolve'),
+  halfRestored: BACK_UP,
+  unfinishedRestore: remedy(commands.resolveRestore, 'Resolve…', 'resolve'),
 };
 
 /** Returns the command that solves a problem, if one does. */

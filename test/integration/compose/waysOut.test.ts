@@ -33,11 +33,11 @@ describe('The printed ways out of an unfinished restore', () => {
     return result;
   }
 
-  async function runPrinted(text: string, flag: string, env?: Record<string, string>) {
+  async function runPrinted(text: string, flag: string, on = at) {
     assert.match((await project.machine.containers()).join(), /shop-db-1 \w+ exited/);
     const line = new RegExp(`"(cluster-backup resume shop ${flag}[^"]*)"`).exec(text)?.[1];
     assert.ok(line, text);
-    const shown = await onTerminal(at, line, [[/Type the cluster's name/, 'shop']], env);
+    const shown = await onTerminal(on, line, [[/Type the cluster's name/, 'shop']]);
     assert.equal(shown.code, 0, shown.text);
     return shown.text;
   }
@@ -69,13 +69,20 @@ describe('The printed ways out of an unfinished restore', () => {
 
   it('finish after a kill, on another machine', async () => {
     await interrupt('SIGKILL');
-    const other = { CLUSTER_BACKUP_HOME: join(at.folder, 'other') };
-    const args = ['resume', 'shop', '--config', at.config, '--passphrase-env', 'WORDS'];
-    const { code, out } = await at.run(args, other);
+    // Cleans up, so that only the manifests on this machine remember the restore.
+    assert.match((await run('resume', 'shop')).out, /is unfinished/);
+    const other = new CliWorkspace(join(at.folder, 'other'), at.env);
+    await other.configure({ shop: project.cluster });
+    const args = ['resume', 'shop', '--config', other.config, '--passphrase-env', 'WORDS'];
+    const { code, out } = await other.run(args);
     assert.equal(code, 0);
 
     await runPrinted(out, '--finish', other);
     assert.deepEqual(await project.states(), ['backup']);
+    const isNeeded = async () => (await run('list', '--json')).out.includes('neededBy');
+    assert.equal(await isNeeded(), true);
+    await run('resume', 'shop');
+    assert.equal(await isNeeded(), false);
   });
 
   it('keep the files if the backup is gone', async () => {

@@ -43,6 +43,8 @@ export async function resolveRestore(
   // A button can be much older than the cluster's state.
   const found = await look();
   if (found.length === 0) {
+    // If another machine has ended the restore, the backups here are still marked as needed.
+    await resume(false);
     void ui.info(`"${name}" has no unfinished restore.`);
     return;
   }

@@ -26,6 +26,7 @@ const EDITOR_ADVICE: readonly (readonly [RegExp, string])[] = [
   [/"cluster-backup refill"/, '“Refill Backup Folder from Copies…”'],
   [/["`]cluster-backup folders [^"`]*["`]/, '“Choose Folders…”'],
   [/"cluster-backup recover [^"]*"/, '“Recover Cluster…”'],
+  [/"cluster-backup resume [^"]*"/g, '“Show Unfinished Restore”'],
   [/run the same command with --accept \S+(?=\.$)/, 'confirm the second plan'],
   [/ In a script, add --keys-file or --keys-env\./, ''],
   [/"cluster-backup copy"/, '“Copy Backups Now”'],

@@ -3,13 +3,13 @@ import { coreErrors } from '../../../../../src/core/errors';
 import type { UnfinishedRestore } from '../../../../../src/core/restoreRecord';
 import { backup, ID, paramsOfCall, plan, run } from '../../mocks';
 
-const step = { backup: ID, choices: { except: ['volume/node1/gone'] } };
+const step = (gone: string) => ({ backup: ID, choices: { except: [`volume/node1/${gone}`] } });
 const unfinished: UnfinishedRestore = {
   since: '2026-11-20T12:00:00.000Z',
   halfRestored: ['volume/node1/data'],
   stopped: ['service db'],
   mayBeRunning: false,
-  finish: [step, step, step],
+  finish: ['a', 'b', 'c', 'c'].map(step),
   back: [],
 };
 
