@@ -13,6 +13,8 @@ const TABLE_BYTES = 2 ** 20;
 /** What a full disk has left: too little for a second table, or for a larger one. */
 export const SPARE_BYTES = TABLE_BYTES / 2;
 
+const tableBytesOf = (version: number) => TABLE_BYTES * (1 + (version % 2));
+
 /** Returns the paths of the files that stand for writes. */
 export function writesIn(files: Files): string[] {
   return Object.keys(files).filter((path) => /^.\/[ws][\da-f]+$/.test(path));
@@ -20,10 +22,8 @@ export function writesIn(files: Files): string[] {
 
 /** Returns 0 if nothing was written. */
 export function versionOf(files: Files): number {
-  return Math.max(
-    0,
-    ...Object.keys(files).map((path) => Number(/^.\/w(\d+)$/.exec(path)?.[1] ?? 0)),
-  );
+  const versions = Object.keys(files).filter((path) => path[2] === 'w');
+  return Math.max(0, ...versions.map((path) => Number(path.slice(3))));
 }
 
 /** Returns the files after these writes. Like a database that recovers, the application makes a mix whole. */
@@ -33,7 +33,7 @@ export function withWrites(files: Files, ...added: string[]): Files {
   for (const place of PLACES) {
     for (const name of names) after[`${place}/${name}`] = 0;
     const version = versionOf(after);
-    after[`${place}/table${version}`] = TABLE_BYTES * (1 + (version % 2));
+    after[`${place}/table${version}`] = tableBytesOf(version);
     after[`${place}/log`] = names.size;
   }
   return after;
@@ -41,11 +41,13 @@ export function withWrites(files: Files, ...added: string[]): Files {
 
 /** Whether both places have all of one state, and nothing else. */
 export function isWhole(files: Files): boolean {
-  const whole = Object.entries(withWrites(files));
-  return (
-    whole.length === Object.keys(files).length &&
-    whole.every(([path, size]) => files[path] === size)
-  );
+  const version = versionOf(files);
+  const names = [...new Set(writesIn(files).map((path) => path.slice(2)))];
+  const hasAll = (place: string) =>
+    files[`${place}/log`] === names.length &&
+    files[`${place}/table${version}`] === tableBytesOf(version) &&
+    names.every((name) => `${place}/${name}` in files);
+  return Object.keys(files).length === PLACES.length * (names.length + 2) && PLACES.every(hasAll);
 }
 
 export function isMix(files: Files): boolean {

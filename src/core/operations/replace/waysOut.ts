@@ -2,7 +2,7 @@ import { shellWord } from '../../../text/escape';
 import type { ItemSelector, RestoreChoices } from '../../model';
 import type { PlannedChange } from '../../plan';
 import type { Place } from '../../ports';
-import { conflictPolicyOf, withBlockerAccepted } from '../../restoreChoices';
+import { conflictPolicyOf, selectorOfId, withBlockerAccepted } from '../../restoreChoices';
 import {
   markedPlaces,
   type RestoreRecord,
@@ -84,7 +84,7 @@ export function waysOutOf(
   const marked = markedPlaces([earlier]);
   const saved = places.flatMap(({ id, savedAs }) => (marked.has(id) ? [] : (savedAs ?? [])));
   const choices: RestoreChoices = {
-    only: [...saved.map(selectorOfPlace), ...objects],
+    only: [...saved.map(selectorOfId), ...objects],
     except: [...marked],
     conflict: 'replace',
   };
@@ -98,11 +98,6 @@ export function waysOutOf(
 function without(way: WayOut, changes: readonly string[]): WayOut {
   const except = [...new Set([...(way.choices.except ?? []), ...changes])];
   return { ...way, choices: { ...way.choices, except } };
-}
-
-function selectorOfPlace(id: string): ItemSelector {
-  const slash = id.indexOf('/');
-  return { kind: id.slice(0, slash), name: id.slice(slash + 1) };
 }
 
 export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {

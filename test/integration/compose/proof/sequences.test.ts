@@ -22,7 +22,11 @@ const PROJECT = {
       restart: 'always',
       stop_signal: 'SIGTERM',
       network_mode: 'none',
-      volumes: ['a:/a', './disk/b:/b', `${JOURNAL_FOLDER}:/journal`],
+      volumes: [
+        { type: 'volume', source: 'a', target: '/a' },
+        './disk/b:/b',
+        `${JOURNAL_FOLDER}:/journal`,
+      ],
     },
   },
   volumes: { a: {} },
