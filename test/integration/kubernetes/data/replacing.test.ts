@@ -109,7 +109,8 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     );
     await site.configure({});
     assert.equal(await onDisk('cksum *day*'), saved);
-    assert.equal((await onOtherMachine('cat', safetyBackup, `${VOLUME}/last`)).out, 'order\n');
+    const { out, err } = await onOtherMachine('cat', safetyBackup, `${VOLUME}/last`);
+    assert.equal(out, 'order\n', err);
     assert.deepEqual([await replicas(), await isSuspended()], [1, false]);
   });
 

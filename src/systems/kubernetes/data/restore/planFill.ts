@@ -61,6 +61,8 @@ async function checkChange(
     throw new StepError(
       `Its claim ${live ? 'has no volume' : 'does not exist'}. Restore the whole volume.`,
     );
+  if (live && isHalfFilled(live) && !isWhole)
+    throw new StepError('Its claim is half restored. Restore the whole volume.');
   const bytes = await bytesOf(fill, change, planning);
   const isKept =
     live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';

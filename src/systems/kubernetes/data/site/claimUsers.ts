@@ -5,6 +5,9 @@ import { asStarted, replicasOf } from '../../restore/mark';
 import { claimsOf, hasEnded, isHelper, PODS } from '../pods';
 import { volumeId } from '../storedData';
 
+/** No cluster runs more, but the API accepts any number of replicas. */
+const MAX_PODS = 150_000;
+
 export interface ClaimName {
   namespace: string;
   claim: string;
@@ -33,7 +36,10 @@ export function wantedClaims(workload: KubernetesObject): string[] {
   const first = Number(valueAt(workload, 'spec', 'ordinals', 'start') ?? 0);
   const own = listAt(workload, 'spec', 'volumeClaimTemplates').flatMap((template) => {
     const prefix = `${textAt(template, 'metadata', 'name') ?? ''}-${workload.metadata.name}`;
-    return Array.from({ length: replicas }, (_, at) => `${prefix}-${first + at}`);
+    return Array.from(
+      { length: Math.min(replicas, MAX_PODS) },
+      (_, at) => `${prefix}-${first + at}`,
+    );
   });
   return [...claimsOf(workload), ...own];
 }
