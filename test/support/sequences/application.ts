@@ -1,3 +1,4 @@
+import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, rmSync, statfsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runInNode, type LabNode } from '../../programs/docker/labNode';
@@ -7,6 +8,7 @@ import type { Observation } from './world';
 /** The node's folder to mount at `/journal`. No backup reads it. */
 export const JOURNAL_FOLDER = '/dev/shm';
 
+const DISK_BYTES = 32 * 2 ** 20;
 const IDLE_SECONDS = '86399';
 
 /** Its places are `/a` and `/b`. The write at a stop needs no new block, so it succeeds on a full disk. */
@@ -27,7 +29,17 @@ echo start $(stat -c %n=%s a/* b/*) >> /journal/events
 
 /** Gives a node a small file system. */
 export async function mountDisk(node: LabNode, path: string): Promise<void> {
-  await runInNode(node, 'mount', '--mkdir', '-t', 'tmpfs', '-o', 'size=32m', 'tmpfs', path);
+  await runInNode(
+    node,
+    'mount',
+    '--mkdir',
+    '-t',
+    'tmpfs',
+    '-o',
+    `size=${DISK_BYTES}`,
+    'tmpfs',
+    path,
+  );
 }
 
 export interface ApplicationPaths {
@@ -68,7 +80,8 @@ export class Application {
 
   fillDisks(spareBytes: number): void {
     for (const disk of this.paths.disks) {
-      const { bavail, bsize } = statfsSync(join(this.root, disk));
+      const { bavail, blocks, bsize } = statfsSync(join(this.root, disk));
+      assert.equal(blocks * bsize, DISK_BYTES, `${disk} is not the small disk.`);
       try {
         writeFileSync(join(this.root, disk, 'filler'), Buffer.alloc(bavail * bsize - spareBytes));
       } catch (error) {

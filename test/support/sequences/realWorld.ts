@@ -113,7 +113,7 @@ class RealWorld implements World {
     const isImmediate = from === 'writing' && left === 0 && kind !== 'error';
     const timer = setInterval(() => {
       if (isImmediate && hasWritten() && left-- === 0) strike();
-    }, 2);
+    }, 10);
     platform.onRequest((request) => {
       const counts = from === 'writing' ? hasWritten() : /^(?!GET|HEAD)|\/exec$/.test(request);
       if (!counts || left-- !== 0) return;
