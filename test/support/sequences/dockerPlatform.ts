@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { startRequestRelay } from '../../integration/incremental/support/requestRelay';
 import { wipeEngine } from '../../integration/swarm/support/swarmFixture';
 import { startEngine } from '../../programs/docker/engine';
-import { runInNode } from '../../programs/docker/labNode';
+import { makeFolders, runInNode } from '../../programs/docker/labNode';
 import { importResticImage } from '../../programs/storage/restic';
 import { waitFor } from '../../programs/wait';
 import { ENCRYPTED } from '../clusterSite';
@@ -15,15 +15,9 @@ export async function startDocker() {
   const engine = await startEngine({ hostname: 'node1' });
   const volumes = join(engine.dataRoot, 'volumes');
   await engine.stopDaemon();
-  // Otherwise dockerd mounts its folder on itself, which hides the disk.
-  await runInNode(
-    engine.node,
-    'mount',
-    '--bind',
-    '--make-shared',
-    engine.dataRoot,
-    engine.dataRoot,
-  );
+  // Only the node sees the disk, so its data must not look local. Without a shared mount, dockerd would hide the disk.
+  const [data = ''] = await makeFolders(engine.folder, 'node-data');
+  await runInNode(engine.node, 'mount', '--bind', '--make-shared', data, engine.dataRoot);
   await mountDisk(engine.node, volumes);
   await engine.startDaemon();
   await Promise.all([engine.importBusybox('shell:1'), importResticImage(engine)]);
