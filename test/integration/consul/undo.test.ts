@@ -436,6 +436,34 @@ describe('Consul: undo', function () {
     assert.deepEqual(await valuesBelow('stop/'), before);
   });
 
+  it('encrypts its safety backups on a machine without encryption, as a restore does', async () => {
+    const at = new CliWorkspace(join(folders.folder, 'new-machine'), cli.env);
+    await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'TOKEN' } } } });
+    await set('moved/url', 'db.old');
+    const { id } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup.manifest;
+    await set('moved/url', 'db.new');
+    await at.configure({ prod });
+    const given = ['--yes', '--passphrase-env', 'TOKEN'];
+
+    const undone = (await at.json([
+      'undo',
+      id,
+      'now',
+      '--only',
+      'kv/moved/',
+      ...given,
+    ])) as UndoResult;
+    assert.ok(undone.revert);
+    await at.json(['restore', undone.safetyBackup ?? '', ...given]);
+    await at.json(['create', 'prod']);
+
+    const { backups } = outputSchemas.list.parse(await at.json(['list']));
+    assert.deepEqual(
+      backups.map(({ manifest }) => `${manifest.origin.kind} ${manifest.encryption.kind}`),
+      ['manual none', ...Array<string>(3).fill('safety passphrase'), 'manual passphrase'],
+    );
+  });
+
   it('works by time and with a private key, and copies its two labelled safety backups', async () => {
     const at = new CliWorkspace(join(folders.folder, 'keys'), cli.env);
     const backUpValue = async (value: string) => {

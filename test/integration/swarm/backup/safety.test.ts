@@ -1,0 +1,43 @@
+import assert from 'node:assert/strict';
+import type { RunningEngine } from '../../../programs/docker/engine';
+import { run } from '../../../programs/processes';
+import { createService, inVolume, leftoverIds } from '../support/adapterFixture';
+import { sharedSwarm } from '../support/sharedSwarm';
+import { SwarmFixture, wipeEngine } from '../support/swarmFixture';
+
+const WRITES_AT_STOP = `trap 'echo last | tee /named/row > /unnamed/row; exit' TERM; sleep 999 & wait`;
+
+describe('Docker Swarm: the safety backup', function () {
+  this.timeout(300_000);
+  let engine: RunningEngine;
+  let site: SwarmFixture;
+
+  before(async () => {
+    site = await SwarmFixture.make();
+    engine = await sharedSwarm('alpha');
+  });
+  after(async () => {
+    await wipeEngine(engine);
+    await site.remove();
+  });
+
+  it('has what a service writes while it stops, also to a volume without a name', async () => {
+    await inVolume(engine, 'data', 'echo first > row');
+    const ref = await site.backUp(engine);
+    await inVolume(engine, 'data', 'echo second > row');
+    const mounts = ['--mount=source=data,target=/named', '--mount=target=/unnamed'];
+    await createService(
+      engine,
+      'db',
+      [...mounts, '--stop-signal=TERM'],
+      ['sh', '-c', WRITES_AT_STOP],
+    );
+
+    await site.restore(ref, engine, { safetyBackup: true, choices: { conflict: 'replace' } });
+
+    const read = `tar -xOf vault/prod/*.safety.swarm.tar --wildcards 'volumes/*' | tar -xziO`;
+    assert.equal(await run('sh', ['-c', read], { cwd: site.folder }), 'last\nlast\n');
+    assert.equal(await inVolume(engine, 'data', 'cat row'), 'first\n');
+    assert.equal(await leftoverIds(engine), '');
+  });
+});
