@@ -25,7 +25,7 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
       const unfinished = hasRecords ? await client.call('unfinished', { cluster }) : [];
       if (unfinished.length > 0) {
         const { offerWaysOut } = await import('./ui/messages/unfinishedMessage');
-        offerWaysOut(ui.warn, entry, unfinished);
+        offerWaysOut(ui, entry, unfinished);
         return;
       }
       if (done.length === 0) return;

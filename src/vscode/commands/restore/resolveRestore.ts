@@ -63,7 +63,7 @@ export async function resolveRestore(
   }
   const left = await look();
   if (left.length > 0)
-    offerWaysOut(ui.warn, entry, left, { more: [...done, unfinishedText(left)].join(' ') });
+    offerWaysOut(ui, entry, left, { more: [...done, unfinishedText(left)].join(' ') });
   else if (way === 'keep' || !isHalfRestored(found))
     void ui.info({ text: `Nothing in "${name}" is kept stopped any more.`, more: done.join(' ') });
 }
@@ -86,10 +86,10 @@ async function confirmKeeping(
   const mayBeRunning = all.some((one) => one.mayBeRunning);
   if (!mayBeRunning && !isHalfRestored(all)) return true;
   const risks = [KEEP_RISK, mayBeRunning && 'The restore may still be running.'];
-  const dialog = fitDialog(`Keep the files in "${name}" as they are?`, risks, [
+  const dialog = fitDialog(`Keep the files and start the programs of "${name}"?`, risks, [
     unfinishedText(all),
   ]);
-  return ui.confirm({ ...dialog, accept: 'Keep Files and Start' });
+  return ui.confirm({ ...dialog, accept: 'Keep Files' });
 }
 
 async function findSource(

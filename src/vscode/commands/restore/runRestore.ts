@@ -92,8 +92,7 @@ export async function confirmAndRestore(
       // This step is complete, and a later one may restore the rest.
       if (page.shown.way !== undefined && code === 'core.restoreUnfinished') return 'over';
       logFailure(services, info);
-      const show = services.ui[kind === 'failed' ? 'error' : 'warn'];
-      offerWaysOut(show, entry, unfinished, { more: message, code });
+      offerWaysOut(services.ui, entry, unfinished, { more: message, code });
       return 'again';
     }
     const revert = revertFor(shown, info);

@@ -25,9 +25,9 @@ export function unfinishedMessage(
   };
 }
 
-/** Shows a notification with a button for each way out. */
+/** Shows a notification with a button for each way out. It is an error, because VS Code hides a warning after seconds. */
 export function offerWaysOut(
-  show: Ui['warn'],
+  ui: Ui,
   entry: ClusterEntry,
   all: readonly UnfinishedRestore[],
   details?: Pick<Message, 'more' | 'code'>,
@@ -35,5 +35,5 @@ export function offerWaysOut(
   const buttons = wayButtons(all)
     .slice(0, MAX_BUTTONS)
     .map(({ way, title }) => [title, commands.resolveRestore, { entry, way }] as const);
-  notify(show, { ...unfinishedMessage(entry, all), ...details }, ...buttons);
+  notify(ui.error, { ...unfinishedMessage(entry, all), ...details }, ...buttons);
 }
