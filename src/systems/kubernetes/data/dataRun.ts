@@ -59,20 +59,18 @@ export class DataRun {
   }
 
   /** Call it before the Job is created. Returns what deletes it, also after a cancel. */
-  async recordJob(job: Changed): Promise<() => Promise<void>> {
+  async recordJob(job: Changed): Promise<(isIdle?: boolean) => Promise<void>> {
     const changed = [job];
     const journal = await Journal.begin(
       this.connections.journals,
       () => ({ changed }),
       this.context.log,
     );
-    return async () => {
-      await revertAll(
-        new Cluster(this.cluster.client, AbortSignal.timeout(CLEANUP_MS), 'write'),
-        changed,
-      ).catch((error: unknown) => {
+    return async (isIdle) => {
+      const cluster = new Cluster(this.cluster.client, AbortSignal.timeout(CLEANUP_MS), 'write');
+      await deleteJob(cluster, job, isIdle).catch((error: unknown) => {
         journal.leaveForCleanup();
-        throw error;
+        throw kubernetesErrors.notCleanedUp({ message: failureText(job, error) });
       });
       await journal.clear();
     };
@@ -81,6 +79,9 @@ export class DataRun {
 
 const describe = ({ resource, ref }: Changed) =>
   resource.id === JOBS.id ? `delete the helper ${pathOf(ref)}` : `start ${pathOf(ref)} again`;
+
+const failureText = (changed: Changed, error: unknown) =>
+  `Could not ${describe(changed)}: ${messageOf(error).replace(/\.$/, '')}.`;
 
 export async function interruptedWork({ journals }: KubernetesConnections): Promise<string[]> {
   return (await readInterruptedJournals(journals, journalSchema)).flatMap(({ changed }) =>
@@ -112,7 +113,7 @@ async function revertAll(cluster: Cluster, changed: readonly Changed[]): Promise
     await revert(cluster, one).then(
       (message) => messages.push(message),
       (error: unknown) => {
-        problems.push(`Could not ${describe(one)}: ${messageOf(error).replace(/\.$/, '')}.`);
+        problems.push(failureText(one, error));
       },
     );
   }
@@ -120,7 +121,12 @@ async function revertAll(cluster: Cluster, changed: readonly Changed[]): Promise
   return messages;
 }
 
-export async function deleteJob(cluster: Cluster, { resource, ref }: Changed): Promise<void> {
+/** Waits until it can no longer write. */
+export async function deleteJob(
+  cluster: Cluster,
+  { resource, ref }: Changed,
+  isIdle = false,
+): Promise<void> {
   const { client, signal } = cluster;
   const response = await client.send({
     method: 'DELETE',
@@ -131,6 +137,7 @@ export async function deleteJob(cluster: Cluster, { resource, ref }: Changed): P
   // Without the right, it was not created, or ends at its deadline.
   if (response.status === 403) return;
   if (response.status >= 300 && response.status !== 404) throw new Refusal(response);
+  if (isIdle) return;
   // A reader on a lost node must not hold up anything.
   await waitFor('its pod did not end', async () =>
     (

@@ -98,6 +98,8 @@ export function lastWriterOf(namespace: string, name: string) {
   spec.terminationGracePeriodSeconds = 30;
   spec.containers = spec.containers.map((container) => ({
     ...container,
+    // The usual image is stopped with SIGKILL.
+    image: RESTIC_IMAGE,
     env: [{ name: 'PASSWORD', value: 'made up' }],
     command: ['sh', '-c', 'trap "echo order > /files/last; exit" TERM; sleep 9999 & wait'],
   }));

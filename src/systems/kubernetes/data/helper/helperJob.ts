@@ -37,9 +37,9 @@ export async function startHelper(run: DataRun, request: HelperRequest): Promise
     () => void cluster.patch(job, { spec: deadline() }).catch(() => undefined),
     RENEW_MS,
   );
-  const stop = () => {
+  const stop = (isIdle?: boolean) => {
     clearInterval(renewal);
-    return deleteJob();
+    return deleteJob(isIdle);
   };
   try {
     const created = await orRefusal(

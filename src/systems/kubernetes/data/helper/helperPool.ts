@@ -8,7 +8,7 @@ export interface Helper {
   access: 'read' | 'write';
   /** Undefined while its pod runs. */
   whyEnded(): Promise<Error | undefined>;
-  stop(): Promise<void>;
+  stop(isIdle?: boolean): Promise<void>;
 }
 
 const MAX_KEPT = 8;
@@ -35,14 +35,14 @@ export class HelperPool {
 
   async giveBack(place: string, helper: Helper): Promise<void> {
     if (this.keeps(place)) this.#idle.set(place, helper);
-    else await helper.stop();
+    else await helper.stop(true);
   }
 
   /** Idle helpers write nothing, so nothing waits for their end. One that can't be deleted stays in its journal. */
   dismiss(): void {
     this.#places = [];
     for (const helper of this.#idle.values())
-      this.#stopping.push(helper.stop().catch(() => undefined));
+      this.#stopping.push(helper.stop(true).catch(() => undefined));
     this.#idle.clear();
   }
 
