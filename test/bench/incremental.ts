@@ -5,14 +5,12 @@ import { startEngine, type RunningEngine } from '../programs/docker/engine';
 import { temporaryFolder } from '../programs/folders';
 import { run } from '../programs/processes';
 import { importResticImage } from '../programs/storage/restic';
-import { megabytesIn, MixedVolume } from '../support/swarm/mixedVolume';
+import { megabytesIn, MixedVolume, MORE_MEDIA_FILES } from '../support/swarm/mixedVolume';
 import { pausesOf } from '../support/swarm/pauses';
 import { measureCommand, sideBySide, type BenchRow, type Measured } from './measure';
 
 const TURNS = 3;
 const FILE = 'files/7/7.txt';
-/** With this many, a further set of files has 1 GB without a database. */
-const MORE_MEDIA_FILES = 175;
 
 /** Compares incremental backups with restic on the same folder. `--large` adds ten times the data. */
 export async function bench(): Promise<BenchRow[]> {

@@ -11,6 +11,8 @@ const ROWS = 750_000;
 const FOLDERS = 250;
 const FILES_PER_FOLDER = 100;
 const MEDIA_FILES = 95;
+/** With this many, a further set of files has 1 GB without a database. */
+export const MORE_MEDIA_FILES = 175;
 const MEDIA_BYTES = 4e6;
 
 const text = (bytes: number) => randomBytes(bytes / 2).toString('hex');
