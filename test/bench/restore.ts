@@ -17,7 +17,7 @@ export const bench = (): Promise<BenchRow[]> => withSite(measureSpeed);
 /** `restore:large` needs 20 GB of disk. */
 export const parts = { large: () => withSite(measureLarge) };
 
-class Site {
+export class Site {
   readonly volume: MixedVolume;
   private readonly env: Record<string, string>;
 
@@ -76,7 +76,7 @@ class Site {
   }
 }
 
-async function withSite(work: (site: Site) => Promise<BenchRow[]>): Promise<BenchRow[]> {
+export async function withSite(work: (site: Site) => Promise<BenchRow[]>): Promise<BenchRow[]> {
   const folder = await temporaryFolder('bench');
   const engine = await startEngine({ hostname: 'bench' });
   try {
@@ -95,7 +95,7 @@ async function withSite(work: (site: Site) => Promise<BenchRow[]>): Promise<Benc
   }
 }
 
-async function measureSpeed(site: Site): Promise<BenchRow[]> {
+export async function measureSpeed(site: Site): Promise<BenchRow[]> {
   const { engine, volume, at } = site;
   const backup = await site.backUp();
   await site.restic('init');
@@ -144,7 +144,7 @@ async function measureSpeed(site: Site): Promise<BenchRow[]> {
   ];
 }
 
-async function measureLarge(site: Site): Promise<BenchRow[]> {
+export async function measureLarge(site: Site): Promise<BenchRow[]> {
   for (let more = 1; more < 10; more++)
     await site.volume.addFiles(`more-${more}`, MORE_MEDIA_FILES);
   const backup = await site.backUp();
