@@ -1,7 +1,9 @@
 /** Looks at the disks of an engine that runs on this machine. */
-import { lstat, opendir, readFile, stat, statfs } from 'node:fs/promises';
+import { lstat, opendir, stat, statfs } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { posix } from 'node:path';
+import { errnoOf } from '../../../../backupFolder/errors';
+import { readSmallText } from '../../../../backupFolder/fs/smallFile';
 import type { Space } from '../../../../core/ports';
 import type { NodeEngine } from '../../cluster/engines';
 import type { DockerConnections } from '../../connections';
@@ -21,8 +23,7 @@ export async function isLocalPath(
     return false;
   if (info.Name === hostname() && (await findOwnContainerIds()).length === 0) return true;
   return (
-    isWithin(path, root) &&
-    (await readFile(`${root}/engine-id`, 'utf8').catch(() => '')) === info.ID
+    isWithin(path, root) && (await readSmallText(`${root}/engine-id`).catch(() => '')) === info.ID
   );
 }
 
@@ -30,11 +31,13 @@ export async function isLocalPath(
 export async function localDiskOf(path: string): Promise<Disk | undefined> {
   try {
     const { bavail, bsize, blocks } = await statfs(path);
-    const machine = (await readFile('/proc/sys/kernel/random/boot_id', 'utf8')).trim();
+    const machine = (await readSmallText('/proc/sys/kernel/random/boot_id')).trim();
     const disk = `${machine}/${(await stat(path)).dev}`;
     return blocks === 0 ? undefined : { disk, free: bavail * bsize };
-  } catch {
-    const mounts = await readFile('/proc/mounts', 'utf8').catch(() => undefined);
+  } catch (error) {
+    // The engine has this path. If it is missing here, the engine sees other disks than we do.
+    if (errnoOf(error) !== 'EACCES') return undefined;
+    const mounts = await readSmallText('/proc/mounts').catch(() => undefined);
     const isPlain = mounts?.includes(` ${path.replaceAll(' ', '\\040')} `) === false;
     return isPlain && path !== '/' ? localDiskOf(posix.dirname(path)) : undefined;
   }
