@@ -14,7 +14,7 @@ import { ensureKubernetes, ensureRuntime } from './programs';
 
 /** Busybox. Its default command sleeps, so it is also the pause image. */
 export const IMAGE = 'localhost/busybox:1';
-const KUBELET_PORT = 10250;
+const HEALTH_PORT = 10248;
 const SOCKET = '/run/containerd/containerd.sock';
 
 // The kubelet and containerd write to fixed paths, which become private. The kubelet would also change six kernel
@@ -139,7 +139,7 @@ export async function restartNodePrograms(machine: Machine): Promise<void> {
   await machine.restart('containerd');
   await machine.until('containerd to listen', () => listensAtPath(SOCKET, machine.node.pid));
   await machine.restart('kubelet');
-  await machine.until('the kubelet to listen', () => listensOnPort(KUBELET_PORT, machine.node.pid));
+  await machine.until('the kubelet to listen', () => listensOnPort(HEALTH_PORT, machine.node.pid));
 }
 
 /** Call `startRuntime` first. */
