@@ -1,4 +1,8 @@
 import assert from 'node:assert/strict';
+import { createReadStream } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { loadEncryptor } from '../../../../src/app/createClusterDependencies';
 import type { RestoreChoices } from '../../../../src/core/model';
 import { revertOf } from '../../../../src/core/operations/restore/revert';
 import { kubernetesCapabilities } from '../../../../src/systems/kubernetes/capabilities';
@@ -88,9 +92,20 @@ describe('The safety backup of a Kubernetes restore', () => {
       data: { password: btoa('newer') },
     });
     const choices = { ...only('namespace/safety/secrets'), conflict: 'replace' } as const;
-    const { possible, items } = await planRestore(site, backup, choices, true);
-    assert.deepEqual([possible, items[0]?.code], [false, 'kubernetes.safetyUnencrypted']);
-    assert.ok((await planRestore(site, backup, choices, false)).possible);
+    // The safety backup of an encrypted backup is encrypted too.
+    assert.ok((await planRestore(site, backup, choices, true)).possible);
+    const plain = { ref: { kind: 'file', path: join(site.folder, 'plain.k8s.tar.gz') } } as const;
+    const encryptor = await loadEncryptor();
+    await writeFile(
+      plain.ref.path,
+      await encryptor.decrypt(createReadStream(backup.path), site.decryption),
+    );
+    const { possible, items } = await planRestore(site, plain, choices, true);
+    assert.deepEqual(
+      [possible, items.find(({ severity }) => severity === 'blocker')?.code],
+      [false, 'kubernetes.safetyUnencrypted'],
+    );
+    assert.ok((await planRestore(site, plain, choices, false)).possible);
   });
 
   it('works in an empty cluster, but only with a plan for that cluster', async () => {
