@@ -83,9 +83,9 @@ describe('A Compose project that is restored as a unit', () => {
 
     await assert.rejects(
       machine.site.runPlan(backup, machine.cluster(), planned, { signal: cancel.signal, progress }),
-      { code: 'core.cancelled', next: /stay stopped, because volume\/node1\/data may be half/ },
+      { code: 'core.cancelled', message: /Half restored: .*volume\/node1\/data.* Kept stopped: / },
     );
-    assert.match((await machine.site.resume(machine.cluster())).join(), /stay stopped/);
+    await machine.site.resume(machine.cluster());
     assert.deepEqual(await running(), []);
 
     await docker('network rm shop_default');

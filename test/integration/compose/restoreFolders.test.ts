@@ -116,7 +116,7 @@ volumes:
     assert.equal(await machine.sh('cat shop/data/a.jpg shop/data/sub/new.jpg'), 'photo\nnew\n');
   });
 
-  it('completes an interrupted restore without "replace"', async () => {
+  it('completes an interrupted restore only with "replace"', async () => {
     const choices = { only: only('shop/data') };
     await machine.sh('find shop/data -exec touch -h -d 2021-01-01 {} +');
     const stop = new AbortController();
@@ -126,8 +126,10 @@ volumes:
       progress: ({ phase }) => phase.startsWith('Deleting') && stop.abort(),
     });
     await assert.rejects(interrupted, { code: 'core.cancelled' });
-    assert.match(changeOf(await plan(choices), idOf('shop/data')).reason ?? '', /interrupted/);
-    await restore(choices);
+    const { action, reason = '' } = changeOf(await plan(choices), idOf('shop/data'));
+    assert.equal(action, 'conflict');
+    assert.match(reason, /did not finish/);
+    await restore({ ...choices, conflict: 'replace' });
     assert.equal(await machine.sh('ls shop/data/sub'), 'app.log\nb.jpg\n');
   });
 

@@ -56,6 +56,6 @@ describe('swarm undo: versions and plan lines', () => {
     const unnamedVolumes = new Map([['shop', [{ node: 'node1', name: 'abc', path: '/data' }]]]);
     const { codes, saved } = plan({ unnamedVolumes });
     assert.equal(codes.at(-1), 'warning swarm.unnamedDeleted');
-    assert.deepEqual(saved?.at(-1), { kind: 'volume', name: 'node1/abc' });
+    assert.deepEqual(saved?.at(0), { kind: 'volume', name: 'node1/abc' });
   });
 });
