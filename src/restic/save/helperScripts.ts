@@ -43,11 +43,12 @@ export const TUNNEL_ARGS = ['--option=rclone.program=sh', '--option=rclone.args=
 /**
  * Runs restic with the script's arguments. The input starts with variables and an empty line, so that no secret is in
  * the container's settings. After that, the input and the output are the tunnel. On a file system in memory, writes to
- * a memory-mapped file never change its time, so everything is read.
+ * a memory-mapped file never change its time, so everything is read. BusyBox's `cat` would copy restored data in
+ * pieces of 4 KiB.
  */
 export const RESTIC_SCRIPT = `${FLUSH}
 while IFS= read -r line && [ -n "$line" ]; do export "$line"; done
-echo 'cat <&3 & cat >&4; kill $!' > /tmp/tunnel
+echo 'dd bs=64k <&3 2>/dev/null & cat >&4; kill $!' > /tmp/tunnel
 mkfifo ${GATE} 2>/dev/null
 for word; do
   [ "$word" = backup ] || continue

@@ -14,6 +14,8 @@ const ROUTE = /^\/(data|index|keys|locks|snapshots)\/([0-9a-f]{64})?$/;
 const MAX_FILE_BYTES = 256 << 20;
 /** HTTP/2's default of 64 KiB would wait for an acknowledgement all the time. */
 const WINDOW_BYTES = 2 << 20;
+/** Each piece waits until the one before has been sent. */
+const READ_BYTES = 1 << 20;
 
 /**
  * Serves a repository to a helper, with restic's REST protocol on HTTP/2 (doc/REST_backend.rst). The helper can read
@@ -118,7 +120,7 @@ async function sendFile(
     if (start > end) return void response.writeHead(416).end();
     response.writeHead(from === undefined ? 200 : 206, { 'content-length': end - start + 1 });
     if (method === 'HEAD') response.end();
-    else await pipeline(file.createReadStream({ start, end }), response);
+    else await pipeline(file.createReadStream({ start, end, highWaterMark: READ_BYTES }), response);
   } finally {
     await file.close();
   }
