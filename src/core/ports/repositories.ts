@@ -88,6 +88,8 @@ export interface DataReader {
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
   /** As `assertPresent`, and also throws if no helper can read the repository. @param bucket as `RepositoryRef.address` */
   assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
+  /** Returns the repository's folder on this machine. Undefined for a remote one. */
+  folderOf(at: DataPath, signal: AbortSignal): Promise<string | undefined>;
   /** Throws if this helper runs no command, or can't open a bucket in time. */
   assertReachable(shell: HelperShell, at: DataPath, context: RunContext): Promise<void>;
   /** Reads all data that `unpack` may need. Only a bucket is read by a helper, which needs no mount. */
@@ -131,6 +133,8 @@ export type HelperShell = (request: {
 }) => Promise<{ output: Readable; end(): Promise<{ code: number; errors: string }> }>;
 
 export const DATA_ROOT = '/data';
+/** A helper that has the repository's folder mounted here reads it directly. */
+export const REPOSITORY_MOUNT = '/cluster-backup-repository';
 
 export interface SaveStop {
   /** Programs run, so the data is read once before they stop. After that, only what may have changed is read. */

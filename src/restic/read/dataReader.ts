@@ -1,4 +1,4 @@
-import { locationText } from '../../core/copies/copyAddress';
+import { isRemote, locationText } from '../../core/copies/copyAddress';
 import type { DataReader, HelperShell, RunContext, UnpackRequest } from '../../core/ports';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
@@ -67,6 +67,10 @@ export function openDataReader(options: ReadingOptions): DataReader {
       await this.assertPresent(at, signal);
       const { assertOwnBucket } = await import('./inPlace/helperRestore');
       assertOwnBucket(await open(at.repository, signal), bucket);
+    },
+    async folderOf({ repository }, signal) {
+      const { address } = (await open(repository, signal)).place;
+      return isRemote(address) ? undefined : address;
     },
     async assertReachable(shell, at, context) {
       const { assertReachable } = await import('./inPlace/helperRestore');

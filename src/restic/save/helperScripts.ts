@@ -1,4 +1,4 @@
-import { DATA_ROOT } from '../../core/ports';
+import { DATA_ROOT, REPOSITORY_MOUNT } from '../../core/ports';
 
 /** The lines that the scripts print for us, among restic's. */
 export const READY = 'cluster-backup: ready';
@@ -48,6 +48,7 @@ export const TUNNEL_ARGS = ['--option=rclone.program=sh', '--option=rclone.args=
  */
 export const RESTIC_SCRIPT = `${FLUSH}
 while IFS= read -r line && [ -n "$line" ]; do export "$line"; done
+[ -d ${REPOSITORY_MOUNT} ] && RESTIC_REPOSITORY=${REPOSITORY_MOUNT}
 echo 'dd bs=64k <&3 2>/dev/null & cat >&4; kill $!' > /tmp/tunnel
 mkfifo ${GATE} 2>/dev/null
 for word; do

@@ -93,8 +93,12 @@ describe('Restoring next to the data', () => {
     assert.ok(codes.includes('swarm.pathInTheWay'));
   });
 
-  it('restores under another name, and to another path', async () => {
-    await restore(incremental, VOLUME, { rename: { [VOLUME]: 'other' } });
+  it('restores under another name and path, also if the node does not see the backup folder', async () => {
+    const { node } = site.engine;
+    await runInNode(node, 'mount', '-t', 'tmpfs', 'none', site.backups);
+    await restore(incremental, VOLUME, { rename: { [VOLUME]: 'other' } }).finally(() =>
+      runInNode(node, 'umount', site.backups),
+    );
     assert.equal(await site.inVolume('other', 'cat rows; stat -c %u .'), 'saved\n70\n');
     assert.ok(await isSparse('other'));
     const moved = join(site.fixture.folder, 'new', 'place');

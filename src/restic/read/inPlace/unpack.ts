@@ -1,3 +1,4 @@
+import { devNull } from 'node:os';
 import { posix } from 'node:path';
 import { isRemote } from '../../../core/copies/copyAddress';
 import type {
@@ -222,11 +223,10 @@ export async function assertReadable(
       }
     });
   }
-  let done = 0;
+  // A pipe would allow for progress, but takes three times as long.
   for (const path of paths) {
-    const args = ['dump', '--no-lock', snapshot, path];
-    for await (const { length } of repository.stream(args, { purpose: 'read data from', signal }))
-      progress({ phase, done: (done += length), unit: 'bytes' });
+    const args = ['dump', '--no-lock', `--target=${devNull}`, snapshot, path];
+    await repository.run(args, { purpose: 'read data from', signal });
   }
 }
 

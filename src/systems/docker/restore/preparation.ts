@@ -1,3 +1,5 @@
+import type { HelperMount } from '../cluster/helperMounts';
+
 /** An entry of a content, as the engine would write it. */
 export interface ListedEntry {
   isFolder: boolean;
@@ -10,8 +12,8 @@ export type Listing = ReadonlyMap<string, ListedEntry>;
 
 /** What a restore finds out before any program stops, and relies on while it writes. */
 export class Preparation {
-  /** Whether restic can restore on a node, by engine and repository. */
-  readonly hasRestic = new Map<string, Promise<boolean>>();
+  /** By engine and repository: what a helper mounts to read it. Undefined if restic can't restore on that node. */
+  readonly routes = new Map<string, Promise<HelperMount[] | undefined>>();
   /** The contents that replace folders through the engine, by their folders in the archive. */
   readonly listings = new Map<string, Listing>();
 }

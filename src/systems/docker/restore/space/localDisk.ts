@@ -13,14 +13,18 @@ import { findOwnContainerIds } from '../../data/pause/ownContainer';
 export type Disk = Omit<Space, 'growth'>;
 
 /** A socket can also lead to a virtual machine, to another machine, or out of the container that we run in. */
+export function mayBeLocal(swarm: DockerConnections, { engine, info }: NodeEngine): boolean {
+  return swarm.targetOf(engine)?.host.kind === 'socket' && info['KernelVersion'] === release();
+}
+
 export async function isLocalPath(
   swarm: DockerConnections,
-  { engine, info }: NodeEngine,
+  on: NodeEngine,
   path: string,
 ): Promise<boolean> {
+  const { info } = on;
   const root = info.DockerRootDir ?? '';
-  if (swarm.targetOf(engine)?.host.kind !== 'socket' || info['KernelVersion'] !== release())
-    return false;
+  if (!mayBeLocal(swarm, on)) return false;
   if (info.Name === hostname() && (await findOwnContainerIds()).length === 0) return true;
   return (
     isWithin(path, root) && (await readSmallText(`${root}/engine-id`).catch(() => '')) === info.ID

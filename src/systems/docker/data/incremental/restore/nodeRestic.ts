@@ -1,13 +1,15 @@
 import { posix } from 'node:path';
 import { messageOf, throwIfCancelled } from '../../../../../core/errors';
 import { incrementalSettingsOf, RESTIC_IMAGE } from '../../../../../core/incremental/settings';
-import { DATA_ROOT } from '../../../../../core/ports';
+import { DATA_ROOT, REPOSITORY_MOUNT } from '../../../../../core/ports';
 import type { HelperShell, RunContext, Survey, UnpackRequest } from '../../../../../core/ports';
+import { succeeds } from '../../../../../core/util/catchErrors';
 import { runScript } from '../../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../../cluster/engines';
 import type { HelperMount, RunHelpers } from '../../../cluster/helperContainers';
 import type { DockerConnections } from '../../../connections';
 import { isPodman } from '../../../images/engineImages';
+import { mayBeLocal } from '../../../restore/space/localDisk';
 import { ensureHelperImage } from '../backup/helperImage';
 import { withResticOn, type HelperHost } from '../backup/resticHelper';
 import type { RepositoryContent, RepositoryContents } from './repositoryContent';
@@ -31,13 +33,14 @@ export class NodeRestic {
     await content.assertPresent();
     const { id, repository } = content.stored;
     const host = { ...(await this.hostOn(on)), needsNetwork: content.bucket !== undefined };
-    const { hasRestic } = this.swarm.preparation;
+    const { routes } = this.swarm.preparation;
     const { where } = on.engine;
-    const works = hasRestic.get(`${where} ${repository}`) ?? this.probe(host, content);
-    hasRestic.set(`${where} ${repository}`, works);
-    if (!(await works)) return undefined;
+    const route = routes.get(`${where} ${repository}`) ?? this.probe(on, host, content);
+    routes.set(`${where} ${repository}`, route);
+    const mounts = await route;
+    if (mounts === undefined) return undefined;
     const found =
-      this.found.get(`${where} ${id}`) ?? new ContentOnNode(host, content, this.context);
+      this.found.get(`${where} ${id}`) ?? new ContentOnNode(host, mounts, content, this.context);
     this.found.set(`${where} ${id}`, found);
     return found;
   }
@@ -51,22 +54,41 @@ export class NodeRestic {
     return { node, engine, image, helpers: await this.helpers.on(engine), needsNetwork: false };
   }
 
-  private async probe(host: HelperHost, content: RepositoryContent): Promise<boolean> {
+  private async probe(on: NodeEngine, host: HelperHost, content: RepositoryContent) {
     const { context } = this;
     const { signal, log } = context;
     const reader = content.repositories();
     try {
       await reader.assertUnpackable(content.stored, content.bucket, signal);
       await ensureHelperImage(host, context);
+      const direct = mayBeLocal(this.swarm, on) && (await this.directMount(host, content));
+      if (direct) return [direct];
       await withResticOn(host, [], signal, (shell) =>
         reader.assertReachable(shell, content.stored, context),
       );
-      return true;
+      return [];
     } catch (error) {
       throwIfCancelled(signal);
       log.info(`The data for ${host.node} passes through this machine. ${messageOf(error)}`);
-      return false;
+      return undefined;
     }
+  }
+
+  /** A mount is much quicker than the tunnel. It leads to the right folder if the helper can read the snapshot there. */
+  private async directMount(
+    host: HelperHost,
+    content: RepositoryContent,
+  ): Promise<HelperMount | undefined> {
+    const { signal } = this.context;
+    const folder = await content.repositories().folderOf(content.stored, signal);
+    if (folder === undefined) return undefined;
+    const mount = { folder, target: REPOSITORY_MOUNT };
+    const args = [`${REPOSITORY_MOUNT}/snapshots/${content.stored.snapshot}`];
+    const reading = { purpose: 'read the repository', script: 'cat "$1"', args };
+    const probing = withResticOn(host, [mount], signal, (shell) =>
+      runScript(shell, reading, signal),
+    );
+    return (await succeeds(probing)) ? mount : undefined;
   }
 }
 
@@ -86,6 +108,7 @@ export class ContentOnNode {
 
   constructor(
     private readonly host: HelperHost,
+    private readonly mounts: readonly HelperMount[],
     private readonly content: RepositoryContent,
     private readonly context: RunContext,
   ) {}
@@ -137,6 +160,6 @@ export class ContentOnNode {
 
   private withShell<T>(mount: HelperMount | undefined, work: (shell: HelperShell) => Promise<T>) {
     const mounts = mount ? [{ ...mount, target: this.content.stored.path }] : [];
-    return withResticOn(this.host, mounts, this.context.signal, work);
+    return withResticOn(this.host, [...this.mounts, ...mounts], this.context.signal, work);
   }
 }
