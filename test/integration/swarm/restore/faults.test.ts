@@ -6,6 +6,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import type { SourceRef } from '../../../../src/app/createClusterDependencies';
+import type { RestoreChoices } from '../../../../src/core/model';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
@@ -80,8 +81,8 @@ describe('Docker Swarm: a restore with faults', function () {
     const images = (await target.docker('images', '-aq')).split('\n').filter((id) => id !== '');
     assert.equal(images.length, 1);
   };
-  const completes = async () => {
-    const results = await site.restore(backup, target);
+  const completes = async (choices: RestoreChoices = {}) => {
+    const results = await site.restore(backup, target, { choices });
     assert.deepEqual(
       results.filter(({ result }) => result === 'failed' || result === 'notReached'),
       [],
@@ -119,7 +120,7 @@ describe('Docker Swarm: a restore with faults', function () {
     assert.equal(results.find(({ id }) => id === 'volume/alpha/v2')?.result, 'done');
   });
 
-  it('creates a volume again if the previous run was killed while restoring it', async () => {
+  it('treats the files of a killed run as a conflict, and completes it with "replace"', async () => {
     const child = spawn(process.execPath, [
       join(__dirname, 'restoreChild.js'),
       site.folder,
@@ -137,15 +138,15 @@ describe('Docker Swarm: a restore with faults', function () {
     child.kill('SIGKILL');
     await ended;
     assert.ok((await volumes()).includes('v2'));
+    await inVolume(target, 'v2', 'echo newer > work');
     const plan = await waitFor(
       'the lock of the killed one to be free',
       () => site.plan(backup, target).catch(() => undefined),
       { timeoutMs: 60_000 },
     );
-    assert.equal(changeOf(plan, 'volume/alpha/v1').action, 'leave');
-    assert.equal(changeOf(plan, 'volume/alpha/v2').action, 'create');
-    assert.match(changeOf(plan, 'volume/alpha/v2').reason ?? '', /created again/);
-    await completes();
+    assert.equal(changeOf(plan, 'volume/alpha/v2').action, 'conflict');
+    assert.equal(changeOf(plan, 'service/web').code, 'halfRestored');
+    await completes({ conflict: 'replace' });
   });
 
   it('reports what was done if the engine is lost, and the next run completes it', async () => {
@@ -168,7 +169,7 @@ describe('Docker Swarm: a restore with faults', function () {
     assert.equal(become.get('volume/alpha/v2'), 'failed');
     assert.notEqual(become.get('service/web'), 'done');
     await target.startDaemon();
-    await completes();
+    await completes({ conflict: 'replace' });
   });
 
   it('does nothing if the subnet of a network was taken after the plan was made', async () => {

@@ -135,7 +135,7 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     assert.equal(await leftoverIds(engine), '');
   });
 
-  it('restarts a stopped service at the next start if the restore was killed', async () => {
+  it('keeps a service stopped after a kill, until a restore has completed its volume', async () => {
     await inVolume(engine, 'data', 'head -c 40M /dev/urandom > file');
     const mount = ['--mount', 'type=volume,source=data,target=/v', ...QUICK];
     await createService(engine, 'db', mount);
@@ -162,13 +162,13 @@ describe('Docker Swarm: a restore and the services that use its volumes', functi
     );
     child.kill('SIGKILL');
     await ended;
-    const told = await waitFor(
+    await waitFor(
       'the lock of the killed one to be free',
       () => site.resume(engine).catch(() => undefined),
       { timeoutMs: 60_000 },
     );
-    assert.match(told.join('\n'), /Service db was started .*\b1 replica/);
-    await untilRunning(engine, 'db', 1);
+    const format = '{{.Spec.Mode.Replicated.Replicas}}';
+    assert.equal(await engine.docker('service', 'inspect', '-f', format, 'db'), '0\n');
     const choices = { conflict: 'replace' as const };
     await site.restore(ref, engine, { choices });
     assert.equal(await inVolume(engine, 'data', 'wc -c < file'), `${40 << 20}\n`);

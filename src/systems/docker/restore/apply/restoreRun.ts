@@ -165,6 +165,8 @@ class RestoreRun extends RunState {
     const image = this.source.manifest.images?.find((one) => one.folder === folder);
     if (image !== undefined) return this.images.openSink(folder, image.name);
     if (change === undefined || this.results.has(change.id)) return undefined;
+    // Completing a place needs its engine, which may be lost during the next one.
+    await this.completeWrites();
     let work: VolumeTask;
     try {
       work = this.volumeTask(change);

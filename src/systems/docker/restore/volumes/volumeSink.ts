@@ -65,8 +65,9 @@ export async function createTargetVolume(
   const request = { purpose: 'look for a volume', signal };
   const exists = await isFound(engine.json(volumeApiPath(name), request));
   if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
-    if (!exists) throw volumeChangedError(change);
-    return;
+    if (exists) return;
+    work.onUntouched();
+    throw volumeChangedError(change);
   }
   if (exists) {
     if (change.action === 'create') throw volumeChangedError(change);
