@@ -66,7 +66,7 @@ async function readNeeded(
   const asTar = new Set<string>();
   const listings = new Map<string, Map<string, ListedEntry>>();
   for (const { id, destructive } of request.changes) {
-    await backup.inRepositories.get(source.dumps?.get(id)?.folder ?? '')?.assertReadable();
+    await backup.inRepositories.get(source.dumps.get(id)?.folder ?? '')?.assertReadable();
     const folder = source.contents.get(id)?.folder;
     const definition = source.definitions.find((one) => one.id === id);
     if (folder === undefined || definition === undefined) continue;

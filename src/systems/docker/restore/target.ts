@@ -8,7 +8,7 @@ import { engineNodeName, readDefinitions } from '../readDefinitions';
 import { isHelperContainer } from '../cluster/helperContainers';
 import { isUnnamedVolume } from '../data/unnamedVolumes';
 import { specLabels } from '../swarm/restore/decideSwarm';
-import { DockerConnections } from '../connections';
+import type { DockerConnections } from '../connections';
 import { buildPauseRules } from '../data/pause/pauseRules';
 import type { LiveVolume, RestoreTarget, TargetNode } from './model';
 import { subnetsOf } from './plan/decideNetwork';

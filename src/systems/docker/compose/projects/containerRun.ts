@@ -32,7 +32,8 @@ import {
 } from './changeKinds';
 import { StartConditions, type Member } from './conditions';
 import { isAwaitedBy, keepsRunning } from './dependsOn';
-import { plannedMembers, type PlannedMember, liveMembers } from './members';
+import { liveMembers } from './members';
+import { plannedMembers, type PlannedMember } from './plannedMembers';
 import { knownContainerNames } from './users';
 
 /** Most containers that can't start have exited after this time. */

@@ -6,7 +6,7 @@ import { publishedPorts } from '../../containers/ports';
 import { containerNetworks, referencedContainers } from '../../containers/references';
 import { machinePathOf } from '../../data/folders/folder';
 import { BLOCKER_CODES, type Planning } from '../../restore/model';
-import { isJob } from '../../swarm/restore/decideService';
+import { isJob } from '../../swarm/serviceMode';
 import { serviceVolumes } from '../../data/places/placeIds';
 import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from './mountedData';
 import { liveContainers } from './selection';

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import type { DataSite, RunContext } from '../../../../core/ports';
 import { listText } from '../../../../text/figures';
 import { journalFields, readInterruptedJournals, removeJournal } from '../../../shared/journal';
-import { ClusterEngines } from '../../cluster/engines';
+import type { ClusterEngines } from '../../cluster/engines';
 import { containerUser } from '../../containers/hold';
 import { isContainerRunning } from '../../containers/createRequest';
 import { liveMembers } from '../../compose/projects/members';

@@ -2,7 +2,7 @@ import { coreErrors } from '../../../../core/errors';
 import type { RecordStore } from '../../../../core/ports';
 import { restoreRecordSchema, type RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
-import { ClusterEngines, type ReachedEngines } from '../../cluster/engines';
+import type { ClusterEngines, ReachedEngines } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
 import { RESTORED_LABEL } from '../../archive/layout';
 import { removeEngineObject } from '../../cluster/helperContainers';

@@ -1,7 +1,7 @@
 import type { DataSite } from '../../../../core/ports';
 import { messageOf } from '../../../../core/errors';
 import { localRuns } from '../../../shared/localRuns';
-import { DockerConnections } from '../../connections';
+import type { DockerConnections } from '../../connections';
 import { holdContainer, releaseContainers } from '../../containers/hold';
 import { holdServices, releaseService } from '../../swarm/restore/holdServices';
 import { containerStateOf, serviceStateOf } from './heldState';

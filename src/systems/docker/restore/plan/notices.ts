@@ -7,7 +7,7 @@ import type { Definition, SwarmManifest } from '../../archive/layout';
 import { suggestDumps } from '../../data/dumps/suggestDumps';
 import { raftNote } from '../../swarm/raftState';
 import { shortListText } from './decideNetwork';
-import { isJob } from '../../swarm/restore/decideService';
+import { isJob } from '../../swarm/serviceMode';
 import { hasAutolock } from '../../swarm/restore/decideSwarm';
 import { lostDataNotices } from '../../swarm/restore/lostData';
 import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../model';

@@ -26,6 +26,7 @@ import {
 } from '../../restore/volumes/unnamed';
 import type { TargetNode } from '../../restore/model';
 import { halfRestoredBlockers } from '../../restore/plan/halfRestored';
+import { modeText, isJob } from '../serviceMode';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {
@@ -174,21 +175,6 @@ function takenPort(body: JsonObject, target: string, planning: Planning): string
     }
   }
   return undefined;
-}
-
-const MODES = [
-  ['ReplicatedJob', 'a replicated job'],
-  ['GlobalJob', 'a global job'],
-  ['Global', 'global'],
-] as const;
-
-export function modeText(definition: Definition): string {
-  const mode = objectAt(definition.value, 'Spec', 'Mode');
-  return MODES.find(([key]) => mode[key] !== undefined && mode[key] !== null)?.[1] ?? 'replicated';
-}
-
-export function isJob(definition: Definition): boolean {
-  return modeText(definition).endsWith('job');
 }
 
 const CONSTRAINT = /^\s*([^=!\s]+)\s*(==|!=)\s*(.*?)\s*$/s;
