@@ -85,7 +85,7 @@ export class Clearing {
     this.looksSame &&= this.isListedAlike({ name, live, saved });
     if (this.looksSame && saved?.type === 'symlink')
       await this.onStep({ action: 'compareLink', name, saved });
-    // restic always makes the further names of a file anew.
+    // restic always creates the other hard links of a file again.
     const file = saved?.type === 'file' && this.firstSaved(saved) === name ? saved : undefined;
     if (live?.mount === 'point' && live.type !== saved?.type) this.obstacle ??= name;
     if (live?.type === 'directory') {

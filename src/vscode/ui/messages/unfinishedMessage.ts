@@ -8,7 +8,7 @@ import type { Ui } from '../ui';
 import type { Message } from './message';
 import { notify } from './notify';
 
-/** A notification has room for two buttons beside Details. */
+/** A notification has room for two buttons next to Details. */
 const MAX_BUTTONS = 2;
 
 export function unfinishedMessage(
