@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { globSync } from 'glob';
 import Mocha from 'mocha';
 import { repositoryRoot } from '../programs/folders';
-import { REPEATABLE, countRepeated, filesToRepeat, mayRepeat } from '../support/repeat';
+import { countRepeated, filesToRepeat } from '../support/repeat';
 import { collectCounts, recordFailure } from '../support/reporter';
 import type { TestCounts } from '../support/reporter';
 
@@ -29,39 +30,25 @@ function runFailing(tests: [file: string, title: string][], retries = 0): Promis
 }
 
 describe('Running a failed test again', () => {
-  it('is allowed for a journey, and for a listed test of a real server', async () => {
+  it('is allowed for tagged tests', async () => {
     const files = [JOURNEY, 'integration/swarm/roundTrip'];
-    const counts = await runFailing(files.map((file) => [file, 'restores a backup']));
+    const counts = await runFailing(files.map((file) => [file, 'restores a backup @repeatable']));
     assert.deepEqual(filesToRepeat(counts), files.map(built));
   });
 
-  it('is refused for unit, contract, lock, crash and concurrency tests, and for a new file', () => {
-    for (const file of [
-      'unit/vault/folderVault',
-      'contract/docs',
-      'integration/consul/contract',
-      'integration/vault/processes',
-      'integration/swarm/crash',
-      'integration/swarm/backup/concurrent',
-      'integration/swarm/somethingNew',
-    ]) {
-      assert.equal(mayRepeat(built(file), 'works'), false, file);
-    }
-  });
-
-  it('is refused for a lock, crash or concurrency test in a listed file', () => {
-    for (const title of ['waits for the lock', 'is killed', 'survives a crash', 'two at once']) {
-      assert.equal(mayRepeat(built(JOURNEY), title), false, title);
+  it('is refused without the tag, and for a test that is excepted from its suite', async () => {
+    for (const title of ['opens a file', 'A window @repeatable waits for the lock @once']) {
+      assert.deepEqual(filesToRepeat(await runFailing([[JOURNEY, title]])), [], title);
     }
   });
 
   it('is refused for a whole step if one of its failures is final', async () => {
     const mixed = await runFailing([
-      [JOURNEY, 'opens a file'],
+      [JOURNEY, 'opens a file @repeatable'],
       [JOURNEY, 'waits for the lock'],
     ]);
     assert.deepEqual(filesToRepeat(mixed), []);
-    const withoutFile = await runFailing([[JOURNEY, 'opens a file']]);
+    const withoutFile = await runFailing([[JOURNEY, 'opens a file @repeatable']]);
     recordFailure(withoutFile, 'The suite', new Error('The editor did not start.'));
     assert.deepEqual(filesToRepeat(withoutFile), []);
   });
@@ -76,12 +63,9 @@ describe('Running a failed test again', () => {
     assert.equal(countRepeated({ passed: 0, failedTitles: ['a hook'], ms: 0 }, 5), 5);
   });
 
-  it('is allowed only for files and folders that exist', () => {
-    const exists = (start: string) =>
-      existsSync(join(repositoryRoot, 'test', start.replace(/\.test$/, '.test.ts')));
-    assert.deepEqual(
-      REPEATABLE.filter((start) => !exists(start)),
-      [],
-    );
+  it('is allowed for no unit test', () => {
+    const files = globSync('test/unit/**/*.ts', { cwd: repositoryRoot, absolute: true });
+    const tagged = files.filter((file) => readFileSync(file, 'utf8').includes('@repeatable'));
+    assert.deepEqual(tagged, []);
   });
 });

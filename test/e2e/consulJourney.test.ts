@@ -9,7 +9,7 @@ const VIEW = 'Clusters';
 const CHANGED_KEY = 'app/config/item-0';
 
 /** The shortest path through the whole product. `npm test` runs it. */
-describe('A person with a Consul cluster', function () {
+describe('A person with a Consul cluster @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let workbench: Workbench;

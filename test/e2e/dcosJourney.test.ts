@@ -7,7 +7,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 
-describe('A person with DC/OS Enterprise', function () {
+describe('A person with DC/OS Enterprise @repeatable', function () {
   this.timeout(240_000);
   let dcos: DcosMock;
   let workbench: Workbench;
@@ -134,7 +134,7 @@ describe('A person with DC/OS Enterprise', function () {
     await diff.getByText('shop/web:1.4.2').first().waitFor();
   });
 
-  it('plans a restore, and sees what restarts, what is killed and the safety backup', async () => {
+  it('plans a restore, and sees what restarts, what is killed and the safety backup @once', async () => {
     const page = workbench.customEditorFrame();
     const heading = page.getByRole('heading', { name: 'Restore plan: prod' });
     await workbench.contextMenu(VIEW, /^before-change/, 'Restore…', heading);

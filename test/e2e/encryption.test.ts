@@ -10,7 +10,7 @@ const VIEW = 'Clusters';
 const RESULTS = 'Search Results';
 const [FIRST, SECOND] = ['the first passphrase', 'the second passphrase'];
 
-describe('A person who encrypts the backups of an existing cluster', function () {
+describe('A person who encrypts the backups of an existing cluster @repeatable', function () {
   this.timeout(240_000);
   let workbench: Workbench;
 

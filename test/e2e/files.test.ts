@@ -78,7 +78,7 @@ function luminance(colour: string): number {
   return 0.2126 * r + 0.7152 * g + 0.0722 * b;
 }
 
-describe('A person with backup files and no cluster', function () {
+describe('A person with backup files and no cluster @repeatable', function () {
   this.timeout(240_000);
   let workbench: Workbench;
 

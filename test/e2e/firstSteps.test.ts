@@ -10,7 +10,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const MASTER_TOKEN = '11111111-2222-3333-4444-555555555555';
 
-describe('A new user with a Consul cluster', function () {
+describe('A new user with a Consul cluster @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let guarded: RunningConsul;
@@ -144,7 +144,7 @@ describe('A new user with a Consul cluster', function () {
     await workbench.hideNotifications();
   });
 
-  it('cancels a long backup, and no partial file remains', async () => {
+  it('cancels a long backup, and no partial file remains @once', async () => {
     const proxy = await startFaultProxy(consul.address);
     try {
       proxy.inject(

@@ -8,7 +8,7 @@ import { daysAgo, inThePast } from '../support/history/pastCluster';
 const RESULTS = 'Search Results';
 const limits = (requests: number) => JSON.stringify({ requests, burst: 20, region: 'eu-west' });
 
-describe('A person who wants to know what a key was', function () {
+describe('A person who wants to know what a key was @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

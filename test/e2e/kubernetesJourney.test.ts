@@ -9,7 +9,7 @@ import { SECRET_VALUE, shopObjects } from '../support/kubernetes/shopObjects';
 
 const VIEW = 'Clusters';
 
-describe('A person with Kubernetes', function () {
+describe('A person with Kubernetes @repeatable', function () {
   this.timeout(240_000);
   let cluster: RunningKubernetes;
   let workbench: Workbench;

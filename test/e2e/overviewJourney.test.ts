@@ -10,7 +10,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 import { addConsulHistory } from '../support/history/consulHistory';
 import { DAILY_POLICY } from '../support/history/pastCluster';
 
-describe('A person who opens the overview', function () {
+describe('A person who opens the overview @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

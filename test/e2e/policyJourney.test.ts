@@ -34,7 +34,7 @@ const configurationText = (address: string) => `{
 }
 `;
 
-describe('A person with a policy', function () {
+describe('A person with a policy @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;
   let workbench: Workbench;

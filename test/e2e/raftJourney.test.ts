@@ -6,7 +6,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 
-describe('A person with Nomad and Vault', function () {
+describe('A person with Nomad and Vault @repeatable', function () {
   this.timeout(400_000);
   let nomad: Awaited<ReturnType<typeof startNomad>>;
   let vault: Awaited<ReturnType<typeof startVault>>;

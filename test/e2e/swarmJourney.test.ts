@@ -9,7 +9,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 
-describe('A person with a Docker swarm', function () {
+describe('A person with a Docker swarm @repeatable', function () {
   this.timeout(240_000);
   let shop: Awaited<ReturnType<typeof startShop>>;
   let empty: RunningEngine;

@@ -8,7 +8,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 
-describe('A person with Docker UCP', function () {
+describe('A person with Docker UCP @repeatable', function () {
   this.timeout(240_000);
   let engine: RunningEngine;
   let workbench: Workbench;

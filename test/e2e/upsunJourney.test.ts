@@ -8,7 +8,7 @@ import type { Workbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const PLAN = { name: 'Restore plan: shop' };
 
-describe('A person with a project on Upsun', function () {
+describe('A person with a project on Upsun @repeatable', function () {
   this.timeout(240_000);
   let site: UpsunWindow;
   let workbench: Workbench;

@@ -29,7 +29,7 @@ import { DAILY_POLICY, daysAgo, inThePast } from '../../support/history/pastClus
 /** Each value contains it, and no path does. */
 const MARKER = 'Zq9marker';
 
-describe('The assistant’s tools', function () {
+describe('The assistant’s tools @repeatable', function () {
   this.timeout(120_000);
   const ui = scriptedUi({});
   let services: Services;
@@ -179,7 +179,7 @@ describe('The assistant’s tools', function () {
     assert.equal(time.slice(0, 19), backups[0]?.created.slice(0, 19));
   });
 
-  it('find a deleted key, and name the backups that are locked or on a platform', async () => {
+  it('find a deleted key, and name the backups that are locked or on a platform @once', async () => {
     const result = await ask(tools.search, { text: 'RETIRED' });
     assert.deepEqual(result('matches.items.*.path'), ['kv/app/retired']);
     assert.equal(result('matches.items.0.inNewestBackup'), false);
@@ -261,7 +261,7 @@ describe('The assistant’s tools', function () {
     }
   });
 
-  it('stop when they are cancelled', async () => {
+  it('stop when they are cancelled @once', async () => {
     const source = new vscode.CancellationTokenSource();
     const input = { cluster: 'prod', text: 'db1', in: 'values' };
     // The editor would reject by itself, whatever the tool does.

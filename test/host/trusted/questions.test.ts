@@ -10,7 +10,7 @@ async function openAndAccept(): Promise<void> {
   await vscode.commands.executeCommand('workbench.action.acceptSelectedQuickOpenItem');
 }
 
-describe('A question in the middle of a command', () => {
+describe('A question in the middle of a command @repeatable', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
   it('keeps its list when an editor opens', async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 
-describe('The extension in a trusted workspace', () => {
+describe('The extension in a trusted workspace @repeatable', () => {
   it('is installed and activates', async () => {
     assert.equal(vscode.workspace.isTrusted, true);
     const extension = vscode.extensions.getExtension('cluster-backup.cluster-backup');

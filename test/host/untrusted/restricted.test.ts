@@ -12,7 +12,7 @@ import {
 } from '../../support/editor/hostServices';
 import { fixture } from '../../support/snapshots/fixtures';
 
-describe('An untrusted workspace', () => {
+describe('An untrusted workspace @repeatable', () => {
   it('starts nothing: no cluster is read, every command is refused in code', async () => {
     const services = await activatedServices();
     const config = {

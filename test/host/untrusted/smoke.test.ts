@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 
-describe('The extension in an untrusted workspace', () => {
+describe('The extension in an untrusted workspace @repeatable', () => {
   it('is installed and activates in Restricted Mode', async () => {
     assert.equal(vscode.workspace.isTrusted, false);
     const extension = vscode.extensions.getExtension('cluster-backup.cluster-backup');

@@ -42,7 +42,7 @@ const SOURCES = ['backupFolder', 'folder', 'SFTP', 'bucket'] as const;
 const encryption = { passphrase: { secret: 'key' } };
 const portOf = (address: string) => Number(/:(\d+)\/?$/.exec(address)?.[1]);
 
-describe('The recovery sheet', function () {
+describe('The recovery sheet @repeatable', function () {
   this.timeout(300_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let s3: Awaited<ReturnType<typeof startMinio>>;
@@ -253,7 +253,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     assert.match((await at.run(['doctor'])).out, /^WARN .*sheet: .*lacks the settings/m);
   });
 
-  it('gets a backup from a locked bucket of SeaweedFS, also after it was deleted', async () => {
+  it('gets a backup from a locked bucket of SeaweedFS, also after it was deleted @once', async () => {
     const seaweed = await startSeaweed();
     try {
       const Bucket = 'locked';
@@ -281,7 +281,7 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
     }
   });
 
-  it('gets the newest intact backup from the older versions of a locked bucket with its own CA', async () => {
+  it('gets the newest intact backup from the older versions of a locked bucket with its own CA @once', async () => {
     const { caFile, otherCaFile, server } = await makeEngineCertificates(
       folder.path,
       ['IP:127.0.0.1'],

@@ -31,7 +31,7 @@ async function startReadOnlyProxy({ socket, folder }: RunningEngine) {
   return { asked, host: `unix://${path}`, stop: () => server.close() };
 }
 
-describe('A rehearsal on a configured engine', function () {
+describe('A rehearsal on a configured engine @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let manager: RunningEngine;

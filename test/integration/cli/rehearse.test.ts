@@ -43,7 +43,7 @@ async function withNewHeader(snapshot: Buffer): Promise<Buffer> {
   return snapOf(newer, { ...(JSON.parse(meta.toString()) as object), Size: newer.length });
 }
 
-describe('A rehearsed restore of Consul', function () {
+describe('A rehearsed restore of Consul @repeatable', function () {
   this.timeout(300_000);
   let consul: RunningConsul;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
@@ -180,7 +180,7 @@ describe('A rehearsed restore of Consul', function () {
     }
   });
 
-  it('leaves neither a server nor a file of the backup behind when it is killed', async () => {
+  it('leaves neither a server nor a file of the backup behind when it is killed @once', async () => {
     const { at, id } = await backedUp('four');
     const temporary = join(at.folder, 'tmp');
     await mkdir(temporary);
@@ -215,7 +215,7 @@ async function packConsul(engine: RunningEngine, program: string, name: string):
   await engine.docker('rm', 'packed');
 }
 
-describe('A rehearsed restore of a swarm', function () {
+describe('A rehearsed restore of a swarm @repeatable', function () {
   this.timeout(300_000);
 
   it('restores definitions and volumes into a temporary engine, and deletes that engine', async () => {

@@ -22,7 +22,7 @@ interface RestoreDocument {
   changes?: ChangeResult[];
 }
 
-describe('The command line against a real swarm', function () {
+describe('The command line against a real swarm @repeatable', function () {
   this.timeout(240_000);
   let shop: Awaited<ReturnType<typeof startShop>>;
   let empty: RunningEngine;
@@ -228,7 +228,7 @@ describe('The command line against a real swarm', function () {
     assert.match(env, /LOCAL=1/);
   });
 
-  it('reports a container that a crash left paused, with the command that resumes it', async () => {
+  it('reports a container that a crash left paused, with the command that resumes it @once', async () => {
     const own = new CliWorkspace(join(folder.path, 'crashed'));
     await own.configure({
       prod: { system: 'swarm', host: empty.host, policy: { manualCount: 3 } },

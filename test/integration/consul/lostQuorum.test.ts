@@ -13,7 +13,7 @@ const told = z.object({
   }),
 });
 
-describe('A Consul that has lost its quorum', function () {
+describe('A Consul that has lost its quorum @repeatable', function () {
   this.timeout(180_000);
 
   it('has a leader and its data again after the commands that "recover" prints', async () => {

@@ -23,7 +23,7 @@ const KEYS = new Map<string, Buffer>([
 ]);
 const keyPath = (key: string) => `/v1/kv/${key.split('/').map(encodeURIComponent).join('/')}`;
 
-describe('Consul: backup and restore of a cluster with all record types', function () {
+describe('Consul: backup and restore of a cluster with all record types @repeatable', function () {
   this.timeout(120_000);
   let consul: RunningConsul;
   let operator: string;

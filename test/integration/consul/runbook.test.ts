@@ -30,7 +30,7 @@ function replaceExamples(script: string, values: Readonly<Record<string, string>
   }, script);
 }
 
-describe('Consul: the manual commands in the documentation', function () {
+describe('Consul: the manual commands in the documentation @repeatable', function () {
   this.timeout(180_000);
   let folder: string;
   let consul: RunningConsul | undefined;

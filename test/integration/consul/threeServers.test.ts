@@ -13,7 +13,7 @@ import {
   wholeRequest,
 } from './support';
 
-describe('Consul: three servers', function () {
+describe('Consul: three servers @repeatable', function () {
   this.timeout(180_000);
   let consul: RunningConsul;
   let survivor: number;

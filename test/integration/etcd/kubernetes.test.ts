@@ -102,7 +102,7 @@ function encryptionConfig(): string {
   });
 }
 
-describe("A snapshot of Kubernetes' etcd", function () {
+describe("A snapshot of Kubernetes' etcd @repeatable", function () {
   this.timeout(600_000);
   let cluster: RunningKubernetes;
   let site: EtcdSite;

@@ -11,7 +11,7 @@ import { planRestore } from '../kubernetes/support/restoring';
 import { EtcdSite } from './etcdSite';
 
 for (const version of ETCD_VERSIONS) {
-  describe(`Three members of etcd ${version} with client certificates`, () => {
+  describe(`Three members of etcd ${version} with client certificates @repeatable`, () => {
     // The tool of 3.4.16 can't bump the revision.
     const isKubernetes = version !== '3.4';
     let etcd: RunningEtcd;

@@ -3,7 +3,7 @@ import { nomadVersions, startNomad } from '../../programs/nomad/server';
 import { roundTrip } from '../../support/hashicorp/roundTrip';
 
 for (const version of ['beforeVariables', 'newest'] as const) {
-  describe(`Nomad ${nomadVersions[version]} with three servers, TLS and ACLs`, () => {
+  describe(`Nomad ${nomadVersions[version]} with three servers, TLS and ACLs @repeatable`, () => {
     roundTrip({
       system: 'nomad',
       start: () => startNomad({ version, servers: 3, tls: true }),

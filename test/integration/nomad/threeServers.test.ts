@@ -17,7 +17,7 @@ import {
 } from './support/wholeCluster';
 
 for (const version of ['oldest', 'newest'] as const) {
-  describe(`Nomad: three servers with TLS and ACLs, ${version} version`, function () {
+  describe(`Nomad: three servers with TLS and ACLs, ${version} version @repeatable`, function () {
     this.timeout(600_000);
     const { siteOf } = useNomadSites();
     let nomad: RunningNomad;

@@ -15,7 +15,7 @@ import { startDcosMockCluster } from '../../sandbox/mockClusters';
 import { toolContextOf } from '../../support/toolContext';
 import { createTestFolders, operationsIn } from '../operations/support';
 
-describe('The clusters of npm start', function () {
+describe('The clusters of npm start @repeatable', function () {
   this.timeout(600_000);
   const stops: (() => Promise<void>)[] = [];
   const lines: string[] = [];

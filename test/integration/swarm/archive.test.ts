@@ -15,7 +15,7 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 
 const exec = promisify(execFile);
 
-describe('swarm backups and standard tools', function () {
+describe('swarm backups and standard tools @repeatable', function () {
   this.timeout(300_000);
   let folder: string;
   let remove: () => Promise<void>;

@@ -27,7 +27,7 @@ async function commandsAfter(text: string): Promise<string> {
   return found;
 }
 
-describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-recovery.md', function () {
+describe('Docker Swarm: the Raft state, with the manual commands of docs/swarm-recovery.md @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;

@@ -11,7 +11,7 @@ import { createService, inVolume, specOf } from './support/adapterFixture';
 
 const FILES = 'find . -exec stat -c "%n %F %a %u:%g %s %Y" {} + | sort; cat orders/first';
 
-describe('Docker Swarm: a round trip', function () {
+describe('Docker Swarm: a round trip @repeatable', function () {
   this.timeout(240_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

@@ -27,7 +27,7 @@ interface Inspected {
   HostConfig: { LogConfig: { Type: string }; Binds: string[] };
 }
 
-describe('UCP with the vendor’s backup container', function () {
+describe('UCP with the vendor’s backup container @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: UcpFixture;
@@ -116,7 +116,7 @@ describe('UCP with the vendor’s backup container', function () {
         assert.ok(items.every(({ severity }) => severity !== 'blocker'));
       });
 
-      it('runs without a TTY, log or visible passphrase, refuses a second run, and can be cancelled', async () => {
+      it('runs without a TTY, log or visible passphrase, refuses a second run, and can be cancelled @once', async () => {
         const before = await site.parts();
         const { backup, stop } = await hanging();
         const { text, of } = await inspect();

@@ -27,7 +27,7 @@ interface Document {
   certificates: { path: string }[];
 }
 
-describe('The command line with UCP', function () {
+describe('The command line with UCP @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

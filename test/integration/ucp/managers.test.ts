@@ -11,7 +11,7 @@ import { listContents, planBackupOf } from '../../support/capabilities';
 
 const VERSION = '3.1.16';
 
-describe('UCP on three managers', function () {
+describe('UCP on three managers @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: UcpFixture;

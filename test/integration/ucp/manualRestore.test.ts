@@ -16,7 +16,7 @@ import { followDisasterRecovery } from '../cli/support/docsCommands';
 const VERSION = '3.2.6';
 const PASSPHRASE = 'correct horse battery';
 
-describe('A manual restore of UCP with the commands of docs/ucp.md', function () {
+describe('A manual restore of UCP with the commands of docs/ucp.md @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let site: UcpFixture;

@@ -17,7 +17,7 @@ import { expectStored } from '../../support/expectResult';
 const VERSION = '3.1.16';
 const origin = { kind: 'manual' } as const;
 
-describe('UCP on an engine that is reached over the network', function () {
+describe('UCP on an engine that is reached over the network @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let ssh: RunningSshServer;
@@ -49,7 +49,7 @@ describe('UCP on an engine that is reached over the network', function () {
   };
 
   Object.entries(ways).forEach(([way, how], done) => {
-    it(`is backed up, cancelled and restored (${way})`, async () => {
+    it(`is backed up, cancelled and restored (${way}) @once`, async () => {
       const { fields, env } = how();
       const { activities } = site.place;
       const operations = createOperations({ activities, state: site.state, by: 'test', env });

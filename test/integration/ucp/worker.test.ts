@@ -13,7 +13,7 @@ import { expectStored } from '../../support/expectResult';
 const VERSION = '3.2.6';
 const origin = { kind: 'manual' } as const;
 
-describe('UCP on the engine of a worker', function () {
+describe('UCP on the engine of a worker @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let manager: RunningEngine;

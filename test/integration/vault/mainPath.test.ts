@@ -4,7 +4,7 @@ import { roundTrip } from '../../support/hashicorp/roundTrip';
 const SECRET = '/v1/shop/data/database';
 
 for (const version of ['oldest', 'newest'] as const) {
-  describe(`Vault ${vaultVersions[version]} with three servers and TLS`, () => {
+  describe(`Vault ${vaultVersions[version]} with three servers and TLS @repeatable`, () => {
     roundTrip({
       system: 'vault',
       start: async () => {

@@ -12,7 +12,7 @@ import { backup } from '../../unit/cli/mocks';
 
 const REASON = 'It went on changing while it was read.';
 
-describe('The page of a backup, in a browser', function () {
+describe('The page of a backup, in a browser @repeatable', function () {
   this.timeout(180_000);
   let page: ScreenPage<FileRequest>;
   let state: Extract<FileState, { kind: 'shown' }>;
@@ -170,7 +170,7 @@ describe('The page of a backup, in a browser', function () {
     assert.match(details, /s3:\/\/two\s+made .*, NOT READABLE since [^\n]*: Access Denied\./);
   });
 
-  it('offers the next step while the file is being read, is locked, or has changed on disk', async () => {
+  it('offers the next step while the file is being read, is locked, or has changed on disk @once', async () => {
     const progress = { phase: 'Reading', done: 1, total: 4, unit: 'bytes' };
     for (const [change, name, type] of [
       [{ state: { kind: 'reading', progress } }, 'Cancel', 'cancel'],

@@ -41,7 +41,7 @@ function historyOf(count: number, more: Partial<ShownHistory> = {}): ShownHistor
   };
 }
 
-describe('the history page', () => {
+describe('the history page @repeatable', () => {
   let screen: ScreenPage<HistoryRequest>;
   const button = (name: string | RegExp) => screen.page.getByRole('button', { name });
   const lastSent = async () => (await screen.sent()).at(-1);
@@ -91,7 +91,7 @@ describe('the history page', () => {
     assert.equal(await button(/^Restore/).count(), 0);
   });
 
-  it('can be cancelled, and says why the cluster or a value was not read', async () => {
+  it('can be cancelled, and says why the cluster or a value was not read @once', async () => {
     await screen.reply({
       shown: historyOf(0, { versions: undefined, progress: 'Reading the index' }),
     });

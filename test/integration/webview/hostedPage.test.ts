@@ -36,7 +36,7 @@ const definition = systemById('dcos');
 assert.ok(definition);
 const entry = { definition, config: { name: 'prod' } };
 
-describe('The page of a backup on a platform, in a browser', function () {
+describe('The page of a backup on a platform, in a browser @repeatable', function () {
   this.timeout(180_000);
   let page: ScreenPage<SheetRequest>;
 
@@ -97,7 +97,7 @@ describe('The page of a backup on a platform, in a browser', function () {
   });
 });
 
-describe('The plan of a restore on a platform, in a browser', function () {
+describe('The plan of a restore on a platform, in a browser @repeatable', function () {
   this.timeout(180_000);
   let page: ScreenPage<PlanRequest>;
 

@@ -47,7 +47,7 @@ interface Editor {
   backupItem(node: object, now: Date): { description: string; tooltip: { value: string } };
 }
 
-describe('A new fact about a backup that is defined in one place', function () {
+describe('A new fact about a backup that is defined in one place @repeatable', function () {
   this.timeout(180_000);
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let at: CliWorkspace;

@@ -3,7 +3,7 @@ import type { OverviewRequest } from '../../../src/app/messages/overviewMessages
 import { sampleCluster, sampleMarks, sampleOverview } from '../../support/pages/sampleOverview';
 import { ScreenPage } from '../../support/pages/screenPage';
 
-describe('The overview in a browser', function () {
+describe('The overview in a browser @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<OverviewRequest>;
 

@@ -23,7 +23,7 @@ const many = (differing: Partial<PlannedChange> = {}): PlannedChange[] =>
 
 const created = (length: number) => Array.from({ length }, (_, at) => change(`kv/new${at}`));
 
-describe('The page of a restore plan in a browser', function () {
+describe('The page of a restore plan in a browser @repeatable', function () {
   this.timeout(180_000);
   let page: PlanPage;
 

@@ -4,7 +4,7 @@ import { startCpuTimer } from '../../support/pages/browser';
 import { backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
 import { ScreenPage } from '../../support/pages/screenPage';
 
-describe('The page of a cluster’s policy in a browser', function () {
+describe('The page of a cluster’s policy in a browser @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
@@ -199,7 +199,7 @@ describe('The page of a cluster’s policy in a browser', function () {
     assert.equal(await button('Add Schedule').count(), 0);
   });
 
-  it('keeps the edits if the file was changed meanwhile', async () => {
+  it('keeps the edits if the file was changed meanwhile @once', async () => {
     await show();
     await kept(1).fill('10');
     const problem = { message: 'x', next: 'y', code: 'core.planChanged', cancelled: false };

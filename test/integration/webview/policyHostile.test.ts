@@ -9,7 +9,7 @@ const TURNED = '\u202egpj.exe\u2066\u200b';
 const HOSTILE = `${MARKUP}${TURNED}`;
 const SEEN = `${MARKUP}\\u{202e}gpj.exe\\u{2066}\\u{200b}`;
 
-describe('Untrusted text on the policy page', function () {
+describe('Untrusted text on the policy page @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 

@@ -7,7 +7,7 @@ import { ScreenPage } from '../../support/pages/screenPage';
 /** More stops than any page has. */
 const MAX_TAB_STOPS = 200;
 
-describe('The page of a cluster’s policy with the keyboard alone', function () {
+describe('The page of a cluster’s policy with the keyboard alone @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 

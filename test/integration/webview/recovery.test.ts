@@ -43,7 +43,7 @@ const walk: Recovery = {
 };
 const seen: RecoveryState = { cluster: 'prod', recovery: walk, at: '2026-11-22T09:30:00Z' };
 
-describe('The quorum recovery page in a browser', function () {
+describe('The quorum recovery page in a browser @repeatable', function () {
   this.timeout(60_000);
   let screen: ScreenPage<SheetRequest>;
 

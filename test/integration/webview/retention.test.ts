@@ -7,7 +7,7 @@ import {
 } from '../../support/pages/sampleRetention';
 import { ScreenPage } from '../../support/pages/screenPage';
 
-describe('The page of a platform’s retention in a browser', function () {
+describe('The page of a platform’s retention in a browser @repeatable', function () {
   this.timeout(180_000);
   let screen: ScreenPage<PolicyRequest>;
 
@@ -269,7 +269,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await button('Back').isEnabled());
   });
 
-  it('keeps the edits if the settings were changed meanwhile, and shows the new settings', async () => {
+  it('keeps the edits if the settings were changed meanwhile, and shows the new settings @once', async () => {
     await show();
     await kept(1).fill('3');
     const settings = retentionSettings();
@@ -302,7 +302,7 @@ describe('The page of a platform’s retention in a browser', function () {
     assert.ok(await button('Review the Change…').isDisabled());
   });
 
-  it('can be cancelled while loading, and shows a failure with its code and next step', async () => {
+  it('can be cancelled while loading, and shows a failure with its code and next step @once', async () => {
     await screen.reply({
       type: 'policy',
       shown: { cluster: 'shop', system: 'Upsun', busy: 'reading' },

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { sampleSheet } from '../../support/pages/sampleSheet';
 import { ScreenPage } from '../../support/pages/screenPage';
 
-describe('a sheet on a page', () => {
+describe('a sheet on a page @repeatable', () => {
   it('shows text as text at 300 px, and keeps focus and typing when it changes', async () => {
     const screen = await ScreenPage.open('sheet', { width: 300 });
     const { page } = screen;

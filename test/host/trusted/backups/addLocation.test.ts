@@ -19,7 +19,7 @@ import {
 } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
 
-describe('Add Location for Copies…', function () {
+describe('Add Location for Copies… @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let s3: MockS3;

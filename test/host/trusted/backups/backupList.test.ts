@@ -23,7 +23,7 @@ import {
 const HOUR = 3_600_000;
 const prod = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
 
-describe('The list of a cluster’s backups in the editor', () => {
+describe('The list of a cluster’s backups in the editor @repeatable', () => {
   let services: Services;
   let tree: ClusterTree;
   const pathOf = (...names: string[]) => join(workspaceFolder(), ...names);

@@ -17,7 +17,7 @@ import {
 
 const prod = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
 
-describe('The page of a cluster’s backup', () => {
+describe('The page of a cluster’s backup @repeatable', () => {
   let services: Services;
   let document: BackupDocument | undefined;
   const pathOf = (...names: string[]) => join(workspaceFolder(), ...names);

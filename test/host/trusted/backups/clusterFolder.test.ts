@@ -18,7 +18,7 @@ const PASSPHRASE = 'a passphrase for tests';
 const BINARY = Buffer.of(0, 0xff, 10);
 const { fs } = vscode.workspace;
 
-describe('The folder of a cluster at a time', function () {
+describe('The folder of a cluster at a time @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let root: vscode.Uri;

@@ -28,7 +28,7 @@ import {
 } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
 
-describe('Browsing a backup', function () {
+describe('Browsing a backup @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let consul: RunningConsul;

@@ -22,7 +22,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
 
-describe('The backup commands in the editor', function () {
+describe('The backup commands in the editor @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let consul: RunningConsul;

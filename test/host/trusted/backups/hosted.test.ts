@@ -113,7 +113,7 @@ function restorePlan(more: Partial<HostedRestorePlan> = {}): HostedRestorePlan {
   };
 }
 
-describe('Backups on a platform, in the editor', function () {
+describe('Backups on a platform, in the editor @repeatable', function () {
   this.timeout(180_000);
   let services: Services;
   let tree: ClusterTree;
@@ -372,7 +372,7 @@ describe('Backups on a platform, in the editor', function () {
       );
     });
 
-    it('are not made if the question of the plan is cancelled', async () => {
+    it('are not made if the question of the plan is cancelled @once', async () => {
       fakes.planBackup = () => ({ ...inactive(false), candidates: [] });
       const answers = { picks: ['Back Up Now'], decisions: [undefined] };
       await run(commands.createBackup, answers, { entry: entry() });

@@ -13,7 +13,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
-describe('An incomplete backup in the editor', () => {
+describe('An incomplete backup in the editor @repeatable', () => {
   let services: Services;
   const backupFolder = () => join(workspaceFolder(), 'vault');
 

@@ -15,7 +15,7 @@ import {
   workspaceFolder,
 } from '../../../support/editor/hostServices';
 
-describe('Passphrases in the editor', () => {
+describe('Passphrases in the editor @repeatable', () => {
   let services: Services;
   const encryption = { passphrase: { secret: 'vault.passphrase' } };
   before(async () => {

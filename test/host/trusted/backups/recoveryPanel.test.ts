@@ -48,7 +48,7 @@ interface Call {
   params: { step?: string; answers?: Record<string, string> };
 }
 
-describe('The quorum recovery panel', () => {
+describe('The quorum recovery panel @repeatable', () => {
   let services: Services;
   let calls: Call[];
   let fails: Error | undefined;
@@ -123,7 +123,7 @@ describe('The quorum recovery panel', () => {
     assert.ok(!JSON.stringify(panel.page.shown).includes(KEY));
   });
 
-  it('changes nothing when the user cancels', async () => {
+  it('changes nothing when the user cancels @once', async () => {
     for (const answers of [{ inputs: [undefined] }, { inputs: [KEY], confirm: false }]) {
       const { mine } = mockServices(answers);
       const panel = await showRecovery(mine, entry());

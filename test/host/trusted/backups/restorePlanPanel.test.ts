@@ -50,7 +50,7 @@ async function eventually(what: () => boolean): Promise<void> {
 
 const only: PlanPageOptions = { dryRun: false, replan: () => assert.fail('planned') };
 
-describe('The panel of a restore plan', () => {
+describe('The panel of a restore plan @repeatable', () => {
   afterEach(() => vscode.commands.executeCommand('workbench.action.closeAllEditors'));
 
   it('shows a dry run, and continues to the restore on request', async () => {
@@ -134,7 +134,7 @@ describe('The panel of a restore plan', () => {
   });
 });
 
-describe('Asking for a secret value that a backup does not contain', () => {
+describe('Asking for a secret value that a backup does not contain @repeatable', () => {
   let folder: string;
   before(async () => (folder = await mkdtemp(join(tmpdir(), 'cluster-backup-payload-'))));
   after(() => rm(folder, { recursive: true }));

@@ -21,7 +21,7 @@ import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBack
 
 const [OLD, NEW] = ['the old passphrase', 'the new passphrase'];
 
-describe('A search in all backups', function () {
+describe('A search in all backups @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let backupFolder: string;
@@ -66,7 +66,7 @@ describe('A search in all backups', function () {
     assert.deepEqual(all?.notSearched, []);
   });
 
-  it('stops when it is cancelled, and keeps what it has found', async () => {
+  it('stops when it is cancelled, and keeps what it has found @once', async () => {
     const { prototype } = SearchResults;
     const original = Object.getOwnPropertyDescriptors(prototype);
     const cancelled: SearchResults[] = [];

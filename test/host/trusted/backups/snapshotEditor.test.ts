@@ -23,7 +23,7 @@ const TOP: RowsQuery = {
   sort: { by: 'size', descending: true },
 };
 
-describe('The backup editor', () => {
+describe('The backup editor @repeatable', () => {
   let folder: string;
   let services: Services;
   const documents: BackupDocument[] = [];
@@ -158,7 +158,7 @@ describe('The backup editor', () => {
     assert.equal(document.stateMessage.state.kind, 'shown');
   });
 
-  it('asks again after a wrong passphrase, and stays locked when the user cancels', async () => {
+  it('asks again after a wrong passphrase, and stays locked when the user cancels @once', async () => {
     const document = open(await file(await encryptBytes(fixture(SNAPSHOT)), `${SNAPSHOT}.gpg`));
     await document.read();
     const locked = { kind: 'locked', by: 'passphrase' };
@@ -174,7 +174,7 @@ describe('The backup editor', () => {
     assert.equal((await document.loadRows(TOP)).entries.length, 2);
   });
 
-  it('can be cancelled and then read again', async () => {
+  it('can be cancelled and then read again @once', async () => {
     const document = open(await file(fixture(SNAPSHOT)));
     const reading = document.read();
     document.cancel();

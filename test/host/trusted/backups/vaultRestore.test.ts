@@ -19,7 +19,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { expectError } from '../../../support/expectError';
 
-describe('Restoring Vault in the editor', function () {
+describe('Restoring Vault in the editor @repeatable', function () {
   this.timeout(240_000);
   let services: Services;
   let source: RunningVault;

@@ -20,7 +20,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
-describe('Clusters in the editor', function () {
+describe('Clusters in the editor @repeatable', function () {
   this.timeout(180_000);
   let services: Services;
   let consul: RunningConsul;
@@ -497,7 +497,7 @@ describe('Clusters in the editor', function () {
       assert.deepEqual(shown(), [id]);
     });
 
-    it('are listed again if the configuration was reloaded meanwhile', async () => {
+    it('are listed again if the configuration was reloaded meanwhile @once', async () => {
       await delayListings(Infinity);
       const { entries } = services.store;
       let isListed = false;
@@ -518,7 +518,7 @@ describe('Clusters in the editor', function () {
     });
   });
 
-  it('show backups newest first, 200 at once and the older ones in pages', async () => {
+  it('show backups newest first, 200 at once and the older ones in pages @once', async () => {
     await configure(services, { clusters: { prod: entry() } });
     const { file, ...manifest } = await backUp('template');
     const folder = join(backupFolder(), 'prod');

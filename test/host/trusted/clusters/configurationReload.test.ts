@@ -9,7 +9,7 @@ import {
   workspaceFolder,
 } from '../../../support/editor/hostServices';
 
-describe('The configuration in the editor', () => {
+describe('The configuration in the editor @repeatable', () => {
   let services: Services;
   const clusters = (...names: string[]) => ({
     clusters: Object.fromEntries(

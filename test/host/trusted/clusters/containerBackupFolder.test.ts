@@ -14,7 +14,7 @@ import {
 import type { Answers } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
-describe('A cluster in a container with no backup folder configured', () => {
+describe('A cluster in a container with no backup folder configured @repeatable', () => {
   let services: Services;
   const system = { system: 'consul', address: 'unix:///nobody/consul.sock' };
 

@@ -20,7 +20,7 @@ import { sampleSnapshot, writeSampleBackup } from '../../../support/editor/folde
 const HOUR = 3_600_000;
 const nobody = { system: 'consul', address: 'unix:///nobody/consul.sock', backupFolder: './vault' };
 
-describe('Rows of the Clusters view', () => {
+describe('Rows of the Clusters view @repeatable', () => {
   let services: Services;
   const file = () => join(workspaceFolder(), 'cluster-backup.jsonc');
   const lay = (hours: number, cluster = 'prod') =>

@@ -31,7 +31,7 @@ import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/re
 
 type ItemNode = SheetNode & Required<Pick<SheetNode, 'item' | 'entry'>>;
 
-describe('A swarm in the editor', function () {
+describe('A swarm in the editor @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let shop: Awaited<ReturnType<typeof startShop>>;
@@ -99,7 +99,7 @@ describe('A swarm in the editor', function () {
     return path;
   };
 
-  it('shows its groups at once, and loads a group only when it is expanded', async () => {
+  it('shows its groups at once, and loads a group only when it is expanded @once', async () => {
     const shown = tree.getChildren(cluster()).filter((n) => n.kind !== 'warning');
     assert.deepEqual(
       shown.map((node) => tree.getTreeItem(node).label),

@@ -59,7 +59,7 @@ const backup = (cluster: string): BackupFile =>
     state: 'present',
   }) as never;
 
-describe('A UCP or MKE cluster in the editor', function () {
+describe('A UCP or MKE cluster in the editor @repeatable', function () {
   this.timeout(180_000);
   let services: Services;
   let tree: ClusterTree;

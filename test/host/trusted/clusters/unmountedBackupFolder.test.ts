@@ -14,7 +14,7 @@ import {
 } from '../../../support/editor/hostServices';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';
 
-describe('An empty backup folder that had backups before', () => {
+describe('An empty backup folder that had backups before @repeatable', () => {
   let services: Services;
   let tree: ClusterTree;
   const backupFolder = () => join(workspaceFolder(), 'vault');

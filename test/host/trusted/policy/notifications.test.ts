@@ -25,7 +25,7 @@ const HOUR = 3_600_000;
 const origin = { kind: 'schedule', schedule: '1h' } as const;
 const policy = { schedules: [{ interval: '1h', count: 3 }] };
 
-describe('Notifications in a window', () => {
+describe('Notifications in a window @repeatable', () => {
   let services: Services;
   let count = 0;
   let name: string;
@@ -147,7 +147,7 @@ describe('Notifications in a window', () => {
     assert.match(ui.told.join(), /^The test notification reached \S+\. \[Details\]$/);
   });
 
-  it('do not report a cancelled run or a manual run', async () => {
+  it('do not report a cancelled run or a manual run @once', async () => {
     await lay(0);
     await configure(services, { clusters: { [name]: cluster } });
     const { ui, notices } = open();

@@ -20,7 +20,7 @@ import type { SampleBackupOptions } from '../../../support/editor/folderBackups'
 const HOUR = 3_600_000;
 const schedule = { kind: 'schedule', schedule: '1h' } as const;
 
-describe('A policy in the editor', () => {
+describe('A policy in the editor @repeatable', () => {
   let services: Services;
   let tree: ClusterTree;
   const backupFolder = () => join(workspaceFolder(), 'vault');

@@ -45,7 +45,7 @@ const AFTER = TEXT.replace('"count": 24', '"count": 12').replace(
   '// a week\n        ],\n        "manualCount": 3\n',
 );
 
-describe('The policy panel', () => {
+describe('The policy panel @repeatable', () => {
   let services: Services;
   let file: string;
 
@@ -115,7 +115,7 @@ describe('The policy panel', () => {
     assert.equal(panel.shown.saved, undefined);
   });
 
-  it('saves nothing if the file was changed meanwhile, and shows the new policy', async () => {
+  it('saves nothing if the file was changed meanwhile, and shows the new policy @once', async () => {
     const panel = await open();
     await panel.receive({ type: 'review', kind: 'cluster', edited: EDITED });
     const other = TEXT.replace('"maxBackups": 30', '"maxBackups": 20');

@@ -21,7 +21,7 @@ const PASSWORD = 'CB_TEST_DCOS_PASSWORD';
 const day = (n: number) => `2026-01-0${n}T02:00:00.000000001Z`;
 const auto = (n: number) => `auto-1d-26010${n}020000`;
 
-describe('Prune… for backups on a platform', function () {
+describe('Prune… for backups on a platform @repeatable', function () {
   this.timeout(120_000);
   let services: Services;
   let tree: ClusterTree;

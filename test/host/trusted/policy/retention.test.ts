@@ -22,7 +22,7 @@ import { retentionPlan, retentionSettings } from '../../../support/pages/sampleR
 
 const warning = { severity: 'warning', code: 'upsun.goes', title: 'Backup a2 goes' } as const;
 
-describe('The panel for retention on a platform', () => {
+describe('The panel for retention on a platform @repeatable', () => {
   let services: Services;
   let calls: { method: string; params: Record<string, unknown> }[];
   let settings: RetentionSettings;
@@ -155,7 +155,7 @@ describe('The panel for retention on a platform', () => {
     assert.ok(!methods().includes('writeRetention'));
   });
 
-  it('reloads the settings if they were changed meanwhile, and reports it', async () => {
+  it('reloads the settings if they were changed meanwhile, and reports it @once', async () => {
     const { panel } = await open({ decisions: ['Send'] });
     await review(panel);
     fails = { writeRetention: coreErrors.planChanged({ message: 'It is other.' }) };

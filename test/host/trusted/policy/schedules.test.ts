@@ -17,7 +17,7 @@ import {
 const LONG = 150_000;
 const EACH = [{ interval: '3s', count: 2 }];
 
-describe('Schedules that the editor runs itself', function () {
+describe('Schedules that the editor runs itself @repeatable', function () {
   this.timeout(600_000);
   let services: Services;
   let consul: RunningConsul;

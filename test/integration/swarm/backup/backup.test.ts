@@ -21,7 +21,7 @@ import type { SavedBackup } from '../support/adapterFixture';
 const run = promisify(execFile);
 const STACK = 'com.docker.stack.namespace=shop';
 
-describe('Docker Swarm: a backup of a whole swarm', function () {
+describe('Docker Swarm: a backup of a whole swarm @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;
@@ -163,7 +163,7 @@ describe('Docker Swarm: a backup of a whole swarm', function () {
     return Object.keys(definitions);
   }
 
-  it('leaves nothing behind when it is cancelled', async () => {
+  it('leaves nothing behind when it is cancelled @once', async () => {
     await inVolume(engine, 'lonely', 'dd if=/dev/urandom of=large bs=1M count=48');
     const stop = new AbortController();
     const adapter = station.adapter({ host: engine.host });

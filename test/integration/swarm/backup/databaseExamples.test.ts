@@ -50,7 +50,7 @@ async function exampleAt(page: string, title: string): Promise<string> {
   return /```yaml\n([^]*?)```/.exec(section)?.[1] ?? '';
 }
 
-describe('The examples of databases in the documentation', function () {
+describe('The examples of databases in the documentation @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

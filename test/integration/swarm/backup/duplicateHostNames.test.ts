@@ -4,7 +4,7 @@ import { startSwarm } from '../../../programs/docker/swarm';
 import type { RunningSwarm } from '../../../programs/docker/swarm';
 import { context, inVolume, manifestOf, save, AdapterFixture } from '../support/adapterFixture';
 
-describe('Docker Swarm: two nodes with one host name', function () {
+describe('Docker Swarm: two nodes with one host name @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let station: AdapterFixture;

@@ -28,7 +28,7 @@ import { listContents } from '../../../support/capabilities';
 
 const run = promisify(execFile);
 
-describe('Docker Swarm: a single engine, first without and then with a swarm', function () {
+describe('Docker Swarm: a single engine, first without and then with a swarm @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;
@@ -135,7 +135,7 @@ describe('Docker Swarm: a single engine, first without and then with a swarm', f
   }
 });
 
-describe('Docker Swarm: volumes on several nodes', function () {
+describe('Docker Swarm: volumes on several nodes @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let station: AdapterFixture;
@@ -213,7 +213,7 @@ describe('Docker Swarm: volumes on several nodes', function () {
   });
 });
 
-describe('Docker Swarm: the adapter contract', function () {
+describe('Docker Swarm: the adapter contract @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   let station: AdapterFixture;

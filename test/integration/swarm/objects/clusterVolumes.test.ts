@@ -6,7 +6,7 @@ import type { EngineHosts } from '../support/swarmFixture';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 
 // Engines support both since 23.0. Swarm plugins are experimental.
-describe('Docker Swarm: cluster volumes and plugin services', function () {
+describe('Docker Swarm: cluster volumes and plugin services @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: SwarmFixture;

@@ -23,7 +23,7 @@ const payload = Buffer.from('hush').toString('base64');
 const ofStack = (all: Definition[], stack = 'shop'): Definition[] =>
   all.filter((one) => one.stack === stack && one.kind !== 'volume');
 
-describe('a stack as a Compose file and as portable definitions, on a real engine', function () {
+describe('a stack as a Compose file and as portable definitions, on a real engine @repeatable', function () {
   this.timeout(300_000);
   let engine: RunningEngine;
   /** The definitions after the first `docker stack deploy`. */

@@ -42,7 +42,7 @@ secrets:
   key: { file: ./key.txt }
 `;
 
-describe('Docker Compose on an engine without a swarm', function () {
+describe('Docker Compose on an engine without a swarm @repeatable', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;

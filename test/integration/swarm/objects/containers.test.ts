@@ -56,7 +56,7 @@ async function inspected({ socket }: RunningEngine, name: string): Promise<Value
 
 const NAMES = ['db', 'cache', 'front', 'side', 'idle'];
 
-describe('Docker without a swarm', function () {
+describe('Docker without a swarm @repeatable', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;
@@ -259,7 +259,7 @@ describe('Docker without a swarm', function () {
 
   for (const done of [false, true]) {
     const what = done ? 'removes the previous container' : 'puts the previous container back';
-    it(`${what} after a restore that was interrupted ${done ? 'behind' : 'before'} the start`, async () => {
+    it(`${what} after a restore that was interrupted ${done ? 'behind' : 'before'} the start @once`, async () => {
       await wipeEngine(target);
       const { docker } = target;
       const make = async (name: string) =>

@@ -37,7 +37,7 @@ function withSomeFields(value: unknown, keeps: () => boolean): unknown {
   );
 }
 
-describe('Docker Swarm: a service that is stopped and started again', function () {
+describe('Docker Swarm: a service that is stopped and started again @repeatable', function () {
   this.timeout(300_000);
   let machine: RunningEngine;
   let engine: DockerEngine;

@@ -8,7 +8,7 @@ import type { EngineHosts } from '../support/swarmFixture';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 import { createService, untilRunning } from '../support/adapterFixture';
 
-describe('Docker Swarm: networks that the swarm does not list', function () {
+describe('Docker Swarm: networks that the swarm does not list @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: SwarmFixture;

@@ -14,7 +14,7 @@ const LABEL = 'com.docker.stack.namespace=edge';
 const STACK = ['--label', LABEL, '--container-label', LABEL];
 const SERVICES = { onhost: 'host', onbridge: 'bridge' };
 
-describe('Docker Swarm: services on predefined networks', function () {
+describe('Docker Swarm: services on predefined networks @repeatable', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;

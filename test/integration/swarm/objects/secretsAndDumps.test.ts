@@ -10,7 +10,7 @@ import { createService, inVolume } from '../support/adapterFixture';
 
 const VALUE = 'hush-5f1c "quoted" $HOME\n';
 
-describe('The values of secrets, dumps and images', function () {
+describe('The values of secrets, dumps and images @repeatable', function () {
   this.timeout(240_000);
   let engine: RunningEngine;
   let empty: RunningEngine;
