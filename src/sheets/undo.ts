@@ -248,7 +248,8 @@ export function undoResultSheet(
     ...rest,
     having('conflict').length > 0 && 'To see the new conflicts, plan the undo again.',
     safetyBackup && `The previous state is in safety backup ${safetyBackup}.`,
-    dataBackup && `The deleted data is in safety backup ${dataBackup}.`,
+    dataBackup &&
+      `The deleted data is in safety backup ${dataBackup}. To get it back, restore that backup.`,
   ]);
   return {
     sections: [{ id: 'results', title: 'Results', notices }],

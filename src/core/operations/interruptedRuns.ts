@@ -27,7 +27,7 @@ export async function finishInterrupted(
   if (leftover.length === 0) return [];
   context.progress({ phase: 'Completing an interrupted run' });
   context.log.warn(
-    `Cluster "${name}": an earlier run was interrupted and left: ${leftover.join('; ')}.`,
+    `Cleaning up in "${name}", because an earlier run was interrupted: ${leftover.join('; ')}.`,
   );
   // This comes first, so that no helper still writes when a program starts.
   const done = (await adapter.resume?.(context)) ?? [];
@@ -73,13 +73,17 @@ export async function resumeInterrupted(
   keepsFiles = false,
 ): Promise<string[]> {
   const { site } = deps.adapter;
-  const hasRecords = await hasRestoreRecords(deps, context);
-  if (!hasRecords && (await interruptedWork(deps.adapter)).length === 0) return [];
+  // The cleanup comes first, because it works also for a user who may not read the records.
+  const needsCleanup = (await interruptedWork(deps.adapter)).length > 0;
+  if (!needsCleanup && !(await hasRestoreRecords(deps, context))) return [];
   const purpose = 'complete an interrupted run';
   const lock = await lockIfPossible(deps.backupFolder, deps.name, purpose, context.log);
   return runWithLock(lock, context, async (c) => {
     const done = await finishInterrupted(deps, c);
-    const released = site && hasRecords ? await resumeRestores(deps, site, c, keepsFiles) : [];
+    const released =
+      site && (await hasRestoreRecords(deps, c))
+        ? await resumeRestores(deps, site, c, keepsFiles)
+        : [];
     return [...new Set([...done, ...released])];
   });
 }

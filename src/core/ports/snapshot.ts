@@ -19,7 +19,7 @@ export interface SnapshotReport {
    */
   manifestVersion?: Manifest['version'];
   /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
-  leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders'>;
+  leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders' | 'halfRestored'>;
   /** The data that is in repositories. The checker has not read it. */
   incremental?: Manifest['incremental'];
   /** The servers of the cluster, if the snapshot names them. */

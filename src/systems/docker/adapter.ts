@@ -19,7 +19,7 @@ import { nodesSchema, serviceSchema, swarmSchema } from './cluster/apiSchemas';
 import { startBackup } from './backup/startBackup';
 import { DockerConnections } from './connections';
 import { interruptedReplacements, resumeReplacements } from './containers/replace';
-import { swarm as definition } from './swarm/definition';
+import { engineWarnings } from './engine/connectionFields';
 import { assertHelperImage } from './data/incremental/backup/helperImage';
 import { readDefinitions } from './readDefinitions';
 import {
@@ -144,7 +144,7 @@ export async function readStatus(
   });
   const warnings = [
     ...left.map(abandonedPauseText),
-    ...definition.warnings(connections.connection),
+    ...engineWarnings(connections.connection),
     ...unreachableWarnings(reached),
     ...wrongTypeWarnings(connections, reached.main),
   ];

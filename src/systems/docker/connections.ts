@@ -1,6 +1,6 @@
 import type { ConnectedCluster, EncryptedTempFile } from '../../core/ports';
 import { ClusterEngines, type Environment } from './cluster/engines';
-import { swarmConnectionSchema, type SwarmConnection } from './swarm/definition';
+import { swarmConnectionSchema, type SwarmConnection } from './schema';
 import { VOLUME_RETRY_DELAYS_MS } from './backup/retries';
 import { Preparation } from './restore/preparation';
 

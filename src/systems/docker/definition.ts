@@ -2,11 +2,11 @@ import type { SystemDefinition } from '../../core/ports';
 import { archiveFiles } from './archive/formatInfo';
 import { dockerCapabilities } from './capabilities';
 import {
-  dockerConnectionWarnings,
   dockerPathFields,
   dockerVariables,
   engineEntries,
   engineSecretBinding,
+  engineWarnings,
 } from './engine/connectionFields';
 import { dockerManualRestoreSteps, manualRestoreStepsByBackup } from './restore/manualRestore';
 import { dockerSchema } from './schema';
@@ -38,8 +38,6 @@ export const docker: SystemDefinition = {
       ({ service, command }) => `${command} (service ${service})`,
     ),
   secretBinding: (connection) => engineSecretBinding(engineEntries(connection)[0]),
-  warnings: (connection) => [
-    ...new Set(engineEntries(connection).flatMap(dockerConnectionWarnings)),
-  ],
+  warnings: engineWarnings,
   load: async () => (await import('./adapter')).createDockerAdapter,
 };

@@ -2,7 +2,7 @@ import * as z from 'zod';
 import { incrementalField } from '../../core/incremental/settings';
 import { dumpsField } from './data/dumps/dumpCommands';
 import { foldersField } from './data/folders/folderFields';
-import { dockerConnectionSchema } from './engine/connectionFields';
+import { dockerConnectionSchema, enginesField } from './engine/connectionFields';
 
 const seconds = z.number().positive().max(86_400);
 
@@ -51,3 +51,27 @@ export const dockerSchema = z.object({
     .prefault({})
     .describe('Time limits.'),
 });
+
+/** The fields of a swarm in cluster-backup.jsonc: those of Docker, and what several nodes need. */
+export const swarmConnectionSchema = z.object({
+  ...dockerConnectionSchema.shape,
+  engines: enginesField(
+    "The node's",
+    "Engines of the other nodes. A volume is stored on its node, and only that node's engine can read it.",
+  ),
+  ...dockerSchema.shape,
+  excludeVolumes: dockerSchema.shape.excludeVolumes.describe(
+    'Volumes that are not backed up: `name` on every node, or `node/name`; `*` stands for any text. Such a ' +
+      'backup is complete, and lists what was left out. `--only volume:NAME` backs up such a volume anyway.',
+  ),
+  swarmFolder: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      "The folder `swarm` in the data root of this machine's engine, usually /var/lib/docker/swarm: needed to copy " +
+        'the Raft state while the engine is stopped.',
+    ),
+});
+
+export type SwarmConnection = z.infer<typeof swarmConnectionSchema>;

@@ -7,7 +7,7 @@ import { textAt } from '../shared/jsonValues';
 import type { Definition, DefinitionKind, SwarmManifest } from './archive/layout';
 import { isTransient } from './containers/order';
 import { containerDependencies, withoutTransient } from './containers/scope';
-import { swarm } from './swarm/definition';
+import { swarmCapabilities } from './swarm/capabilities';
 import { isWithin, machinePathOf } from './data/folders/folder';
 import { parseFolderName } from './data/folders/namedPath';
 import { isMountedFile } from './compose/files/mountedFiles';
@@ -57,7 +57,7 @@ export interface BackupSelection {
 
 /** The parts of a request, in the archive's order. @throws `core.unsupported` */
 export function requestedParts(scope: BackupScope | undefined): BackupPart[] {
-  const allParts = swarm.capabilities.parts ?? [];
+  const allParts = swarmCapabilities.parts ?? [];
   const ids = scope?.parts ?? allParts.filter((part) => part.byDefault).map(({ id }) => id);
   const unknown = ids.filter((id) => !allParts.some((part) => part.id === id));
   if (unknown.length > 0 || ids.length === 0) {
@@ -114,7 +114,7 @@ export function resolveBackupScope(
 }
 
 function findSelected(all: readonly Definition[], { kind, name }: ItemSelector): Definition[] {
-  const scopes = swarm.capabilities.contents?.scopes ?? [];
+  const scopes = swarmCapabilities.contents?.scopes ?? [];
   if (!scopes.includes(kind)) {
     throw coreErrors.unsupported({
       message: `Objects of kind "${kind}" can't be backed up by themselves.`,

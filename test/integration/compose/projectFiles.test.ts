@@ -126,7 +126,7 @@ describe('the files and secrets of a Compose project', function () {
     assert.equal(shown, 'givenstage prod');
   });
 
-  it('replaces a file only if the safety backup contains it, also when no container has it', async () => {
+  it('saves a replaced secret file with the backup’s encryption, also when no container has it', async () => {
     await machine.lose();
     await machine.write({ 'shop/.env': 'NEW=1', 'shop/site.conf': 'new' });
     const ids = [idOf('secret', '.env'), idOf('config', 'site.conf')];
@@ -137,13 +137,9 @@ describe('the files and secrets of a Compose project', function () {
       ['conflict', 'conflict'],
     );
     const given = { choices: { only, conflict: 'replace' as const }, safetyBackup: true };
-    const refused = await machine.site.plan(encrypted, machine.cluster(), given);
-    assert.deepEqual(
-      ids.map((id) => changeOf(refused, id).action),
-      ['cannot', 'update'],
-    );
-    const plan = await machine.site.plan(encrypted, withEncryption(), given);
-    const { safetyBackup: id = '' } = await machine.site.runPlan(encrypted, withEncryption(), plan);
+    const plain = machine.cluster();
+    const plan = await machine.site.plan(encrypted, plain, given);
+    const { safetyBackup: id = '' } = await machine.site.runPlan(encrypted, plain, plan);
     assert.equal(await textOf('.env'), FILES['shop/.env']);
     const safety = { ...encrypted, id } as SourceRef;
     await machine.site.restore(safety, withEncryption(), { choices: given.choices });

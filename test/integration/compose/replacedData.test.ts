@@ -96,6 +96,13 @@ describe('Data that a restore replaces under a Compose project', () => {
   it('is a conflict after an unfinished restore, and no new container starts on it', async () => {
     await cancelHalfway();
     assert.equal(await state(), 'exited,{no 0}');
+    await docker('volume prune --all --force');
+    const meanwhile = await machine.site.backUp(machine.cluster());
+    const { content, items } = await machine.site.plan(meanwhile, machine.cluster(), {
+      choices: { conflict: 'replace' },
+    });
+    assert.ok(content.leftOut?.halfRestored?.includes(DATA));
+    assert.ok(items.some(({ code }) => code === 'core.halfRestoredBackup'));
     await machine.compose('shop', ['up', '-d']);
     await exec('echo a week of work > /data/orders');
     await machine.compose('shop', ['down']);

@@ -79,6 +79,8 @@ describe('Restoring next to the data', () => {
     it(`refuses ${kind} that does not fit, and restores it into a disk that is 95% full`, async () => {
       await onDisk('mv a a.log');
       assert.ok((await codesOf(ref())).includes('core.noSpace'));
+      const { items } = await plan(ref(), `${folder}/a`);
+      assert.ok(items.some(({ code }) => code === 'core.noSpace'));
       await onDisk(`mv a.log a; ${SHIFT}; mkdir new; mknod new/disk b 240 0
         echo newer | tee new/x new/x.log nested/file nested/new`);
       await restore(ref(), folder);

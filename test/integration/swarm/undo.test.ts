@@ -330,8 +330,9 @@ describe('Docker Swarm: undo', function () {
       '--name=shop',
       '-e=VALUE=1',
       '--mount=type=volume,dst=/data',
-      '--stop-grace-period=0s',
+      '--stop-signal=TERM',
     ];
+    const script = `trap 'printf ,last >> /data/orders; exit' TERM; sleep 999 & wait`;
     await engine.docker(
       'service',
       'create',
@@ -339,8 +340,9 @@ describe('Docker Swarm: undo', function () {
       '--no-resolve-image',
       ...options,
       'shell:1',
-      'sleep',
-      '999',
+      'sh',
+      '-c',
+      script,
     );
     await untilRunning(engine, 'shop', 1);
     const task = (await engine.docker('ps', '-qf', 'name=shop.')).trim();
@@ -355,7 +357,7 @@ describe('Docker Swarm: undo', function () {
     assert.deepEqual(revert?.only, ['service/shop']);
     const restored = await at.run(['restore', dataBackup, '--to', 'prod', '--yes']);
     assert.equal(restored.code, 0, restored.out + restored.err);
-    await fileOfTask('shop', '/data/orders', 'order-4711');
+    await fileOfTask('shop', '/data/orders', 'order-4711,last');
   });
 
   it("writes a service despite a restore's blocker only if that is accepted", async () => {

@@ -18,6 +18,7 @@ import {
 import { statusCountsText } from '../../../sheets/restoreChanges';
 import { hasNothingToDo } from '../../../sheets/unfinished';
 import { counted, truncatedListText } from '../../../text/figures';
+import { UNFINISHED_RESTORE_CODE } from '../../../core/operations/replace/waysOut';
 import type { Cli } from '../../cli';
 import type { SourceDocument } from '../../lookup/source';
 import { assertChoicesMatchPlan, toRestoreChoices } from '../../options/restoreChoices';
@@ -180,14 +181,20 @@ async function askCheckSecrets(
  *
  * @throws `core.notRestorable`
  */
-function assertChosenRestorable({ cluster, source, changes = [] }: AnyPlan): void {
+function assertChosenRestorable({ cluster, source, items, changes = [] }: AnyPlan): void {
   const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
   if (missing.length === 0) return;
   const names = missing.map(({ id }) => id);
   throw coreErrors.notRestorable({
     message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${truncatedListText(names, 5)}.`,
-    next: 'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
+    next:
+      waysOutIn(items) ??
+      'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
   });
+}
+
+function waysOutIn(items: AnyPlan['items']): string | undefined {
+  return items.find(({ code }) => code === UNFINISHED_RESTORE_CODE)?.detail;
 }
 
 export function assertRestorePossible(plan: AnyPlan): void {
@@ -199,7 +206,7 @@ export function assertRestorePossible(plan: AnyPlan): void {
   const seePlan = 'For the reason and your options for each object, see the plan.';
   const hasConflicts = countActions(plan.changes ?? []).conflict > 0;
   const advice = hasConflicts ? `${REPLACE_ADVICE} ${seePlan}` : seePlan;
-  const next = first ? first.detail : advice;
+  const next = first ? first.detail : (waysOutIn(plan.items) ?? advice);
   const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
   throw coreErrors.notRestorable({
     message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,

@@ -1,21 +1,22 @@
 import { bytesText, truncatedListText } from '../../../text/figures';
-import type { Manifest } from '../../manifest';
 import type { RestoreChoices } from '../../model';
 import type { PlanLine, PlannedChange } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
-import type { ItemisedPlan, Place } from '../../ports';
+import type { ItemisedPlan, Place, SnapshotReport } from '../../ports';
 import { isActiveChange } from '../../restoreChoices';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { concerns, overwrites } from './marks';
 import { withEndedRuns } from './records';
 import { unfinishedText } from './unfinishedText';
-import { OTHER_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
+import { OTHER_RESTORE_CODE, UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
+
+type Content = Pick<SnapshotReport, 'leftOut'>;
 
 /** The checks before any data is replaced, as lines of the plan. */
 export async function dataLines(
   { name, adapter: { site } }: Pick<ClusterDependencies, 'name' | 'adapter'>,
   { data, changes }: ItemisedPlan,
-  { choices, manifest }: { choices: RestoreChoices; manifest: Manifest | undefined },
+  { choices, content }: { choices: RestoreChoices; content: Content },
 ): Promise<PlanLine[]> {
   if (site === undefined || data === undefined) return [];
   const records = await withEndedRuns(site, data.records);
@@ -25,7 +26,7 @@ export async function dataLines(
     .map(unfinishedOf);
   const lines = applicableLines(
     ...spaceLines(data.places),
-    halfRestoredBackupLine(manifest, changes),
+    halfRestoredBackupLine(content, changes),
     running &&
       blocker(
         OTHER_RESTORE_CODE,
@@ -35,7 +36,7 @@ export async function dataLines(
       ),
     staying.length > 0 &&
       warning(
-        'core.unfinishedRestore',
+        UNFINISHED_RESTORE_CODE,
         'An earlier restore did not finish, and this one does not complete it',
         `${unfinishedText(staying)} ${waysOutText(name, staying)}`,
       ),
@@ -79,9 +80,9 @@ function spaceLines(places: readonly Place[]): PlanLine[] {
   ];
 }
 
-function halfRestoredBackupLine(manifest: Manifest | undefined, changes: readonly PlannedChange[]) {
+function halfRestoredBackupLine({ leftOut }: Content, changes: readonly PlannedChange[]) {
   const active = changes.filter(isActiveChange);
-  const mixed = (manifest?.halfRestored ?? []).filter((place) =>
+  const mixed = (leftOut?.halfRestored ?? []).filter((place) =>
     active.some(({ id }) => `${id}/`.startsWith(`${place}/`)),
   );
   return (

@@ -13,6 +13,8 @@ import { distinct, overwrites } from './marks';
 
 /** The code of the blocker for a restore that another machine has begun. */
 export const OTHER_RESTORE_CODE = 'core.otherRestore';
+/** The code of the warning that names the ways out of an earlier restore. */
+export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
 
 /** The choices that run a restore again over what it has written. Other conflicts stay as the user has decided. */
 export function finishChoices(

@@ -54,7 +54,7 @@ export async function prepareItemisedRestore(
   }
   assertChangesUnchanged(plan, now.changes);
   const manifest = source.backup?.manifest ?? source.manifest;
-  const items = [...now.items, ...(await dataLines(deps, now, { ...request, manifest }))];
+  const items = [...now.items, ...(await dataLines(deps, now, request))];
   const blocker = items.find((item) => item.severity === 'blocker');
   if (blocker !== undefined || !hasWork(now.changes)) {
     throw coreErrors.notRestorable({
@@ -140,9 +140,9 @@ function assertRestoreComplete(
   const failed = results.filter(({ result }) => result === 'failed');
   const missing = results.filter(({ result }) => result === 'notReached');
   if (failed.length + missing.length === 0) return;
-  const done = results.length - failed.length - missing.length;
+  const done = results.filter(({ result }) => result === 'done').length;
   const parts = [
-    `The restore of "${plan.cluster}" is not complete: ${done} of ${results.length} done`,
+    `The restore of "${plan.cluster}" is not complete: ${done} of ${done + failed.length + missing.length} done`,
     failed.length === 0
       ? undefined
       : `failed: ${truncatedListText(failed.map(({ id, message }) => `${id} (${message ?? 'no reason given'})`))}`,

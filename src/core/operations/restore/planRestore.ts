@@ -300,7 +300,7 @@ async function planBySystem(
     { ...request, ...safety, open, data, cachedReads },
     context,
   );
-  const lines = await dataLines(deps, plan, { ...request, manifest });
+  const lines = await dataLines(deps, plan, request);
   return { ...plan, items: [...lines, ...plan.items] };
 }
 

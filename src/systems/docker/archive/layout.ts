@@ -307,6 +307,8 @@ export const swarmManifestSchema = z.object({
     .optional(),
   /** Objects of the cluster that are not in the backup. */
   left: z.array(leftOutSchema),
+  /** The IDs of the data that an unfinished restore had begun to write. */
+  halfRestored: z.array(text).min(1).optional(),
   raft: z
     .object({
       folder: z.literal(RAFT_FOLDER),

@@ -4,7 +4,7 @@ import type { SwarmManifest, SwarmSummary } from './layout';
 
 /** Returns the scope, the missing objects and the mounted folders that an archive records, if it has any. */
 export function leftOutOf(
-  { parts, only, left, volumes, folders: mounted = [], dumps = [] }: SwarmManifest,
+  { parts, only, left, volumes, folders: mounted = [], dumps = [], halfRestored }: SwarmManifest,
   summary: SwarmSummary | undefined,
 ): SnapshotReport['leftOut'] {
   // An archive does not list the part `dumps` if no service has a dump command.
@@ -18,6 +18,7 @@ export function leftOutOf(
         [kind, node, name].filter((one) => one !== undefined).join('/'),
       ),
     ...(summary?.incomplete ?? []).map(({ folder }) => ids.get(folder) ?? folder),
+    ...(halfRestored ?? []),
   ];
   const isPartial = Object.keys(scope).length > 0;
   const folders = [
@@ -29,6 +30,7 @@ export function leftOutOf(
   const found = {
     ...(isPartial && { scope }),
     ...(incomplete.length > 0 && { incomplete }),
+    ...defined({ halfRestored }),
     ...(only === undefined && folders.length > 0 && { folders }),
   };
   return Object.keys(found).length === 0 ? undefined : found;

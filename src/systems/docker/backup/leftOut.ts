@@ -2,7 +2,7 @@ import { defined } from '../../../core/util/defined';
 import { definitionId, type Definition, type SwarmManifest } from '../archive/layout';
 import type { ReachedEngines } from '../cluster/engines';
 import { engineNodeName, type ClusterDefinitions } from '../readDefinitions';
-import type { SwarmConnection } from '../swarm/definition';
+import type { SwarmConnection } from '../schema';
 import { pathMountsOf } from '../data/folders/mounts';
 import { isSkippedPath, matchesPatterns } from '../data/folders/pathRules';
 import { objectText } from './contents';

@@ -5,7 +5,7 @@ import {
   isClusterBackupError,
   rewordError,
 } from '../../../core/errors';
-import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
+import type { BackupRequest, BackupSource, RunContext, Standstill } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
 import { isMountedFile } from '../compose/files/mountedFiles';
@@ -98,10 +98,11 @@ function streamBackup(
     context,
     async (archive, run) => {
       const { dumps, images, secrets } = plan.serviceParts;
+      let stopping: Promise<void> | undefined;
       const stop =
         standstill && needsStop
           ? {
-              begin: () => standstill.begin(),
+              begin: () => (stopping ??= stopPrograms(standstill, plan, run)),
               writeHead: async () =>
                 writeHead(archive, plan, await withFilesReadAgain(connections, plan, lose, run)),
             }
@@ -147,15 +148,28 @@ function streamBackup(
   };
 }
 
+/** A stopped service loses its unnamed volumes even if the restore goes no further, so this says where the files are. */
+function stopPrograms(standstill: Standstill, { manifest }: BackupPlan, { log }: RunContext) {
+  for (const { name, node, mountedBy } of manifest.volumes) {
+    if (mountedBy === undefined) continue;
+    const { service, path } = mountedBy;
+    log.warn(
+      `Service ${service} loses its volume at ${path} when it stops. The files stay in volume ${name} on ${node}.`,
+    );
+  }
+  return standstill.begin();
+}
+
 async function writeHead(
   archive: SwarmArchiveWriter,
-  { manifest, stacks }: BackupPlan,
+  plan: BackupPlan,
   { definitions, secrets }: ArchiveHead,
 ): Promise<void> {
-  await archive.manifest(manifest);
+  const halfRestored = halfRestoredIn(plan);
+  await archive.manifest({ ...plan.manifest, ...(halfRestored.length > 0 && { halfRestored }) });
   for (const definition of definitions) await archive.definition(definition);
   for (const [id, value] of secrets) await archive.secret(id, value);
-  for (const { name, yaml } of stacks) await archive.stack(name, yaml);
+  for (const { name, yaml } of plan.stacks) await archive.stack(name, yaml);
 }
 
 function keyFilesNote(files: readonly string[]): string {

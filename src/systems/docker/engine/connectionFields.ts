@@ -169,3 +169,8 @@ export const dockerVariables = {
     'DOCKER_CUSTOM_HEADERS',
   ],
 } as const;
+
+/** The warnings about all engines of a cluster. */
+export function engineWarnings(connection: unknown): string[] {
+  return [...new Set(engineEntries(connection).flatMap(dockerConnectionWarnings))];
+}

@@ -13,7 +13,7 @@ import type { DockerEngine } from '../engine/engine';
 import { isStatus } from '../engine/errors';
 import { resolveEngineTarget } from '../engine/target';
 import { RESTORED_LABEL } from '../archive/layout';
-import { swarmConnectionSchema } from '../swarm/definition';
+import { swarmConnectionSchema } from '../schema';
 import { objectVersion } from '../swarm/restore/applyObjects';
 import { planSingleNodeRounds } from './rounds';
 

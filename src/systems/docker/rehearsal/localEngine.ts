@@ -6,7 +6,7 @@ import { swarmErrors } from '../cluster/errors';
 import { openEngine } from '../engine/client';
 import { resolveEngineTarget } from '../engine/target';
 import { waitOrExplainFailure, startRehearsalProgram } from '../../shared/rehearsalProgram';
-import { swarmConnectionSchema } from '../swarm/definition';
+import { swarmConnectionSchema } from '../schema';
 import { startOnConfiguredEngine } from './configuredEngine';
 import { nodeNamesIn, planSingleNodeRounds } from './rounds';
 

@@ -39,5 +39,7 @@ describe('Docker Swarm: the safety backup', function () {
     assert.equal(await run('sh', ['-c', read], { cwd: site.folder }), 'last\nlast\n');
     assert.equal(await inVolume(engine, 'data', 'cat row'), 'first\n');
     assert.equal(await leftoverIds(engine), '');
+    const [, left = ''] = /The files stay in volume (\w+)/.exec(site.log.all.join()) ?? [];
+    assert.equal(await inVolume(engine, left, 'cat row'), 'last\n');
   });
 });

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { swarmConnectionSchema } from '../../../../src/systems/docker/swarm/definition';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/schema';
 import { withClusterDependencies } from '../../../../src/app/createClusterDependencies';
 import type { SourceRef } from '../../../../src/app/createClusterDependencies';
 import { readSource } from '../../../../src/app/reading/readSource';

@@ -15,6 +15,9 @@ import { volumesSchema } from '../../cluster/apiSchemas';
 const RECORD_LABEL = 'cluster-backup.restore';
 const NAME = /^cluster-backup-restore-([0-9a-z]{26})-(\d{6})$/;
 
+/** `docker volume prune` skips volumes that have options, and people run it when a restore has filled the disk. */
+const UNPRUNED = { DriverOpts: { type: 'tmpfs', device: 'tmpfs' } };
+
 const nameOf = (volume: unknown) => textAt(volume, 'Name') ?? '';
 const byName = (a: unknown, b: unknown) => nameOf(a).localeCompare(nameOf(b), 'en');
 
@@ -50,14 +53,15 @@ export function recordVolumes(engines: ClusterEngines): RecordStore {
       const reached = await engines.reach(signal);
       const previous = await findRevisions(reached, signal, record.id);
       const revision = Number(NAME.exec(nameOf(previous.at(-1)?.volume))?.[2] ?? 0) + 1;
-      const body = {
+      const volume = {
         Name: `cluster-backup-restore-${record.id}-${String(revision).padStart(6, '0')}`,
         Labels: { [RECORD_LABEL]: JSON.stringify(record), [RESTORED_LABEL]: record.id },
       };
       // Another configuration may have another main engine, but it can't read a place without the place's engine.
       const nodes = new Set(record.marks.map(({ id }) => id.split('/')[1]));
       const others = reached.all.filter(({ node }) => nodes.has(node));
-      for (const { engine } of new Set([reached.main, ...others])) {
+      for (const { engine, info } of new Set([reached.main, ...others])) {
+        const body = { ...volume, ...(info.OSType !== 'windows' && UNPRUNED) };
         const request = { method: 'POST', body, purpose: 'record the restore', signal } as const;
         await engine.json('/volumes/create', request);
       }

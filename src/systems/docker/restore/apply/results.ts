@@ -8,7 +8,7 @@ import { nodesSchema, serviceStatesSchema } from '../../cluster/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
 import { definitionId } from '../../archive/layout';
 import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from '../model';
-import { targetNodeFor, planObjects } from '../plan/planner';
+import { compareObjects, targetNodeFor } from '../plan/planner';
 import { poll } from './changeTask';
 import { isUnnamedVolume } from '../../data/unnamedVolumes';
 import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../volumes/unnamed';
@@ -111,7 +111,7 @@ export function checkApplied(
     // The engine has accepted the whole content. Later writes by a service are not a failure of the restore.
     contents.set(definitionId('volume', target ?? name, node), 'same');
   }
-  const replanned = planObjects({ ...input, facts: { images: new Map(), contents } });
+  const replanned = compareObjects({ ...input, facts: { images: new Map(), contents } });
   for (const { id } of active) {
     const change = replanned.find((one) => one.id === id);
     if (!results.isDone(id) || change === undefined || change.action === 'leave') continue;

@@ -63,6 +63,11 @@ export function planObjects(input: PlanInput): PlannedChange[] {
   return new Planner(input).decideAll(new Map([...together, ...blocked])).finish();
 }
 
+/** Compares each object with the target, without what restoring one means for the others. */
+export function compareObjects(input: PlanInput): PlannedChange[] {
+  return new Planner(input).decideAll().changes;
+}
+
 /** Returns a plan in which nothing is restored yet, to check one object against the target. */
 export function emptyPlanning(input: PlanInput): Planning {
   return new Planner(input);

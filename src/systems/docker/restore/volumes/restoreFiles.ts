@@ -13,6 +13,7 @@ import type { DockerConnections } from '../../connections';
 import { secretFilesOf } from '../../compose/files/secretPaths';
 import {
   type PlannedFiles,
+  growthByFiles,
   lookAtNewFiles,
   planFilesPlace,
   replacesFiles,
@@ -22,6 +23,7 @@ import {
 import { placeIdOf } from '../../data/places/placeIds';
 import { runningUsers } from '../../data/places/runningUsers';
 import { usersToHold } from '../../data/places/plannedData';
+import { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { guardFiles } from '../folders/guardFiles';
 import { moveFolders } from '../folders/moveFolders';
 import type { TargetFolder } from '../folders/targetFolder';
@@ -30,6 +32,7 @@ import { decideFiles, defaultPolicyOf } from '../plan/decideFiles';
 import type { ApplyRequest } from '../apply/runState';
 import { deleteEntries } from '../folders/deleteEntries';
 import { withRelatedFiles } from '../plan/filesTogether';
+import { Disks } from '../space/disks';
 import { FilesSink } from './filesSink';
 import { VolumeFiles } from './liveFiles';
 import type { RestoreSource, TargetFacts } from '../model';
@@ -65,6 +68,8 @@ export async function planFiles(
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
+  const restic = new NodeRestic(swarm, volumes.helpers, backup.inRepositories, context);
+  const disks = new Disks(swarm, restic, context.signal);
   const changes: PlannedChange[] = [];
   const items: PlanLine[] = [];
   const planned: PlannedFiles[] = [];
@@ -74,7 +79,7 @@ export async function planFiles(
       context.progress({ phase: `Comparing the files of ${id}` });
       try {
         const selection = new FileSelection(id, choices.only);
-        const { files, target, definition } = await volumes.open(id);
+        const { files, target, definition, on, store } = await volumes.open(id);
         const live = await files.readCurrent(saved, selection.withRelated);
         const guard = (some: PlannedChange[]) =>
           target ? guardFiles(some, { id, target, saved, live }) : some;
@@ -83,8 +88,12 @@ export async function planFiles(
         const own = planFilesPlace(together, definition, selection, volumes.planning);
         const exists = (path: string) =>
           files.exists(pathBytes(path).toString('latin1')).catch(() => false);
-        if (own.place)
+        if (own.place) {
           items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
+          const disk = await disks.diskOf(on, store);
+          own.place.space =
+            'because' in disk ? disk : { ...disk, growth: growthByFiles(own, id, live) };
+        }
         planned.push(own);
         for (const change of own.changes) changes.push(change);
         if (target !== undefined)
@@ -263,6 +272,7 @@ async function openVolumes(
   return {
     secretFiles: secretFilesOf({ source, target: live.target, choices }),
     live,
+    helpers,
     planning: emptyPlanning({ source, target: live.target, choices, payloads: {}, facts }),
     async open(volume: string) {
       const { definition, node } = locate(volume);
@@ -288,6 +298,7 @@ async function openVolumes(
         target,
         definition,
         on,
+        store,
         deleteFiles,
       };
     },

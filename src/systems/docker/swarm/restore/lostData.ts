@@ -46,7 +46,7 @@ export function lostDataNotices(
   return [
     warning(
       'swarm.unnamedDeleted',
-      'Volumes without a name are deleted with the containers of their services',
+      'Services lose their volumes without a name with their containers',
       `${lost.join('; ')}. ${files}`,
     ),
   ];

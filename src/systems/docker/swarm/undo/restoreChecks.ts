@@ -1,9 +1,10 @@
 // An undo has no checks of its own for what a restore checks too: it describes itself as a restore, and asks that plan.
 import type { BackupScope } from '../../../../core/model';
 import type { PlanLine, PlannedChange } from '../../../../core/plan';
-import type { RunContext, UndoNote, UndoRequest } from '../../../../core/ports';
+import type { RunContext, UndoNote, UndoRequest, PlannedData } from '../../../../core/ports';
 import { defined } from '../../../../core/util/defined';
 import { shellWord } from '../../../../text/escape';
+import { objectAt, pickKeys } from '../../../shared/jsonValues';
 import type { ClusterEngines } from '../../cluster/engines';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { BLOCKER_CODES, type PlanInput, type Planning } from '../../restore/model';
@@ -14,8 +15,9 @@ import { findImages } from '../../images/findImages';
 import { safetyBackupScope } from '../../restore/plan/planChanges';
 import { backupNodeNames, emptyPlanning } from '../../restore/plan/planner';
 import { readTarget } from '../../restore/target';
+import { serviceUser } from '../restore/holdServices';
 import type { FutureService, UndoSteps } from './undoSteps';
-import { stateOf } from './swarmState';
+import { stateOf, comparableText, withSpec } from './swarmState';
 
 /** The lines of a restore that mean something else in an undo. `false`: it is about something that an undo leaves alone. */
 const LINES_IN_UNDO: Readonly<Record<string, Partial<PlanLine> | false>> = {
@@ -131,6 +133,23 @@ export function deletedDataScope(steps: UndoSteps, input: PlanInput): BackupScop
   );
   const scope = safetyBackupScope(losing, input);
   return scope.only && scope;
+}
+
+/** Lists the services to stop before `deletedDataScope` is saved. One whose tasks go on running keeps its volumes. */
+export function plannedStops(steps: UndoSteps, { target }: PlanInput): PlannedData | undefined {
+  const tasksOf = (service: Definition, names: typeof target.names) => {
+    const spec = pickKeys(objectAt(service.value, 'Spec'), 'TaskTemplate');
+    return comparableText(withSpec(service, spec), names);
+  };
+  const replaced = steps.writeServices.flatMap(({ definition, state, now, configs }) => {
+    if (now === undefined) return [];
+    const getsConfig = [...configs].some(([named, used]) => named !== used);
+    return getsConfig || tasksOf(definition, state.names) !== tasksOf(now, target.names) ? now : [];
+  });
+  const users = [...steps.deleteServices, ...replaced]
+    .filter(({ name }) => target.unnamedVolumes?.has(name))
+    .map((service) => serviceUser(service, []));
+  return users.length === 0 ? undefined : { places: [], users, records: target.records ?? [] };
 }
 
 /** A restore deletes nothing. A deleted service counts as updated, because both lose their containers. */

@@ -8,6 +8,7 @@ import { EngineStatusError, isStatus, unlessNotFound } from '../../engine/errors
 import { buildCreateRequest, type CreateOptions } from '../../archive/createRequest';
 import { objectAt, pickKeys, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
+import { asRestarted } from '../../cluster/stoppedServices';
 import { isStaleVersion, objectVersion } from '../restore/applyObjects';
 import { NO_IDS } from '../restore/decideSwarm';
 import { newConfigText } from './decideUndo';
@@ -229,7 +230,7 @@ export class UndoRun {
     const request = { purpose: `read the ${now.kind} ${now.name}`, signal: this.context.signal };
     const value = await unlessNotFound(this.manager.json<JsonObject>(apiPath(now), request));
     const { names } = this.now;
-    const live = withSpec(now, objectAt(value, 'Spec'));
+    const live = withSpec(now, objectAt(value && asRestarted(value), 'Spec'));
     if (value === undefined || comparableText(live, names) !== comparableText(now, names))
       throw new ChangedSincePlan();
     return { ...now, value };

@@ -16,7 +16,7 @@ import { serviceOptions } from '../../restore/plan/expectedState';
 import { isUnnamedVolume } from '../../data/unnamedVolumes';
 import { decideUndo } from './decideUndo';
 import { reachManager, SPARE_LABEL } from './replaceConfig';
-import { deletedDataScope, readPlanInput, restoreLines } from './restoreChecks';
+import { deletedDataScope, plannedStops, readPlanInput, restoreLines } from './restoreChecks';
 import {
   comparableText,
   definitionOf,
@@ -96,6 +96,7 @@ async function prepare(
     items: [...restoreLines(steps, input, stateOf(request.to).manifest), ...undoLines(steps, now)],
     notes,
     deletedData: deletedDataScope(steps, input),
+    data: plannedStops(steps, input),
     async write(report, writing, stop) {
       const manager = await reachManager(connections, writing);
       run = new UndoRun(connections, manager, now, writing, stop, serviceOptions(input));

@@ -90,7 +90,7 @@ export class MemoryProcess {
     const plan = {
       cluster: 'prod',
       source: id,
-      content: {},
+      content: { leftOut: stored.manifest as RestorePlan['content']['leftOut'] },
       choices,
       changes: planned.changes,
     } as RestorePlan;

@@ -127,7 +127,7 @@ describe('Replacing data', () => {
       changes: [],
       data: { places: [whole(A)], users: [], records: records() },
     };
-    const [line] = await dataLines(deps, plan, { choices: {}, manifest: undefined });
+    const [line] = await dataLines(deps, plan, { choices: {}, content: {} });
     assert.deepEqual([line?.code, line?.severity], ['core.otherRestore', 'blocker']);
     assert.deepEqual(await resumeRestores(deps, site, context), []);
     await resumeRestores(deps, site, context, true);
