@@ -14,6 +14,10 @@ export interface Space {
   free: number;
   /** How much more than now the place takes at the worst moment of the restore. */
   growth: number;
+  /** Undefined if the file system has no such limit. */
+  freeInodes?: number | undefined;
+  /** As `growth`. */
+  inodeGrowth?: number | undefined;
 }
 
 /** A volume, mounted folder or claim that a restore writes, as a whole or in part. */

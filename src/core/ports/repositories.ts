@@ -54,6 +54,8 @@ export interface PlacedEntry extends Pick<
   device: string;
   /** In whole seconds. */
   mtime: number;
+  /** The last change of anything about it, in whole seconds. */
+  ctime: number;
 }
 
 /** `path` is a folder, in the snapshot and in the helper. Other paths are like `PlacedEntry.name`. */
@@ -73,7 +75,7 @@ export interface UnpackRequest extends DataPath {
 /** What unpacking would meet. */
 export interface Survey {
   space: Space | Unknown;
-  /** Undefined if only the bytes could tell, and these were not compared. Extended attributes never are. */
+  /** Undefined if only the bytes could tell, and these were not compared. */
   isSame: boolean | undefined;
   /** Why it would fail, and what to do. */
   obstacle: string | undefined;

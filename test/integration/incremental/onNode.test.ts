@@ -4,7 +4,9 @@ import { delimiter, join } from 'node:path';
 import type { SourceRef } from '../../../src/app/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
 import { selectorOfId } from '../../../src/core/restoreChoices';
+import { ensureDebianPackage } from '../../programs/debian';
 import { runInNode } from '../../programs/docker/labNode';
+import { noLog } from '../../programs/log';
 import { startMinio } from '../../programs/storage/minio';
 import { ensureRestic, useQuickResticKeys } from '../../programs/storage/restic';
 import { actions } from '../swarm/support/swarmFixture';
@@ -47,7 +49,7 @@ describe('Restoring next to the data', () => {
       site.engine.node,
       'sh',
       '-ec',
-      `mount -t tmpfs -o size=20m none ${disk}; mkdir ${disk}/app`,
+      `mount -t tmpfs -o size=20m,nr_inodes=100 none ${disk}; mkdir ${disk}/app`,
     );
     original = await onDisk(`for name in a b c; do head -c 6500K /dev/urandom > $name; done
       mkdir nested; mount -t tmpfs none nested; echo saved > nested/file; ${SUMS}`);
@@ -86,7 +88,30 @@ describe('Restoring next to the data', () => {
       await restore(ref(), folder);
       assert.equal(await onDisk(`rm new/x.log new/disk nested/new; rmdir new; ${SUMS}`), original);
     });
+
+    it(`refuses ${kind} if the disk lacks inodes, and counts those that are freed`, async () => {
+      const shortage = async () =>
+        (await plan(ref(), folder)).items.find(({ code }) => code === 'core.noSpace')?.detail;
+      await onDisk(
+        'mv a b ..; mkdir many; touch many/{1..100} || true; mount -o remount,size=40m ..',
+      );
+      const withOwnFiles = await shortage();
+      await onDisk('mv many ..');
+      const withOtherFiles = await shortage();
+      await onDisk('rm -r ../many; mv ../a ../b .; mount -o remount,size=20m ..');
+      assert.equal(withOwnFiles, undefined);
+      assert.match(withOtherFiles ?? '', /adds \d files, and the disk has 0 free inodes/);
+    });
   }
+
+  it('restores a volume in which only a capability has changed', async () => {
+    await ensureDebianPackage('libcap2-bin', 'setcap', noLog);
+    const rows = join(site.engine.dataRoot, 'volumes/data/_data/rows');
+    await onDisk(`setcap cap_net_raw+ep ${rows}`);
+    await restore(incremental, VOLUME);
+    assert.equal(await onDisk(`getcap ${rows}`), '');
+    assert.deepEqual(actions(await plan(incremental, VOLUME)), [`${VOLUME} leave`]);
+  });
 
   it('is blocked by excluded files in a folder that was a file', async () => {
     await onDisk('mv a ../a; mkdir a; : > a/x.log');

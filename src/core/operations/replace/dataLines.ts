@@ -1,4 +1,4 @@
-import { bytesText, truncatedListText } from '../../../text/figures';
+import { bytesText, counted, truncatedListText } from '../../../text/figures';
 import type { RestoreChoices } from '../../model';
 import type { PlanLine, PlannedChange } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
@@ -7,6 +7,7 @@ import { isActiveChange } from '../../restoreChoices';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { concerns, overwrites } from './marks';
 import { withEndedRuns } from './records';
+import { shortagesOf } from './shortages';
 import { unfinishedText } from './unfinishedText';
 import { OTHER_RESTORE_CODE, UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
 
@@ -48,25 +49,20 @@ export async function dataLines(
   );
 }
 
-/** Places are written one by one, so what a later one frees does not help an earlier one. */
 function spaceLines(places: readonly Place[]): PlanLine[] {
-  const disks = new Map<string, { ids: string[]; free: number; growth: number }>();
   const unknown = new Map<string, string[]>();
   for (const { id, space } of places) {
-    if (space === undefined) continue;
-    if ('because' in space) unknown.set(space.because, [...(unknown.get(space.because) ?? []), id]);
-    else if (space.growth > 0) {
-      const { ids = [], growth = 0 } = disks.get(space.disk) ?? {};
-      disks.set(space.disk, { ids: [...ids, id], free: space.free, growth: growth + space.growth });
-    }
+    if (space && 'because' in space)
+      unknown.set(space.because, [...(unknown.get(space.because) ?? []), id]);
   }
-  const full = [...disks.values()].filter(({ free, growth }) => growth > free);
   return [
-    ...full.map(({ ids, free, growth }) =>
+    ...shortagesOf(places).map(({ ids, unit, free, growth }) =>
       blocker(
         'core.noSpace',
         `There is not enough space for ${truncatedListText(ids)}`,
-        `The restore needs ${bytesText(growth)} more, and ${bytesText(free)} is free. Free up space or enlarge the disk. Accept this only if the disk compresses files or grows.`,
+        unit === 'inodes'
+          ? `The restore adds ${counted(growth, 'file')}, and the disk has ${counted(free, 'free inode')}. Delete other files or enlarge the disk. Accept this only if the disk grows.`
+          : `The restore needs ${bytesText(growth)} more, and ${bytesText(free)} is free. Free up space or enlarge the disk. Accept this only if the disk compresses files or grows.`,
         { acceptable: true },
       ),
     ),

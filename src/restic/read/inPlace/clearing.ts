@@ -22,6 +22,7 @@ const MIN_PATCHED_BYTES = 1 << 20;
 export class Clearing {
   /** As `Space.growth`. All space is freed first, so the end is the worst moment. */
   growth = 0;
+  inodeGrowth = 0;
   /** As `Survey.obstacle`. */
   obstacle: string | undefined;
   /** Whether the listings show no difference. */
@@ -97,6 +98,7 @@ export class Clearing {
       if (live.type === saved?.type && live.type !== 'file') return;
       await this.delete(live);
     }
+    if (file || (saved && saved.type !== 'file')) this.inodeGrowth++;
     if (saved?.type === 'directory') this.growth += BLOCK_BYTES;
     const bytes = file ? file.size - (await this.holesIn(file)) : 0;
     this.growth += inBlocks(bytes);
@@ -125,7 +127,9 @@ export class Clearing {
   private async delete({ name, type, inode, links, allocated }: LiveEntry): Promise<void> {
     await this.onStep({ action: 'delete', name });
     const deleted = (this.deletedNames.get(inode) ?? 0) + 1;
-    if (type === 'directory' || deleted >= links) this.growth -= allocated;
-    else this.deletedNames.set(inode, deleted);
+    if (type === 'directory' || deleted >= links) {
+      this.growth -= allocated;
+      this.inodeGrowth--;
+    } else this.deletedNames.set(inode, deleted);
   }
 }

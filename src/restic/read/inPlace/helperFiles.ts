@@ -128,15 +128,32 @@ export async function diskOf(
   signal: AbortSignal,
 ): Promise<Omit<Space, 'growth'>> {
   const purpose = 'read the free space';
-  const script = `echo "$(cat /proc/sys/kernel/random/boot_id)/$(stat -c %d "$1") $(stat -f -c '%a %S %b' "$1")" >&2`;
+  const script = `echo "$(cat /proc/sys/kernel/random/boot_id)/$(stat -c %d "$1") $(stat -f -c '%a %S %b %d %c' "$1")" >&2`;
   const said = await runScript(shell, { purpose, script, args: [path] }, signal);
-  const [, disk, blocks, size, total] = /^(\S+) (\d+) (\d+) (\d+)$/m.exec(said) ?? [];
+  const [, disk, blocks, size, total, inodes, allInodes] =
+    /^(\S+) (\d+) (\d+) (\d+) (\S+) (\S+)$/m.exec(said) ?? [];
   if (disk === undefined) throw helperError(purpose, said);
   if (total === '0') throw helperError(purpose, 'the file system reports no size');
-  return { disk, free: Number(blocks) * Number(size) };
+  return {
+    disk,
+    free: Number(blocks) * Number(size),
+    freeInodes: freeInodesOf(Number(inodes), Number(allInodes)),
+  };
+}
+
+/** A file system without a limit reports a total of 0, as Btrfs does, or -1 free inodes. */
+export function freeInodesOf(free: number, total: number): number | undefined {
+  return total > 0 && free >= 0 ? free : undefined;
 }
 
 /** An upper bound for `Space.growth` that needs no listing. */
 export function mostGrowth(content: Pick<DataContent, 'bytes' | 'files' | 'directories'>): number {
   return content.bytes + (content.files + content.directories) * BLOCK_BYTES;
+}
+
+/** The same for `Space.inodeGrowth`. */
+export function mostInodes(
+  content: Pick<DataContent, 'files' | 'directories' | 'links' | 'special'>,
+): number {
+  return content.files + content.directories + content.links + content.special;
 }

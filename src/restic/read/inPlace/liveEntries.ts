@@ -48,7 +48,7 @@ function scriptFor({ include, exclude = [] }: Selection): string {
 while read -r _ path _; do printf '%s\\n' "$path"; done < /proc/mounts
 set -o pipefail
 ${findIncluded(include)} -print0 ${pathTest(exclude)} -prune |
-  xargs -0 stat -c '%n//%f %s %b %h %d:%i %t:%T %u %g %Y' |
+  xargs -0 stat -c '%n//%f %s %b %h %d:%i %t:%T %u %g %Y %Z' |
   sed "$2" | tr / '\\001' | sort
 echo "end $?"; read -r _`;
 }
@@ -90,11 +90,11 @@ export async function* listLive(
 
 function parseEntry(line: string, mounts: readonly string[]): LiveEntry {
   const [path = '', fields = ''] = line.split('\x01\x01');
-  const [hex = '', size, blocks, links, inode = '', device = '', uid, gid, mtime] =
+  const [hex = '', size, blocks, links, inode = '', device = '', uid, gid, mtime, ctime] =
     fields.split(' ');
   const mode = parseInt(hex, 16);
   const type = TYPES[mode >> 12];
-  if (type === undefined || mtime === undefined)
+  if (type === undefined || ctime === undefined)
     throw helperError('list the files', `it reported ${JSON.stringify(line)}`);
   const name = unescaped(path.slice(2));
   const isBelowMount = mounts.some((one) => name.startsWith(`${one}/`));
@@ -106,6 +106,7 @@ function parseEntry(line: string, mounts: readonly string[]): LiveEntry {
     uid: Number(uid),
     gid: Number(gid),
     mtime: Number(mtime),
+    ctime: Number(ctime),
     inode,
     device: type === 'character' ? device.replace(/\w+/g, (one) => `${parseInt(one, 16)}`) : '',
     links: Number(links),

@@ -9,9 +9,14 @@ export function hasSameAccess(a: PlacedEntry, b: PlacedEntry): boolean {
 export function sameListingTest(): (pair: Pair) => boolean {
   const firstLive = firstNames();
   const firstSaved = firstNames();
-  return ({ live, saved }) => {
+  let topChanged = Infinity;
+  return ({ name, live, saved }) => {
     if (live === undefined || saved === undefined) return live?.type === 'socket';
     if (live.type !== saved.type || !hasSameAccess(live, saved)) return false;
+    if (name === '') topChanged = live.ctime;
+    // BusyBox reads no ACLs or capabilities, but setting them changes ctime alone. So does a restore, which ends with
+    // the top folder.
+    if (live.mtime === saved.mtime && live.ctime > Math.max(saved.ctime, topChanged)) return false;
     if (live.type === 'directory') return true;
     if (live.mtime !== saved.mtime || live.device !== saved.device) return false;
     return (

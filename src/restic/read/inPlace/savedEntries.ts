@@ -23,6 +23,8 @@ const MAX_CACHE_BYTES = 16 << 20;
 
 const SHARED_MS = 60_000;
 
+const secondsOf = (time: string) => Math.floor(Date.parse(time) / 1000);
+
 interface Cache {
   listings: Map<string, Buffer[]>;
   holes: Map<string, Map<string, number>>;
@@ -94,7 +96,6 @@ export class SavedEntries {
     )) {
       const { path, type, size, mode, uid, gid, inode, links, link } = one;
       const name = (one.rawPath ?? Buffer.from(path).toString('latin1')).slice(start);
-      const mtime = Math.floor(Date.parse(one.mtime) / 1000);
       isFolder ||= type === 'directory';
       if (type === 'character' && !devices.has(name))
         await this.addDevices(devices, at, posix.dirname(name), signal);
@@ -107,7 +108,8 @@ export class SavedEntries {
         mode,
         uid,
         gid,
-        mtime,
+        mtime: secondsOf(one.mtime),
+        ctime: secondsOf(one.ctime),
         inode,
         links,
         link,

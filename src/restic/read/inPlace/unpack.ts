@@ -53,14 +53,14 @@ export class Unpacking {
     const { signal } = this.context;
     const patterns = await this.selection();
     const links = this.list('links');
-    const { growth, obstacle, looksSame } = await this.walk(true, async (step) => {
+    const { growth, inodeGrowth, obstacle, looksSame } = await this.walk(true, async (step) => {
       if (step.action === 'leaveOut') await patterns.add(`!${this.patternOf(step.name)}`);
       else if (step.action === 'compareLink' && compares)
         await links.add(`./${step.name}\0${await saved.exactLink(request, step.saved, signal)}\0`);
     });
     return {
       space: await diskOf(shell, request.path, signal).then(
-        (disk) => ({ ...disk, growth }),
+        (disk) => ({ ...disk, growth, inodeGrowth }),
         unknownBecause,
       ),
       obstacle: obstacle && obstacleText(obstacle),

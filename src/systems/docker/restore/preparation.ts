@@ -5,6 +5,7 @@ export interface ListedEntry {
   isFolder: boolean;
   /** 0 for the further names of a file. */
   size: number;
+  isHardLink?: boolean;
 }
 
 /** By relative names, with one character for each byte. */

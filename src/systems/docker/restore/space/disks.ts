@@ -23,6 +23,11 @@ import { isLocalPath, listLocal, localDiskOf, type Disk, type UsedEntry } from '
 const volumeSchema = z.looseObject({ Mountpoint: z.string() });
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
 
+export interface Usage {
+  bytes: number;
+  inodes: number;
+}
+
 type IsDeleted = (name: string, isFolder: boolean) => boolean;
 
 /** Measures existing volumes and folders. An engine reports no free space, so this machine or restic's image has to. */
@@ -56,7 +61,7 @@ export class Disks {
   }
 
   /** Returns the space that deleting entries frees. */
-  async freedIn(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<number> {
+  async freedIn(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<Usage> {
     const path = await this.localPathOf(on, store);
     const add = (entries: AsyncIterable<UsedEntry>) => this.addUp(entries, isDeleted);
     return (
@@ -104,33 +109,37 @@ export class Disks {
   }
 
   /** A file is freed with its last name. */
-  private async addUp(entries: AsyncIterable<UsedEntry>, isDeleted: IsDeleted): Promise<number> {
+  private async addUp(entries: AsyncIterable<UsedEntry>, isDeleted: IsDeleted): Promise<Usage> {
     const names = new Map<string, number>();
-    let freed = 0;
+    const freed = { bytes: 0, inodes: 0 };
     for await (const { name, isFolder, allocated, inode, links } of entries) {
       throwIfCancelled(this.signal);
       if (!isDeleted(name, isFolder)) continue;
       const deleted = (names.get(inode) ?? 0) + 1;
-      if (isFolder || deleted >= links) freed += allocated;
-      else names.set(inode, deleted);
+      if (isFolder || deleted >= links) {
+        freed.bytes += allocated;
+        freed.inodes++;
+      } else names.set(inode, deleted);
     }
     return freed;
   }
 
   /** A tar shows holes as zeros, so zeros do not count. */
-  private async freedInTar(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<number> {
+  private async freedInTar(on: NodeEngine, store: Store, isDeleted: IsDeleted): Promise<Usage> {
     const { helpers } = await this.restic.hostOn(on);
-    const found = { counts: false, freed: 0 };
+    const found = { counts: false, bytes: 0, inodes: 0 };
     const reader = new TarReader(
       {
         entry({ rawPath, type, size }) {
           found.counts = isDeleted(normalizeEntryPath(rawPath), type === 'directory');
-          if (found.counts) found.freed += type === 'directory' ? BLOCK_BYTES : inBlocks(size);
+          if (!found.counts || type === 'hardlink') return;
+          found.inodes++;
+          found.bytes += type === 'directory' ? BLOCK_BYTES : inBlocks(size);
         },
         data(buffer, start, end) {
           for (let at = start; found.counts && at < end; at += BLOCK_BYTES) {
             const length = Math.min(BLOCK_BYTES, end - at);
-            if (buffer.compare(ZEROS, 0, length, at, at + length) === 0) found.freed -= length;
+            if (buffer.compare(ZEROS, 0, length, at, at + length) === 0) found.bytes -= length;
           }
         },
       },
@@ -140,7 +149,7 @@ export class Disks {
       for await (const chunk of await helpers.read(container, this.signal))
         reader.push(chunk as Buffer);
     });
-    return found.freed;
+    return found;
   }
 }
 

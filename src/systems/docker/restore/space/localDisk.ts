@@ -5,6 +5,7 @@ import { posix } from 'node:path';
 import { errnoOf } from '../../../../backupFolder/errors';
 import { readSmallText } from '../../../../backupFolder/fs/smallFile';
 import type { Space } from '../../../../core/ports';
+import { freeInodesOf } from '../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../cluster/engines';
 import type { DockerConnections } from '../../connections';
 import { isWithin } from '../../data/folders/folder';
@@ -34,10 +35,12 @@ export async function isLocalPath(
 /** Only root may enter Docker's folder. A folder above it tells the same, unless a disk is mounted in between. */
 export async function localDiskOf(path: string): Promise<Disk | undefined> {
   try {
-    const { bavail, bsize, blocks } = await statfs(path);
+    const { bavail, bsize, blocks, ffree, files } = await statfs(path);
     const machine = (await readSmallText('/proc/sys/kernel/random/boot_id')).trim();
     const disk = `${machine}/${(await stat(path)).dev}`;
-    return blocks === 0 ? undefined : { disk, free: bavail * bsize };
+    return blocks === 0
+      ? undefined
+      : { disk, free: bavail * bsize, freeInodes: freeInodesOf(ffree, files) };
   } catch (error) {
     // The engine has this path. If it is missing here, the engine sees other disks than we do.
     if (errnoOf(error) !== 'EACCES') return undefined;

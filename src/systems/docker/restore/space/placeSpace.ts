@@ -1,5 +1,6 @@
 import { posix } from 'node:path';
 import { throwIfCancelled } from '../../../../core/errors';
+import { shortagesOf } from '../../../../core/operations/replace/shortages';
 import type { PlanLine } from '../../../../core/plan';
 import { blocker } from '../../../../core/planLines';
 import type { Place, Space, Unknown } from '../../../../core/ports';
@@ -7,6 +8,7 @@ import {
   BLOCK_BYTES,
   inBlocks,
   mostGrowth,
+  mostInodes,
   unknownBecause,
 } from '../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../cluster/engines';
@@ -24,7 +26,7 @@ import { BLOCKER_CODES, type RestoreSource } from '../model';
 import { externalStorageOf } from '../plan/decideVolume';
 import type { ListedEntry } from '../preparation';
 import type { LiveTarget } from '../target';
-import type { Disks } from './disks';
+import type { Disks, Usage } from './disks';
 
 const TAR_HEADER_BYTES = 512;
 
@@ -74,24 +76,20 @@ export async function measurePlaces(
       return survey?.space ?? roughSpaceOf(one, from);
     });
   }
-  const spaces = places.flatMap(({ space }) => (space && 'disk' in space ? space : []));
-  const isTight = ({ disk, free }: Space) =>
-    spaces.reduce((sum, one) => sum + (one.disk === disk ? Math.max(0, one.growth) : 0), 0) > free;
+  const tightDisks = new Set(shortagesOf(places).map(({ disk }) => disk));
   const tight = rough.flatMap((one) => {
     const { space } = one.place;
-    return space && 'disk' in space && isTight(space) ? { ...one, space } : [];
+    return space && 'disk' in space && tightDisks.has(space.disk) ? { ...one, space } : [];
   });
   const tars = await tarsInFile(tight, from);
   for (const one of tight) {
     await setSpace(one, from, async () => {
-      const exact = (await surveyOf(one, from))?.space ?? {
-        growth: await growthBy(
-          tars.get(one.folder) ?? (await tarFromRepository(one, from)),
-          one,
-          from,
-        ),
-      };
-      return 'growth' in exact ? { ...one.space, growth: exact.growth } : exact;
+      const exact =
+        (await surveyOf(one, from))?.space ??
+        (await growthBy(tars.get(one.folder) ?? (await tarFromRepository(one, from)), one, from));
+      return 'growth' in exact
+        ? { ...one.space, growth: exact.growth, inodeGrowth: exact.inodeGrowth }
+        : exact;
     });
   }
   return blockers;
@@ -150,8 +148,10 @@ async function roughSpaceOf(one: Written, from: Measuring): Promise<Space | Unkn
     bytes,
     files,
     directories: files,
+    links: files,
+    special: 0,
   };
-  return { ...disk, growth: mostGrowth(counts) };
+  return { ...disk, growth: mostGrowth(counts), inodeGrowth: mostInodes(counts) };
 }
 
 /** Returns the existing folder in which a place is created. */
@@ -170,6 +170,7 @@ async function storeAround({ target, definition, on }: Written): Promise<Store |
 /** What the engine writes for a content. It fills the holes of sparse files. */
 class TarSize {
   bytes = 0;
+  inodes = 0;
   /** The paths of other objects that the content lacks, and that therefore stay. */
   readonly foreign: Set<string>;
 
@@ -177,7 +178,8 @@ class TarSize {
     this.foreign = new Set(target?.nested);
   }
 
-  add(name: string, { isFolder, size }: ListedEntry): void {
+  add(name: string, { isFolder, size, isHardLink }: ListedEntry): void {
+    if (name !== '' && isHardLink !== true) this.inodes++;
     this.bytes += isFolder && name !== '' ? BLOCK_BYTES : inBlocks(size);
     this.foreign.delete(name);
   }
@@ -197,24 +199,33 @@ async function tarFromRepository(one: Written, { backup }: Measuring): Promise<T
   const linked = new Set<string | undefined>();
   for await (const item of backup.inRepositories.get(one.folder)?.list() ?? []) {
     const key = linkKeyOf(item);
-    const size = key !== undefined && linked.has(key) ? 0 : item.size;
-    tar.add(item.name, { isFolder: item.type === 'directory', size });
+    const isHardLink = key !== undefined && linked.has(key);
+    const size = isHardLink ? 0 : item.size;
+    tar.add(item.name, { isFolder: item.type === 'directory', size, isHardLink });
     linked.add(key);
   }
   return tar;
 }
 
-async function growthBy(
-  { bytes, foreign }: TarSize,
+async function growthBy(tar: TarSize, one: Written, from: Measuring) {
+  const freed = await freedBy(tar, one, from);
+  return { growth: tar.bytes - freed.bytes, inodeGrowth: tar.inodes - freed.inodes };
+}
+
+async function freedBy(
+  { foreign }: TarSize,
   { place, change, on, target, existing }: Written,
   { disks }: Measuring,
-) {
+): Promise<Usage> {
+  const nothing = { bytes: 0, inodes: 0 };
   // Open files keep their space.
-  if (!place.isReplaced || change.code === BLOCKER_CODES.volumeInUse) return bytes;
+  if (!place.isReplaced || change.code === BLOCKER_CODES.volumeInUse) return nothing;
   if (existing === undefined)
-    return bytes - (target?.status.state === 'exists' ? inBlocks(target.status.size) : 0);
+    return target?.status.state === 'exists'
+      ? { bytes: inBlocks(target.status.size), inodes: 1 }
+      : nothing;
   const isDeleted = (name: string, isFolder: boolean) =>
     target?.isKept(name, { type: isFolder ? 'directory' : 'file' }) !== true &&
     ![...foreign].some((one) => isWithin(name, one));
-  return bytes - (await disks.freedIn(on, existing.store, isDeleted));
+  return disks.freedIn(on, existing.store, isDeleted);
 }

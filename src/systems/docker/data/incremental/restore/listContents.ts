@@ -21,7 +21,11 @@ export async function listContents(
       const reader = new TarReader(
         {
           entry: ({ rawPath, type, size }) =>
-            onEntry(folder, plainName(rawPath), { isFolder: type === 'directory', size }),
+            onEntry(folder, plainName(rawPath), {
+              isFolder: type === 'directory',
+              size,
+              isHardLink: type === 'hardlink',
+            }),
         },
         { what: `The tar of ${folder}`, allowTrailingZeros: true },
       );
