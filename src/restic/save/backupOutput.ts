@@ -67,6 +67,9 @@ export class BackupOutput {
   ) {}
 
   readonly read = (line: string): void => {
+    // One such line comes for each file, while programs are paused or stopped.
+    if (line.startsWith('{"message_type":"verbose_status"') && !line.includes(`"${DATA_ROOT}/"`))
+      return;
     const { data } = messageSchema.safeParse(tryParse((): unknown => JSON.parse(line)));
     if (line.startsWith(FLUSHING))
       this.flushedAt ||= Number(line.slice(FLUSHING.length)) * 1000 || 0;

@@ -57,7 +57,9 @@ async function prepareAccess(
 function connectionOf(output: Readable, input: PassThrough): Duplex {
   const connection = new Duplex({
     read: () => void output.resume(),
-    write: (chunk: Buffer, _encoding, done) => void input.write(chunk, () => done()),
+    // HTTP/2 writes each frame of 16 KiB and its header separately, and each write would become a message.
+    writev: (writes, done) =>
+      void input.write(Buffer.concat(writes.map(({ chunk }) => chunk as Buffer)), () => done()),
   });
   connection.once('close', () => output.resume());
   output.on('data', (chunk: Buffer) => {

@@ -107,7 +107,7 @@ describe('Restoring next to the data', () => {
   it('restores a volume in which only a capability has changed', async () => {
     await ensureDebianPackage('libcap2-bin', 'setcap', noLog);
     const rows = join(site.engine.dataRoot, 'volumes/data/_data/rows');
-    await onDisk(`setcap cap_net_raw+ep ${rows}`);
+    await onDisk(`sleep 1; setcap cap_net_raw+ep ${rows}`);
     await restore(incremental, VOLUME);
     assert.equal(await onDisk(`getcap ${rows}`), '');
     assert.deepEqual(actions(await plan(incremental, VOLUME)), [`${VOLUME} leave`]);

@@ -59,16 +59,35 @@ export class HelperList {
     if (this.unsent.length > BATCH_BYTES) await this.send();
   }
 
-  /** Completes the file. @param next runs afterwards */
-  async send(next: Script = { purpose: 'store a list of files', script: ':' }): Promise<string> {
-    const input = Buffer.from(this.unsent, 'latin1');
+  /** Completes the file. */
+  async send(): Promise<void> {
+    if (this.unsent !== '' || this.redirection === '>')
+      await this.sendAndRun({ purpose: 'store a list of files', script: ':' });
+  }
+
+  /** Completes this file and the others, and runs a script. That is one command, because each takes long to start. */
+  sendAndRun(next: Script, others: readonly HelperList[] = []): Promise<string> {
+    let text = '';
+    const splitting: string[] = [];
+    for (const list of [this, ...others]) {
+      const { unsent, redirection, file } = list;
+      text += unsent;
+      const own =
+        unsent === '' ? ':' : `head -c ${text.length} /tmp/part | tail -c ${unsent.length}`;
+      splitting.push(`${own} ${redirection} ${file}`);
+      list.unsent = '';
+      list.redirection = '>>';
+    }
     // Not every shell can signal the end of the input. A name that was cut off would be another file's.
-    const script = `head -c ${input.length} > /tmp/part && [ $(wc -c < /tmp/part) = ${input.length} ] &&
-cat /tmp/part ${this.redirection} ${this.file} || exit
+    const script = `set -o pipefail
+head -c ${text.length} > /tmp/part && [ $(wc -c < /tmp/part) = ${text.length} ] &&
+${splitting.join(' && ')} || exit
 ${next.script}`;
-    this.unsent = '';
-    this.redirection = '>>';
-    return runScript(this.shell, { ...next, script, input }, this.signal);
+    return runScript(
+      this.shell,
+      { ...next, script, input: Buffer.from(text, 'latin1') },
+      this.signal,
+    );
   }
 }
 

@@ -23,6 +23,7 @@ const MAX_CACHE_BYTES = 16 << 20;
 
 const SHARED_MS = 60_000;
 
+const keyOf = ({ snapshot, path }: DataPath) => snapshot + path;
 const secondsOf = (time: string) => Math.floor(Date.parse(time) / 1000);
 
 interface Cache {
@@ -45,10 +46,14 @@ export class SavedEntries {
 
   constructor(readonly repository: Repository) {}
 
+  isListed(at: DataPath): boolean {
+    return this.cache?.listings.has(keyOf(at)) === true;
+  }
+
   /** @throws if the path is no folder of the snapshot */
   async *list(at: DataPath, signal: AbortSignal): AsyncGenerator<SavedEntry, undefined> {
     const cache = (this.cache ??= recentCache());
-    const key = at.snapshot + at.path;
+    const key = keyOf(at);
     const cached = cache.listings.get(key);
     for (const batch of cached ?? [])
       yield* JSON.parse(String(inflateRawSync(batch))) as SavedEntry[];

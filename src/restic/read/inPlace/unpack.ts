@@ -73,7 +73,7 @@ export class Unpacking {
   [ "$(readlink -n "$name"; echo .)" = "$link." ] || { echo differs >&2; break; }
 done < ${links.file}`;
     const comparing = { purpose: 'read the links', script, args: [this.request.path] };
-    if (!links.isEmpty && (await links.send(comparing)) !== '') return false;
+    if (!links.isEmpty && (await links.sendAndRun(comparing)) !== '') return false;
     let isSame = true;
     await this.restore(patterns, DRY_RUN, () => (isSame = false));
     return isSame;
@@ -93,7 +93,9 @@ done < ${links.file}`;
     const { signal, progress } = this.context;
     progress({ phase });
     const patterns = await this.selection();
-    if (isLeftAlone !== undefined || !(await this.isEmpty())) await this.clear(patterns);
+    // Looking for an empty folder only serves to save the listing.
+    if (isLeftAlone !== undefined || this.saved.isListed(this.request) || !(await this.isEmpty()))
+      await this.clear(patterns);
     const count = await this.restore(patterns, ['--sparse', '--verify', ...ATTRIBUTES]);
     if (count === 0 && this.target !== path) throw noFolderError(this.request);
     await runScript(
@@ -137,9 +139,11 @@ done < ${links.file}`;
       else if (step.action !== 'compareLink') await lists[step.action].add(`./${name}\0`);
     });
     if (obstacle !== undefined) throw resticErrors.failed({ message: obstacleText(obstacle) });
-    await this.apply(lists.unlock, `sh -c '[ $(id -u) = 0 ] || chmod u+w "$@"' sh`);
-    await this.apply(lists.delete, 'rm -rf');
-    await this.apply(lists.shorten, '-n 2 truncate -s');
+    await this.apply(patterns, [
+      [lists.unlock, `sh -c '[ $(id -u) = 0 ] || chmod u+w "$@"' sh`],
+      [lists.delete, 'rm -rf'],
+      [lists.shorten, '-n 2 truncate -s'],
+    ]);
     if (doubtful.size > 0) await this.deleteChanged(doubtful, patterns);
   }
 
@@ -157,13 +161,19 @@ done < ${links.file}`;
     );
     const changed = this.list('delete');
     for (const name of names) await changed.add(`./${name}\0`);
-    await this.apply(changed, 'rm -f');
+    await this.apply(all, [[changed, 'rm -f']]);
   }
 
-  private async apply(list: HelperList, command: string): Promise<void> {
-    if (list.isEmpty) return;
-    const script = `cd "$1" && xargs -0 ${command} < ${list.file}`;
-    await list.send({ purpose: 'delete the newer files', script, args: [this.request.path] });
+  /** Runs each command for the names in its list. The patterns are only sent along. */
+  private async apply(patterns: HelperList, steps: [HelperList, string][]): Promise<void> {
+    const needed = steps.filter(([list]) => !list.isEmpty);
+    if (needed.length === 0) return;
+    const commands = needed.map(([list, command]) => `xargs -0 ${command} < ${list.file}`);
+    const script = `cd "$1" && ${commands.join(' && ')}`;
+    await patterns.sendAndRun(
+      { purpose: 'delete the newer files', script, args: [this.request.path] },
+      needed.map(([list]) => list),
+    );
   }
 
   private async restore(
