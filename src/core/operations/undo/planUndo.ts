@@ -4,7 +4,8 @@ import { counted } from '../../../text/figures';
 import { isCovered } from '../../contents/compare';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model';
-import { applicableLines, info, warning } from '../../planLines';
+import type { PlanLine } from '../../plan';
+import { applicableLines, blocker, info, warning } from '../../planLines';
 import { takenAtOf } from '../../policy/policyBackup';
 import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
 import { defined } from '../../util/defined';
@@ -109,6 +110,7 @@ export async function planUndo(
       ),
     ...(safetyBackup ? await keyWarnings(deps) : []),
     noRoom,
+    noRoom && prepared.deletedData && unsavedDataLine(choices),
   );
   return {
     cluster: deps.name,
@@ -124,6 +126,16 @@ export async function planUndo(
     fingerprint: undoFingerprint(sources, deps),
     ...defined({ clusterId: prepared.clusterId }),
   };
+}
+
+function unsavedDataLine({ accept }: UndoChoices): PlanLine {
+  const code = 'core.undoUnsavedData';
+  return (accept?.includes(code) ? warning : blocker)(
+    code,
+    "The data that this undo deletes can't be backed up first",
+    `Make the backup folder writable. To delete the data without a backup, accept ${code}.`,
+    { acceptable: true, destructive: true },
+  );
 }
 
 /** What the earlier backup does not cover is no known change. It is listed only for a path that names nothing else. */

@@ -4,7 +4,8 @@ import type { UndoRequest } from '../../../core/ports';
 import { counted, truncatedListText } from '../../../text/figures';
 import { parsePath } from '../../shared/kubernetesObjects/paths';
 import { isSameCluster } from '../api/identity';
-import type { PlannedDeletions } from './planDeletions';
+import { CLAIMS } from '../restore/resources/known';
+import type { Deletion, PlannedDeletions } from './planDeletions';
 import { headerOf } from './stored';
 import type { DeletedData } from './deletedData';
 
@@ -16,9 +17,10 @@ export function undoLines(
   { volumes, running, users }: DeletedData,
 ): PlanLine[] {
   const toConfirm = (code: string, title: string, detail: string) => {
-    const line = choices.accept?.includes(code) ? warning : blocker;
     const more = { acceptable: true, destructive: true };
-    return line(code, title, `${detail} To go on, accept ${code}.`, more);
+    return choices.accept?.includes(code)
+      ? warning(code, title, detail, more)
+      : blocker(code, title, `${detail} To go on, accept ${code}.`, more);
   };
   const other = [from, to]
     .map((side) => headerOf(side).cluster)
@@ -27,7 +29,6 @@ export function undoLines(
   const data = [...new Set(deletions.flatMap(({ cascade }) => cascade.data))].filter(
     (path) => !volumes.includes(parsePath(path)?.name ?? ''),
   );
-  const contents = new Set(guarded.flatMap(({ cascade }) => cascade.objects));
   return applicableLines(
     other &&
       (deletions.length > 0 ? toConfirm : warning)(
@@ -39,7 +40,7 @@ export function undoLines(
       toConfirm(
         'kubernetes.deleteContents',
         `Deleted with everything that belongs to them: ${truncatedListText(guarded.map(({ id }) => id))}`,
-        `They contain or own ${counted(contents.size, 'object')}, which the plan lists.`,
+        contentsText(guarded),
       ),
     users.length > 0 &&
       warning(
@@ -54,11 +55,10 @@ export function undoLines(
         [...new Set(running.values())].join(' '),
       ),
     data.length > 0 &&
-      warning(
+      toConfirm(
         'kubernetes.deleteData',
         `The data of ${counted(data.length, 'volume')} will be deleted, and no safety backup contains it`,
         `The reclaim policy is not Retain, or could not be read. To keep the data, first set Retain for ${truncatedListText(data)}. With "incremental", the files of claims are backed up first.`,
-        { destructive: true },
       ),
     unread.length > 0 &&
       warning(
@@ -74,4 +74,17 @@ export function undoLines(
         { destructive: true },
       ),
   );
+}
+
+function contentsText(deletions: readonly Deletion[]): string {
+  const contents = new Set(deletions.flatMap(({ cascade }) => cascade.objects));
+  const paths = [...deletions.map(({ id }) => id), ...contents];
+  const objects =
+    contents.size > 0
+      ? `They contain or own ${counted(contents.size, 'object')}, which the plan lists.`
+      : 'No other object was found in them.';
+  if (!paths.some((path) => parsePath(path)?.resource === CLAIMS)) return objects;
+  return deletions.some(({ cascade }) => cascade.data.length > 0)
+    ? `${objects} The files of a claim are deleted too, unless its volume has the policy Retain.`
+    : `${objects} The files of the claims stay on their volumes, which are released.`;
 }

@@ -143,11 +143,21 @@ describe('An undo that deletes Kubernetes objects', () => {
     const retained = await planUndo(site, [from], { only, accept });
     assert.ok(codesOf(retained, 'warning').includes(CONTENTS));
     assert.deepEqual(deletesOf(retained), []);
+    assert.match(
+      retained.items.find(({ code }) => code === CONTENTS)?.detail ?? '',
+      /stay on their volumes, which are released\.$/,
+    );
 
     await cluster.request('PATCH', url, { spec: { persistentVolumeReclaimPolicy: 'Delete' } });
     await assert.rejects(undo(site, retained), /the data of cluster/);
-    const plan = await planUndo(site, [from], { only: [...only, volume], accept });
-    assert.ok(codesOf(plan, 'warning').includes('kubernetes.deleteData'));
+    const both = [...only, volume];
+    const unsaved = await planUndo(site, [from], { only: both, accept });
+    assert.deepEqual(codesOf(unsaved, 'blocker'), ['kubernetes.deleteData']);
+    await assert.rejects(undo(site, unsaved), /no safety backup contains it/);
+    const plan = await planUndo(site, [from], {
+      only: both,
+      accept: [...accept, 'kubernetes.deleteData'],
+    });
     assert.equal((await undo(site, plan)).error, undefined);
     assert.deepEqual([await stateOf(claimUrl), await stateOf(url)], ['gone', 'gone']);
   });

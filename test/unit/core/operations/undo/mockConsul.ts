@@ -67,7 +67,7 @@ export class MockConsul implements HistoryCluster {
   private safetyBackups = 0;
   private taken = this.contents();
 
-  private readonly deps = {
+  readonly deps = {
     name: 'prod',
     definition: lettersSystem({
       undo: {

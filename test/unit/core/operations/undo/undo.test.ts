@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
+import { errorTable } from '../../../../../src/core/errors';
 import { isLaterState } from '../../../../../src/core/operations/undo/order';
+import { undoerOf } from '../../../../../src/core/operations/undo/planUndo';
+import type { Undoer } from '../../../../../src/core/ports';
 import { chooser, selectExactly } from '../../../../../src/core/operations/undo/selection';
 import { consulErrors } from '../../../../../src/systems/consul/errors';
 import { sampleOf, seedsOf } from '../../../../support/random/rounds';
@@ -27,6 +30,28 @@ describe('an undo', () => {
     if (seeds.length < sampleOf(1000)) return;
     for (const [name, count] of Object.entries(tally))
       assert.ok(count > seeds.length / 20, `${name}: ${count}`);
+  });
+
+  it('deletes data that an unwritable backup folder cannot save only if that is accepted', async () => {
+    const { cluster, backups } = await withAdded(['kv/a']);
+    const { definition, backupFolder } = cluster.deps;
+    const plain = await undoerOf(cluster.deps);
+    const prepare: Undoer['prepare'] = async (...args) => ({
+      ...(await plain.prepare(...args)),
+      deletedData: {},
+    });
+    Object.assign(definition.capabilities.undo ?? {}, {
+      undoer: () => Promise.resolve({ ...plain, prepare }),
+    });
+    assert.equal((await cluster.plan(backups)).possible, true);
+    const { notWritable } = errorTable('vault', { notWritable: { category: 'failed', next: '' } });
+    backupFolder.assertWritable = () =>
+      Promise.reject(notWritable({ message: 'It is read-only.' }));
+    assert.equal((await cluster.plan(backups)).possible, false);
+    assert.equal(
+      (await cluster.plan(backups, { accept: ['core.undoUnsavedData'] })).possible,
+      true,
+    );
   });
 
   it('names objects of unsupported kinds, and those that a partial backup does not cover', async () => {
