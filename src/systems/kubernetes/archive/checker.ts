@@ -35,6 +35,7 @@ export class KubernetesChecker implements SnapshotChecker {
     const { header, summary, bytesIn } = this.reader;
     const only = header?.selection.only?.flatMap((folder) => parseSelector(folder) ?? []);
     const gaps = header && summary?.gaps.length ? describeGaps(summary.gaps, header) : undefined;
+    const halfRestored = summary?.halfRestored;
     return {
       format: 'kubernetes',
       identity: defined({
@@ -42,7 +43,7 @@ export class KubernetesChecker implements SnapshotChecker {
         formatVersion: header?.version,
         size: this.#size,
       }),
-      leftOut: defined({ scope: only && { only }, gaps }),
+      leftOut: defined({ scope: only && { only }, gaps, halfRestored, incomplete: halfRestored }),
       ...(summary?.data && { incremental: summary.data.incremental, manifestVersion: 3 }),
       totalSize: this.#size,
       counts: Object.fromEntries(

@@ -67,6 +67,8 @@ export const headerSchema = z.object({
 export const summarySchema = z.object({
   gaps: z.array(gapSchema),
   data: storedDataSchema.optional(),
+  /** As in the manifest, so that the file alone says it too. */
+  halfRestored: z.array(z.string()).min(1).optional(),
   /** Of all earlier files, each after its `checksumLine`. */
   sha256: z.string(),
 });

@@ -180,7 +180,8 @@ async function readInto(
     gaps.push(...(await readObjects(client, plan, takerOf, signal)));
     gaps.push(...(await wanted.save(header.selection, context)));
     for (const { id } of wanted.data?.incremental.contents ?? []) unsaved?.delete(id);
-    return { gaps, data: wanted.data };
+    const { data, halfRestored } = wanted;
+    return { gaps, data, ...(halfRestored.length > 0 && { halfRestored }) };
   };
   await writeArchive(header, fill, (chunk) => {
     size += chunk.length;
