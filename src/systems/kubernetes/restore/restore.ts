@@ -91,6 +91,7 @@ export function objectRestore(
         connections.records,
         steps,
         placesOf(dataPlan?.fills ?? [], steps),
+        choices,
       );
       const { fills = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
       const lacksSecrets =
@@ -136,7 +137,7 @@ export function objectRestore(
     verifyData: async (request, context) =>
       verifyData(await DataRun.open(connections, context), request),
 
-    async applyChanges({ stream, changes, data, replacement }, context) {
+    async applyChanges({ stream, changes, choices, data, replacement }, context) {
       // It fails if the backup is no longer the planned one.
       await finished(stream.resume());
       const client = await connections.client();
@@ -147,9 +148,11 @@ export function objectRestore(
         replacement &&
         new DataWriter(dataPlan, {
           run: await DataRun.open(connections, context),
+          choices,
           data,
           replacement,
         });
+      await writer?.checkStopped();
       await writer?.adoptHeld(planned);
       await writeSteps(
         client,

@@ -5,7 +5,7 @@ import { parsePath } from '../../shared/kubernetesObjects/paths';
 import { isBound } from '../data/backup/chosenClaims';
 import { controllerOf } from '../data/pods';
 import { stop } from '../data/site/holding';
-import { assertMayRecord } from '../data/site/records';
+import { assertMayRecord } from '../data/site/recordMaps';
 import { distinctUsers, usersOf } from '../data/site/workloads';
 import { volumeId } from '../data/storedData';
 import { isBeingDeleted, Refusal } from '../restore/cluster';

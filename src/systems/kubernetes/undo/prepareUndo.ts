@@ -42,7 +42,7 @@ export async function prepareUndo(
   const client = await connections.client();
   const dryRun = new Cluster(client, context.signal, 'dryRun');
   const { steps, items, changed } = await planUnchanged(client, request, context);
-  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] });
+  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] }, request.choices);
   const planned = await planDeletions(
     dryRun,
     writes.flatMap((one) => (one.from === undefined && one.now ? sourceOf(one.now) : [])),
@@ -82,7 +82,7 @@ export async function prepareUndo(
       data: {
         places: data.places,
         users: data.users,
-        records: await connections.records.list(context.signal),
+        records: (await connections.records.find(context.signal)).records,
       },
     }),
     async write(report, writing, stop) {

@@ -67,6 +67,19 @@ describe('A Kubernetes restore keeps the files', () => {
     await inPhase(cluster, CLAIM, 'Bound');
   });
 
+  it('if a helper without root could not delete them all', async () => {
+    const enforce = (level: string) =>
+      cluster.request('PATCH', `/api/v1/namespaces/${NAME}`, {
+        metadata: { labels: { 'pod-security.kubernetes.io/enforce': level } },
+      });
+    await inFolder(disk, 'mkdir -m 755 empty foreign; touch foreign/file');
+    await enforce('restricted');
+    await assertBlocked(/folder \.\/foreign belongs to another user/);
+    await inFolder(disk, 'chown 65534 foreign');
+    assert.equal(changeOf(await planReplacing(), VOLUME).action, 'update');
+    await enforce('privileged');
+  });
+
   it('if the data of the backup is damaged', async () => {
     const plan = await planReplacing();
     const damage = 'dd if=/dev/zero of={} bs=1k seek=100 count=1 conv=notrunc';

@@ -122,6 +122,7 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     });
     assert.equal(await onDisk('cat app.db; ls app*'), 'old\napp.db\napp.txt\n');
     assert.ok(plan.items.some(({ code }) => code === 'core.databaseFiles'));
+    assert.ok(plan.items.some(({ code }) => code === 'kubernetes.relatedFiles'));
   });
 
   it('is refused without space, and starts nothing if it fails', async () => {
@@ -139,6 +140,8 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
   it('is named as unfinished by a backup, which has the real replicas', async () => {
     const meanwhile = await site.backUp();
     assert.deepEqual(meanwhile.manifest.halfRestored, [VOLUME]);
+    const { content } = await planRestore(site, meanwhile, only(VOLUME));
+    assert.deepEqual(content.leftOut?.halfRestored, [VOLUME]);
     const { out } = await onOtherMachine('diff', backup.manifest.id, meanwhile.manifest.id);
     assert.match(out, /volume\/replacing/);
     assert.doesNotMatch(out, /deployments|cronjobs|configmaps/);

@@ -78,7 +78,13 @@ export class WantedData {
     const before = await this.#marked(context);
     await backup.save(this.#claims, [...this.#dumps.values()], request.standstill);
     // A restore on another machine may have begun or ended meanwhile.
-    const marked = [...before, ...(await this.#marked(context))];
+    const after = await this.#marked(context);
+    const marked = [...before.ids, ...after.ids];
+    const unknown = backup.data.volumes.filter(({ namespace }) => after.denied.includes(namespace));
+    if (unknown.length > 0)
+      this.notes.push(
+        `It is not known whether these are half restored, because this user may not list ConfigMaps: ${truncatedListText(unknown.map(volumeId))}.`,
+      );
     this.halfRestored = backup.data.volumes.map(volumeId).filter((id) => marked.includes(id));
     const { data, gaps, failed } = backup;
     this.data = data.incremental.contents.length > 0 ? data : undefined;
@@ -96,11 +102,10 @@ export class WantedData {
     return gaps;
   }
 
-  async #marked({ signal }: RunContext): Promise<string[]> {
+  async #marked({ signal }: RunContext): Promise<{ ids: string[]; denied: string[] }> {
     const namespaces = this.#claims.map((claim) => claimNameOf(claim).namespace);
-    return [
-      ...markedPlaces(await this.connections.records.list(signal, namespaces)),
-      ...this.#claims.filter(isHalfFilled).map(claimNameOf).map(volumeId),
-    ];
+    const { records, denied } = await this.connections.records.find(signal, namespaces);
+    const annotated = this.#claims.filter(isHalfFilled).map(claimNameOf).map(volumeId);
+    return { ids: [...markedPlaces(records), ...annotated], denied };
   }
 }

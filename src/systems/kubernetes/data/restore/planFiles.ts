@@ -8,6 +8,7 @@ import {
   relatedFiles,
 } from '../../../../core/operations/replace/relatedFiles';
 import type { PlannedChange } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
 import { StepError } from '../../restore/write/waitFor';
 import { volumeId } from '../storedData';
 import type { DataPlanning, Fill } from './fill';
@@ -64,4 +65,11 @@ export async function planFiles(
     chosen,
     async (path) => (await typeOf(path)) !== undefined,
   );
+  if (fill.paths.length > chosen.length)
+    fill.lines.push(
+      info(
+        'kubernetes.relatedFiles',
+        `If a selected file of ${volumeId(fill)} has a -wal, -shm or -journal, that is replaced or deleted too`,
+      ),
+    );
 }

@@ -1,7 +1,7 @@
 import { hasCode } from '../../../../core/errors';
 import type { PlannedChange } from '../../../../core/plan';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
-import { lookAt, unknownBecause } from '../../../../restic/read/inPlace/helperFiles';
+import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { Refusal, uidOf } from '../../restore/cluster';
 import { isHalfFilled } from '../../restore/mark';
 import { StepError } from '../../restore/write/waitFor';
@@ -11,11 +11,12 @@ import type { HelperRequest } from '../helper/helperPod';
 import type { Helper } from '../helper/helperPool';
 import { afterOtherHelpers, readerOf, withHelper } from '../helper/withHelper';
 import { stop } from '../site/holding';
-import { assertMayRecord } from '../site/records';
+import { assertMayRecord } from '../site/recordMaps';
 import { usersOf, workloadOfUser } from '../site/workloads';
 import { problemText, unpackRequest } from './fill';
 import type { DataPlanning, Fill } from './fill';
 import { bytesOf, planFiles } from './planFiles';
+import { survey, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 
 const isProblem = (error: unknown) =>
   error instanceof StepError ||
@@ -115,7 +116,7 @@ async function decide(
     !isBound(live) ||
     changes.some(({ id }) => conflictPolicyOf(choices, id) !== 'replace')
   ) {
-    fill.space ??= { because: 'the claim has no volume yet' };
+    fill.space ??= UNTIL_BOUND;
     return {
       ...common,
       action: 'create',
@@ -123,22 +124,21 @@ async function decide(
     };
   }
   if (changes[0]?.id !== fill.content.id) await planFiles(fill, changes, planning);
-  fill.space = { because: 'only one pod may mount the claim, and it is in use' };
+  fill.space = UNTIL_STOPPED;
   const { isRoot } = await afterOtherHelpers(run, fill.namespace, () =>
     admittedPod(cluster, { ...fill, access: 'write' }, run.settings),
   );
   await inspect(fill, reader, planning, (helper) => survey(fill, helper, planning));
-  const logs =
-    (fill.paths?.length ?? 0) > changes.length
-      ? ' A file is restored together with its -wal, -shm and -journal.'
-      : '';
+  const effect = fill.paths
+    ? 'It is replaced. In a folder, newer files are deleted.'
+    : 'Its files are replaced, and newer ones are deleted.';
   const owner = isRoot ? '' : " The helper may not run as root, so the files get the pod's user.";
   return {
     ...common,
     action: 'update',
     destructive: true,
     version: uidOf(live),
-    reason: `Its files are replaced, and newer ones are deleted.${logs}${owner}`,
+    reason: `${effect}${owner}`,
   };
 }
 
@@ -153,15 +153,4 @@ async function inspect<T>(
   return afterOtherHelpers(run, fill.namespace, () =>
     withHelper(run, { ...reader, user: reader.user ?? fill.user }, work),
   );
-}
-
-async function survey(fill: Fill, { shell }: Helper, { data, run }: DataPlanning): Promise<void> {
-  const { space, obstacle } = await data
-    .survey(shell, unpackRequest(fill, 'Checking'), run.context)
-    .catch((error: unknown) => {
-      if (!hasCode(error, 'restic.failed')) throw error;
-      return { space: unknownBecause(error), obstacle: undefined };
-    });
-  if (obstacle !== undefined) throw new StepError(obstacle);
-  fill.space = space;
 }

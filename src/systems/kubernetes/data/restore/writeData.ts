@@ -1,4 +1,4 @@
-import { throwIfCancelled } from '../../../../core/errors';
+import { coreErrors, throwIfCancelled } from '../../../../core/errors';
 import type { ChangeResult } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import type { PlaceAccess } from '../../../../core/ports';
@@ -8,22 +8,26 @@ import { pathOf } from '../../../shared/kubernetesObjects/paths';
 import { isClaimOf } from '../../restore/resources/volumes';
 import { isWritten, refuse } from '../../restore/step';
 import type { Step } from '../../restore/step';
+import { StepError } from '../../restore/write/waitFor';
 import type { ClaimData } from '../../restore/write/writeSteps';
 import { claimsOf } from '../pods';
 import { heldVersion } from '../site/holding';
 import { volumeId } from '../storedData';
-import { isActive, problemText } from './fill';
+import { isActive, problemText, replacesData } from './fill';
 import type { Fill } from './fill';
 import { isDumpOf, writeLoad } from './loads';
 import type { DataPlan } from './planData';
+import { assertFits, NoSpaceError, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 import { startedPlaces } from './startGuard';
-import { writeFill } from './writeFill';
+import { podOf, withWriter, writeFill } from './writeFill';
 import type { DataWriting } from './writeFill';
 
 const MISSING_CLAIM: PlaceAccess = {
   look: () => Promise.resolve('missing'),
   runningUsers: () => Promise.resolve([]),
 };
+
+const isUnbound = ({ space }: Fill) => space === UNTIL_BOUND;
 
 /** Keeps workloads from being written while their claim lacks its data. */
 export function linkWorkloads({ fills }: DataPlan, steps: readonly Step[]): void {
@@ -58,8 +62,34 @@ export class DataWriter implements ClaimData {
     private readonly plan: DataPlan,
     private readonly writing: DataWriting,
   ) {
-    this.#fills = plan.fills.filter(isActive);
+    // A new volume may turn out too small, which must be known before any file is deleted.
+    this.#fills = plan.fills
+      .filter(isActive)
+      .sort((a, b) => Number(isUnbound(b)) - Number(isUnbound(a)));
     this.#users = this.#fills.flatMap(({ users }) => users);
+  }
+
+  /**
+   * Checks the claims that only the stop has freed, and finds the nodes on which new volumes are needed.
+   *
+   * @throws `core.notRestorable`
+   */
+  async checkStopped(): Promise<void> {
+    const waiting = new Set(this.#fills.filter(isUnbound).map(podOf));
+    for (const fill of this.#fills.filter((one) => !isUnbound(one))) {
+      const isUnchecked = fill.space === UNTIL_STOPPED;
+      if (!isUnchecked && !waiting.has(podOf(fill))) continue;
+      const others = this.#fills.filter((one) => one !== fill);
+      await withWriter(this.writing.run, fill, this.#nodes, async (helper) => {
+        if (isUnchecked) await assertFits(fill, others, helper, this.writing);
+      }).catch((error: unknown) => {
+        if (!(error instanceof StepError)) throw error;
+        throw coreErrors.notRestorable({
+          message: `${volumeId(fill)} can't be restored, so nothing was written. ${error.message}`,
+          next: 'Remove the cause, and restore again.',
+        });
+      });
+    }
   }
 
   async adoptHeld(steps: readonly Step[]): Promise<void> {
@@ -80,13 +110,23 @@ export class DataWriter implements ClaimData {
 
   async fillClaims(missing: ReadonlySet<Step>): Promise<Step[]> {
     const unfilled = [];
-    for (const fill of this.#fills) {
-      const isDone = await this.#attempt(fill.changes, async () =>
-        missing.has(fill.step)
-          ? { result: 'notReached', message: 'it needs its claim' }
-          : writeFill(this.writing, fill, this.#nodes),
-      );
-      if (!isDone) unfilled.push(fill.step);
+    const tooSmall: string[] = [];
+    for (const [at, fill] of this.#fills.entries()) {
+      const result = await this.#attempt(fill.changes, async () => {
+        if (missing.has(fill.step)) return { result: 'notReached', message: 'it needs its claim' };
+        if (tooSmall[0] !== undefined && fill.changes.some(replacesData))
+          return {
+            result: 'notReached',
+            message: `its files were kept, because ${tooSmall[0]} is too small`,
+          };
+        return withWriter(this.writing.run, fill, this.#nodes, (helper) =>
+          writeFill(helper, this.writing, fill, this.#fills.slice(at + 1)),
+        ).catch((error: unknown) => {
+          if (error instanceof NoSpaceError) tooSmall.push(volumeId(fill));
+          throw error;
+        });
+      });
+      if (result === 'failed' || result === 'notReached') unfilled.push(fill.step);
     }
     this.writing.run.helpers.dismiss();
     return unfilled;
@@ -121,16 +161,15 @@ export class DataWriter implements ClaimData {
     return (this.#settling ??= this.writing.replacement.settle());
   }
 
-  /** Returns false if the work failed. */
   async #attempt(
     changes: readonly PlannedChange[],
     work: () => Promise<Omit<ChangeResult, 'id'>>,
-  ): Promise<boolean> {
+  ): Promise<ChangeResult['result']> {
     const outcome = await work().catch((error: unknown) => {
       throwIfCancelled(this.writing.run.context.signal);
       return { result: 'failed', message: problemText(error) } as const;
     });
     for (const { id } of changes.filter(isActiveChange)) this.results.push({ id, ...outcome });
-    return outcome.result !== 'failed';
+    return outcome.result;
   }
 }

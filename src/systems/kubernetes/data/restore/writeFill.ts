@@ -1,6 +1,7 @@
 import { hasCode } from '../../../../core/errors';
-import type { ChangeResult } from '../../../../core/model';
+import type { ChangeResult, RestoreChoices } from '../../../../core/model';
 import type { DataReader, PlaceAccess, Replacement } from '../../../../core/ports';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
 import { textAt } from '../../../shared/jsonValues';
 import { uidOf } from '../../restore/cluster';
@@ -17,35 +18,43 @@ import { podsUsing } from '../site/claimUsers';
 import { volumeId } from '../storedData';
 import { unpackRequest } from './fill';
 import type { Fill } from './fill';
+import { assertFits, UNTIL_BOUND } from './space';
 
 export interface DataWriting {
   run: DataRun;
+  choices: RestoreChoices;
   data: DataReader;
   replacement: Replacement;
 }
 
+export const podOf = (fill: Fill): string =>
+  `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;
+
 /** @param nodes by pod. The new volumes of one pod must be where one node reaches them all */
-export function writeFill(
-  writing: DataWriting,
+export function withWriter<T>(
+  run: DataRun,
   fill: Fill,
   nodes: Map<string, string | undefined>,
-): Promise<Omit<ChangeResult, 'id'>> {
-  const { run } = writing;
-  const pod = `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;
-  const node = isBound(fill.step.live) ? undefined : nodes.get(pod);
+  work: (helper: Helper) => Promise<T>,
+): Promise<T> {
+  const node = isBound(fill.step.live) ? undefined : nodes.get(podOf(fill));
   return afterOtherHelpers(run, fill.namespace, () =>
     withHelper(run, { ...fill, access: 'write', node }, (helper) => {
-      nodes.set(pod, helper.node);
-      return writeWith(helper, writing, fill);
+      nodes.set(podOf(fill), helper.node);
+      return work(helper);
     }),
   );
 }
 
-async function writeWith(
-  { shell, isRoot, job }: Helper,
-  { run, data, replacement }: DataWriting,
+/** @param later the fills that follow */
+export async function writeFill(
+  helper: Helper,
+  writing: DataWriting,
   fill: Fill,
+  later: readonly Fill[],
 ): Promise<Omit<ChangeResult, 'id'>> {
+  const { shell, isRoot, job } = helper;
+  const { run, choices, data, replacement } = writing;
   const { cluster, context } = run;
   const { step } = fill;
   const request = { ...unpackRequest(fill, 'Writing'), keepsTop: !isRoot };
@@ -64,13 +73,19 @@ async function writeWith(
       throw error;
   });
   if (!write) {
+    if (conflictPolicyOf(choices, fill.content.id) === 'replace')
+      throw new StepError(
+        'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
+      );
     replacement.skip(volumeId(fill));
     return {
       result: 'left',
       warning:
-        'Its volume already has files, which were kept. For those of the backup, restore it again, and replace it.',
+        'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
     };
   }
+  // It is marked by now, so no workload starts on a volume that stays empty.
+  if (fill.space === UNTIL_BOUND) await assertFits(fill, later, helper, writing);
   await data.unpack(shell, request, context);
   if (fill.paths === undefined && isHalfFilled(claim))
     await cluster.patch(step, { metadata: { annotations: { [FILLING]: null } } });

@@ -7,30 +7,38 @@ import type { RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
 import { RECORD_LABEL } from '../../../shared/kubernetesObjects/generated';
 import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { urlOf } from '../../../shared/kubernetesObjects/resource';
 import { parseAs } from '../../api/responses';
 import { passes } from '../../backup/selection';
 import { NAMESPACES } from '../../backup/survey';
 import type { KubernetesClient } from '../../connection/client';
 import { kubernetesErrors } from '../../errors';
-import { Cluster, orRefusal, Refusal } from '../../restore/cluster';
-import { StepError } from '../../restore/write/waitFor';
+import { Cluster, Refusal } from '../../restore/cluster';
 import type { Settings } from '../../settings';
+import {
+  CONFIG_MAPS,
+  deleteMap,
+  lacksNamespace,
+  orDenial,
+  putMap,
+  recordError,
+  TRUSTED,
+} from './recordMaps';
+import type { Ref } from './recordMaps';
 import { joined, namespacesOf, partIn, withoutCommands } from './recordParts';
+import type { SpareParts } from './spareParts';
 
-const CONFIG_MAPS = { id: 'configmaps', apiVersion: 'v1', kind: 'ConfigMap', namespaced: true };
-/** No tenant can write here, so it has the ways out that reach beyond one namespace. */
-const TRUSTED = 'kube-system';
-
-interface Ref {
-  namespace: string;
-  name: string;
+interface FoundRecords {
+  records: RestoreRecord[];
+  /** The namespaces whose ConfigMaps this user may not list, so that it is not known whether they have records. */
+  denied: string[];
+  isAllDenied: boolean;
 }
 
 const partRef = (id: string, namespace: string): Ref => ({
   namespace,
   name: `cluster-backup-restore-${id}`,
 });
+/** It has the ways out that reach beyond one namespace. */
 const wholeRef = (id: string): Ref => ({
   namespace: TRUSTED,
   name: `cluster-backup-restore-${id}-all`,
@@ -46,31 +54,53 @@ export class NamespaceRecords implements RecordStore {
     private readonly client: () => Promise<KubernetesClient>,
     private readonly settings: Settings,
     private readonly folder: string,
+    private readonly spares: SpareParts,
   ) {}
 
-  /**
-   * Leaves out the namespaces whose ConfigMaps this user may not list. Such a user can't replace their data either.
-   *
-   * @param also namespaces besides the configured ones
-   */
-  async list(signal: AbortSignal, also: readonly string[] = []): Promise<RestoreRecord[]> {
+  /** A user with rights in some namespaces must be able to end the restores there, so only no right at all is an error. */
+  async list(signal: AbortSignal): Promise<RestoreRecord[]> {
+    const { records, isAllDenied } = await this.find(signal);
+    if (!isAllDenied) return records;
+    throw kubernetesErrors.denied({
+      message:
+        'It is not known whether a restore is unfinished, because this user may not list ConfigMaps.',
+    });
+  }
+
+  /** @param also namespaces besides the configured ones */
+  async find(signal: AbortSignal, also: readonly string[] = []): Promise<FoundRecords> {
+    const cluster = await this.#open(signal);
+    const { include = ['*'], exclude = [] } = this.settings.namespaces ?? {};
+    const named = [TRUSTED, ...also, ...(await readdir(this.folder).catch(() => []))];
+    const isOurs = (name = '') => named.includes(name) || passes({ include, exclude }, name);
+    // Spares are written after their parts and read before them, so a new one never seems to lack its part.
+    const local = await this.spares.onThisMachine(cluster);
+    const { maps, denied, isAllDenied } = await readMaps(cluster, isOurs, [...named, ...include]);
     const parts = new Map<string, [RestoreRecord, ...RestoreRecord[]]>();
     const wholes = new Map<string, RestoreRecord>();
-    for (const object of await this.#read(await this.#open(signal), also)) {
+    const add = (namespace: string, record: RestoreRecord) =>
+      parts.set(record.id, [partIn(namespace, record), ...(parts.get(record.id) ?? [])]);
+    for (const object of maps) {
       const record = parseAs(restoreRecordSchema, textAt(object, 'data', 'record') ?? '');
       // One tenant must not be able to stop the backups and restores of all.
       if (record === undefined) continue;
       const { id } = record;
       const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name };
       if (isDeepStrictEqual(ref, wholeRef(id))) wholes.set(id, record);
-      else if (ref.name === partRef(id, ref.namespace).name)
-        parts.set(id, [partIn(ref.namespace, record), ...(parts.get(id) ?? [])]);
+      else if (ref.name === partRef(id, ref.namespace).name) add(ref.namespace, record);
       else continue;
       this.#note(id, ref);
     }
-    return [...parts]
+    for (const spare of [...this.spares.among(maps), ...local]) {
+      const { namespace, part } = spare;
+      const hasPart = parts.get(part.id)?.some((one) => namespacesOf(one).includes(namespace));
+      if (hasPart || !isOurs(namespace) || denied.includes(namespace)) continue;
+      if (await this.spares.standsIn(cluster, spare)) add(namespace, part);
+    }
+    const records = [...parts]
       .map(([id, some]) => joined(some, wholes.get(id)))
       .sort((a, b) => a.id.localeCompare(b.id));
+    return { records, denied, isAllDenied };
   }
 
   async save(record: RestoreRecord, signal: AbortSignal): Promise<void> {
@@ -85,6 +115,8 @@ export class NamespaceRecords implements RecordStore {
       ref: partRef(id, one),
       part: partIn(one, record),
     }));
+    const marked = namespacesOf({ ...record, users: [] });
+    await this.spares.deleteExcept(cluster, id, marked);
     const refs = parts.map(({ ref }) => ref);
     if (marks.length > 0 && !isDeepStrictEqual(parts[0]?.part, whole)) {
       refs.push(wholeRef(id));
@@ -98,12 +130,15 @@ export class NamespaceRecords implements RecordStore {
       );
       const refusal = await put(cluster, ref, part);
       if (refusal && !lacksNamespace(refusal)) throw recordError('stored', refusal);
+      if (marked.includes(ref.namespace)) await this.spares.save(cluster, ref.namespace, part);
     }
     await this.#deleteExcept(cluster, id, refs);
   }
 
   async delete(id: string, signal: AbortSignal): Promise<void> {
-    await this.#deleteExcept(await this.#open(signal), id, []);
+    const cluster = await this.#open(signal);
+    await this.spares.deleteExcept(cluster, id, []);
+    await this.#deleteExcept(cluster, id, []);
   }
 
   async #open(signal: AbortSignal): Promise<Cluster> {
@@ -115,97 +150,52 @@ export class NamespaceRecords implements RecordStore {
     if (!refs.some((one) => isDeepStrictEqual(one, ref))) this.#stored.set(id, [...refs, ref]);
   }
 
-  async #deleteExcept(
-    { client, signal }: Cluster,
-    id: string,
-    kept: readonly Ref[],
-  ): Promise<void> {
+  async #deleteExcept(cluster: Cluster, id: string, kept: readonly Ref[]): Promise<void> {
     const refs = this.#stored.get(id) ?? [];
     const isKept = (ref: Ref) => kept.some((one) => isDeepStrictEqual(one, ref));
     for (const ref of refs.filter((one) => !isKept(one))) {
-      const response = await client.send({
-        method: 'DELETE',
-        path: urlOf(CONFIG_MAPS, ref),
-        signal,
-      });
-      const hasNoEffect = response.status === 404 || isDeepStrictEqual(ref, wholeRef(id));
-      if (response.status >= 300 && !hasNoEffect)
-        throw recordError('deleted', new Refusal(response));
+      const refusal = await deleteMap(cluster, ref);
+      if (refusal && !isDeepStrictEqual(ref, wholeRef(id))) throw recordError('deleted', refusal);
     }
     this.#stored.set(id, refs.filter(isKept));
   }
-
-  async #read(cluster: Cluster, also: readonly string[]): Promise<KubernetesObject[]> {
-    const { include = ['*'], exclude = [] } = this.settings.namespaces ?? {};
-    const named = [TRUSTED, ...also, ...(await readdir(this.folder).catch(() => []))];
-    const isOurs = (name = '') => named.includes(name) || passes({ include, exclude }, name);
-    const readIn = (namespace?: string) =>
-      ifAllowed(
-        cluster.list(
-          CONFIG_MAPS,
-          namespace,
-          ({ metadata }) => isOurs(metadata.namespace),
-          RECORD_LABEL,
-        ),
-      );
-    const all = await readIn();
-    if (all !== undefined) return all;
-    const listed = (await ifAllowed(cluster.list(NAMESPACES)))?.map(
-      ({ metadata }) => metadata.name,
-    );
-    const names = listed ?? [...named, ...include, cluster.client.namespace ?? 'default'];
-    const found = [];
-    for (const name of new Set(names)) {
-      if (isOurs(name) && !name.includes('*')) found.push(...((await readIn(name)) ?? []));
-    }
-    return found;
-  }
 }
 
-/** @throws StepError */
-export async function assertMayRecord(cluster: Cluster, namespace: string): Promise<void> {
-  for (const verb of ['list', 'create', 'patch', 'delete']) {
-    if (await cluster.isDenied({ verb, resource: CONFIG_MAPS.id, namespace }))
-      throw new StepError(
-        `This user may not ${verb} the ConfigMap that records an unfinished restore. Grant the roles in docs/kubernetes-volumes.md.`,
-      );
-  }
+function put(cluster: Cluster, ref: Ref, record: RestoreRecord): Promise<Refusal | undefined> {
+  return putMap(cluster, ref, record.id, { record: JSON.stringify(record) });
 }
 
-async function ifAllowed<T>(request: Promise<T>): Promise<T | undefined> {
-  const result = await orRefusal(request);
-  if (!(result instanceof Refusal)) return result;
-  if (result.status === 403) return undefined;
-  throw recordError('read', result);
-}
-
-async function put(
+/** @param named are read first, and also if they are not listed */
+async function readMaps(
   cluster: Cluster,
-  ref: Ref,
-  record: RestoreRecord,
-): Promise<Refusal | undefined> {
-  const located = { resource: CONFIG_MAPS, ref: { resource: CONFIG_MAPS.id, ...ref } };
-  const body = {
-    metadata: { name: ref.name, labels: { [RECORD_LABEL]: record.id } },
-    data: { record: JSON.stringify(record) },
-  };
-  let result = await orRefusal(cluster.patch(located, body));
-  if (result instanceof Refusal && result.status === 404)
-    result = await orRefusal(cluster.create(located, body));
-  return result instanceof Refusal ? result : undefined;
-}
-
-/** Nothing can be written or started in a namespace that is missing or being deleted. */
-function lacksNamespace({ status, fields }: Refusal): boolean {
-  return status === 404 || (status === 403 && fields.includes('metadata.namespace'));
-}
-
-function recordError(action: string, { status, message }: Refusal) {
-  const text = `The ConfigMap that records an unfinished restore could not be ${action}: ${message}.`;
-  return status >= 500
-    ? kubernetesErrors.failed({ message: text })
-    : kubernetesErrors.denied({
-        message: text,
-        next: `Allow ConfigMaps with the label ${RECORD_LABEL} in that namespace: see docs/kubernetes-volumes.md.`,
-      });
+  isOurs: (namespace?: string) => boolean,
+  named: readonly string[],
+) {
+  const readIn = (namespace?: string) =>
+    orDenial(
+      cluster.list(
+        CONFIG_MAPS,
+        namespace,
+        ({ metadata }) => isOurs(metadata.namespace),
+        RECORD_LABEL,
+      ),
+    );
+  const denied: string[] = [];
+  const all = await readIn();
+  if (!(all instanceof Refusal)) return { maps: all, denied, isAllDenied: false };
+  const listed = await orDenial(cluster.list(NAMESPACES));
+  const others =
+    listed instanceof Refusal
+      ? [cluster.client.namespace ?? 'default']
+      : listed.map(({ metadata }) => metadata.name);
+  const names = new Set(
+    [...named, ...others].filter((name) => isOurs(name) && !name.includes('*')),
+  );
+  const maps: KubernetesObject[] = [];
+  for (const name of names) {
+    const found = await readIn(name);
+    if (found instanceof Refusal) denied.push(name);
+    else maps.push(...found);
+  }
+  return { maps, denied, isAllDenied: denied.length === names.size };
 }
