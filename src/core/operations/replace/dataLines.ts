@@ -9,7 +9,7 @@ import { concerns, overwrites } from './marks';
 import { withEndedRuns } from './records';
 import { shortagesOf } from './shortages';
 import { unfinishedText } from './unfinishedText';
-import { OTHER_RESTORE_CODE, UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
+import { UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
 
 type Content = Pick<SnapshotReport, 'leftOut'>;
 
@@ -30,7 +30,7 @@ export async function dataLines(
     halfRestoredBackupLine(content, changes),
     running &&
       blocker(
-        OTHER_RESTORE_CODE,
+        'core.otherRestore',
         'Another restore of this data may still be running',
         `It began at ${running.since}, in another process or on another machine. Wait for it, or accept this if it has ended.`,
         { acceptable: true },

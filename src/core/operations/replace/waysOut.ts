@@ -2,7 +2,7 @@ import { shellWord } from '../../../text/escape';
 import type { ItemSelector, RestoreChoices } from '../../model';
 import type { PlannedChange } from '../../plan';
 import type { Place } from '../../ports';
-import { conflictPolicyOf, selectorOfId, withBlockerAccepted } from '../../restoreChoices';
+import { conflictPolicyOf, selectorOfId } from '../../restoreChoices';
 import {
   markedPlaces,
   type RestoreRecord,
@@ -11,8 +11,6 @@ import {
 } from '../../restoreRecord';
 import { distinct, overwrites } from './marks';
 
-/** The code of the blocker for a restore that another machine has begun. */
-export const OTHER_RESTORE_CODE = 'core.otherRestore';
 /** The code of the warning that names the ways out of an earlier restore. */
 export const UNFINISHED_RESTORE_CODE = 'core.unfinishedRestore';
 
@@ -106,17 +104,13 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
   const { since, hasEnded, marks, users, completed } = record;
   const marked = markedPlaces([record]);
   const inUse = completed.flatMap(({ id, change }) => (marked.has(id) ? [] : change));
-  const prepared = (way: WayOut, leftOut: readonly string[]): WayOut => {
-    const { choices } = without(way, leftOut);
-    return { ...way, choices: withBlockerAccepted(choices, OTHER_RESTORE_CODE, !hasEnded) };
-  };
   return {
     since,
     halfRestored: [...marked],
     stopped: users.map(({ name }) => name),
     mayBeRunning: !hasEnded,
-    finish: marks.length > 0 ? record.finish.map((way) => prepared(way, inUse)) : [],
-    back: marks.some(({ isSaved }) => isSaved) ? record.back.map((way) => prepared(way, [])) : [],
+    finish: marks.length > 0 ? record.finish.map((way) => without(way, inUse)) : [],
+    back: marks.some(({ isSaved }) => isSaved) ? record.back : [],
   };
 }
 

@@ -6,6 +6,7 @@ import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../.
 import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
 import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
 import { pathBytes } from '../../../../core/contents/pathName';
+import { truncatedListText } from '../../../../text/figures';
 import { swarmErrors } from '../../cluster/errors';
 import { RunHelpers } from '../../cluster/helperContainers';
 import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
@@ -52,10 +53,11 @@ export function selectsVolumeFiles(
   const isFile = ({ kind, name }: ItemSelector) =>
     !source.contents.has(`${kind}/${name}`) && contentIdOf(`${kind}/${name}`, source) !== '';
   if (only?.some(isFile) !== true) return false;
-  if (only.every(isFile)) return true;
+  const whole = only.filter((one) => !isFile(one)).map(({ kind, name }) => `${kind}/${name}`);
+  if (whole.length === 0) return true;
   throw swarmErrors.unknownItem({
     message: 'Files of volumes and whole objects can’t be restored together.',
-    next: 'Restore the files separately.',
+    next: `Restore ${truncatedListText(whole)} separately.`,
   });
 }
 

@@ -134,6 +134,16 @@ describe('Replacing data', () => {
     assert.deepEqual([events.at(-1), records()], ['release app', []]);
   });
 
+  it('leaves it to the user to accept that the restore of another machine has ended', async () => {
+    await assert.rejects(replace([whole(A)], { failsAt: A }));
+    for (const one of records()) cluster.records.set(one.id, { ...one, hasEnded: false });
+    const { finish, back } = await unfinished();
+    assert.deepEqual(
+      [...finish, ...back].map(({ choices }) => choices.accept),
+      [undefined, undefined],
+    );
+  });
+
   it('stops and writes nothing if no record can be stored', async () => {
     site.records.save = () => Promise.reject(new Error('Forbidden'));
     await assert.rejects(replace([whole(A)]), /Forbidden/);
