@@ -131,6 +131,15 @@ function rehearsalConfigSchema(host: SystemDefinition['rehearsalHostSchema']) {
 
 /** The schema of a cluster's entry. */
 export function clusterSchema(system: SystemDefinition): z.ZodObject {
+  const schema = clusterSchemas.get(system) ?? buildClusterSchema(system);
+  clusterSchemas.set(system, schema);
+  return schema;
+}
+
+/** zod compiles a schema at its first use, which takes far longer than parsing an entry. */
+const clusterSchemas = new WeakMap<SystemDefinition, z.ZodObject>();
+
+function buildClusterSchema(system: SystemDefinition): z.ZodObject {
   return z
     .strictObject({
       system: z.literal(system.id).describe(system.title),
