@@ -99,6 +99,7 @@ const workers = {
   },
   outdir: 'dist/workers',
   format: 'cjs',
+  supported: { 'dynamic-import': false },
   // openpgp passes this to `createRequire`, which also accepts a path.
   define: { ...define, 'import.meta.url': '__filename' },
 };

@@ -1,6 +1,6 @@
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { cacheFolder, ensureCachedFolder, removeFolder } from './folders';
+import { cacheFolder, ensureCachedFolder, removeFolder, temporaryFolder } from './folders';
 import { MissingPart } from './missingPart';
 import { findOnPath, run } from './processes';
 
@@ -23,11 +23,10 @@ export function ensureProgramsFromCondaForge(
 ): Promise<string> {
   const target = cachedFolderOf(specs[0]);
   return ensureCachedFolder(target, async (draft) => {
-    const root = join(draft, 'mamba');
-    const prefix = join(root, 'installed');
-    await install(programs[0], { root, prefix }, ['--no-deps', ...specs]);
+    const prefix = join(draft, 'installed');
+    await install(programs[0], prefix, ['--no-deps', ...specs]);
     for (const name of programs) await copyFile(join(prefix, 'bin', name), join(draft, name));
-    await removeFolder(root);
+    await removeFolder(prefix);
   });
 }
 
@@ -37,29 +36,31 @@ export async function ensureEnvironmentFromCondaForge(
   spec: string,
 ): Promise<string> {
   const target = cachedFolderOf(spec);
-  const folder = await ensureCachedFolder(target, async (draft) => {
-    const root = join(draft, 'mamba');
-    await install(program, { root, prefix: join(draft, 'installed') }, ['--always-copy', spec]);
-    await removeFolder(root);
-  });
+  const folder = await ensureCachedFolder(target, (draft) =>
+    install(program, join(draft, 'installed'), ['--always-copy', spec]),
+  );
   return join(folder, 'installed');
 }
 
-/** @param root with a package cache of its own, several processes can install at once */
-async function install(
-  program: string,
-  { root, prefix }: { root: string; prefix: string },
-  args: readonly string[],
-): Promise<void> {
+/**
+ * micromamba's cache, with the channel's large index. It serves one installation at a time, so each process has its own.
+ */
+let root: ReturnType<typeof temporaryFolder> | undefined;
+let queue: Promise<unknown> = Promise.resolve();
+
+async function install(program: string, prefix: string, args: readonly string[]): Promise<void> {
   const micromamba = findOnPath('micromamba');
   if (micromamba === undefined) {
     throw new MissingPart(program, 'Install micromamba, which fetches it from conda-forge.');
   }
   const from = ['--override-channels', '--channel', 'conda-forge'];
-  const into = ['--root-prefix', root, '--prefix', prefix];
-  await run(micromamba, ['create', '--yes', '--quiet', ...into, ...from, ...args]).catch(
-    (error: unknown) => {
-      throw new MissingPart(program, `Its package could not be installed: ${String(error)}`);
-    },
+  root ??= temporaryFolder('mamba');
+  const into = ['--root-prefix', (await root).path, '--prefix', prefix];
+  const turn = queue.then(() =>
+    run(micromamba, ['create', '--yes', '--quiet', ...into, ...from, ...args]),
   );
+  queue = turn.catch(() => undefined);
+  await turn.catch((error: unknown) => {
+    throw new MissingPart(program, `Its package could not be installed: ${String(error)}`);
+  });
 }

@@ -1,9 +1,11 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runApt } from './downloads';
+import { temporaryFolder } from './folders';
 import { plainEnvironment, run } from './processes';
 
 const keyring = '/usr/share/keyrings/debian-archive-keyring.gpg';
+const listsOfSuites = new Map<string, Promise<string[]>>();
 
 /**
  * Unpacks packages of another Debian release into `folder`/root. Installs nothing, and does not change the machine's
@@ -18,6 +20,24 @@ export async function unpackFromSuite(
   folder: string,
 ): Promise<string> {
   const env = plainEnvironment();
+  const lists = listsOfSuites.get(suite) ?? downloadLists(suite);
+  listsOfSuites.set(suite, lists);
+  lists.catch(() => listsOfSuites.delete(suite));
+  const aptOptions = await lists;
+  await mkdir(folder, { recursive: true });
+  await runApt([...aptOptions, 'download', ...packages], folder);
+  const files = (await readdir(folder)).filter((name) => name.endsWith('.deb'));
+  if (files.length !== packages.length) {
+    throw new Error(`Wanted ${packages.join(', ')}, got ${files.join(', ')}`);
+  }
+  const root = join(folder, 'root');
+  for (const file of files) await run('dpkg', ['-x', join(folder, file), root], { env });
+  return root;
+}
+
+/** Downloads the package lists of a release, and returns the options with which apt uses them. */
+async function downloadLists(suite: string): Promise<string[]> {
+  const { path: folder } = await temporaryFolder('apt');
   await mkdir(join(folder, 'lists', 'partial'), { recursive: true });
   await mkdir(join(folder, 'cache', 'archives', 'partial'), { recursive: true });
   const source = `deb [signed-by=${keyring}] ${await findDebianMirror()} ${suite} main\n`;
@@ -33,14 +53,7 @@ export async function unpackFromSuite(
     ['APT::Sandbox::User', 'root'],
   ].flatMap(([name, value]) => ['-o', `${name ?? ''}=${value ?? ''}`]);
   await runApt([...aptOptions, 'update']);
-  await runApt([...aptOptions, 'download', ...packages], folder);
-  const files = (await readdir(folder)).filter((name) => name.endsWith('.deb'));
-  if (files.length !== packages.length) {
-    throw new Error(`Wanted ${packages.join(', ')}, got ${files.join(', ')}`);
-  }
-  const root = join(folder, 'root');
-  for (const file of files) await run('dpkg', ['-x', join(folder, file), root], { env });
-  return root;
+  return aptOptions;
 }
 
 /** Returns the Debian mirror that this machine uses, as a nearby mirror is faster than a fixed one. */

@@ -1,6 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import Mocha from 'mocha';
-import { MissingPart } from '../programs/missingPart';
+import type { MissingPart } from '../programs/missingPart';
 
 /** The result of a test run, in the same format for every kind of run. */
 export interface TestCounts {
@@ -69,16 +69,21 @@ export function collectCounts(runner: Mocha.Runner): TestCounts {
   runner.on(events.EVENT_TEST_FAIL, (test: Mocha.Runnable, error: unknown) => {
     // If a suite lacks a program, its cleanup hooks fail for the same reason.
     const known = test instanceof Mocha.Hook ? lacking.get(test.parent) : undefined;
-    const missing = error instanceof MissingPart ? error : known;
+    const missing = isMissingPart(error) ? error : known;
     if (missing !== undefined) lacking.set(test.parent, missing);
     fail(test, missing ?? error);
   });
   return counts;
 }
 
+/** An error from a parallel worker has lost its class. */
+function isMissingPart(error: unknown): error is MissingPart {
+  return error instanceof Error && error.name === 'MissingPart';
+}
+
 /** Counts a failure, or records the missing program that caused it. */
 export function recordFailure(counts: TestCounts, title: string, error: unknown): void {
-  if (error instanceof MissingPart && !['1', 'true'].includes(process.env['CI'] ?? '')) {
+  if (isMissingPart(error) && !['1', 'true'].includes(process.env['CI'] ?? '')) {
     counts.missing.push(error.message);
     return;
   }

@@ -1,5 +1,3 @@
-import * as fc from 'fast-check';
-
 /**
  * Returns the seed for everything random in tests: property examples, random clusters and crash points. It is fixed, so
  * that a result depends only on the code. CLUSTER_BACKUP_TEST_SEED overrides it.
@@ -7,6 +5,3 @@ import * as fc from 'fast-check';
 export function firstSeed(): number {
   return Number(process.env['CLUSTER_BACKUP_TEST_SEED'] ?? 1);
 }
-
-// Mocha loads this file before all tests.
-fc.configureGlobal({ ...fc.readConfigureGlobal(), seed: firstSeed() });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { cp, mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -24,7 +24,7 @@ describe('The agent when its work is blocked', function () {
 
   before(async () => {
     [consul, receiver, folder] = await Promise.all([
-      startConsul(),
+      sharedConsul(),
       startWebhookReceiver(),
       temporaryFolder('kept-from-work'),
     ]);
@@ -42,7 +42,7 @@ describe('The agent when its work is blocked', function () {
   });
   after(async () => {
     await agent.end();
-    await Promise.all([consul.stop(), receiver.close()]);
+    await receiver.close();
     await folder.remove();
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -20,14 +20,13 @@ describe('The agent that shares a backup folder with another machine', function 
   let heart: NodeJS.Timeout | undefined;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('dead-machine');
     at = new CliWorkspace(join(folder.path, 'place'));
   });
   after(async () => {
     clearInterval(heart);
     await agent?.end('SIGKILL');
-    await consul.stop();
     await folder.remove();
   });
 

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -23,13 +23,12 @@ describe('The agent with unresponsive network shares', function () {
   let agent: RunningAgent | undefined;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('dead-shares');
     at = new CliWorkspace(join(folder.path, 'place'));
   });
   after(async () => {
     await agent?.end('SIGKILL');
-    await consul.stop();
     await folder.remove();
   });
 

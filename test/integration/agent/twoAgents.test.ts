@@ -6,7 +6,7 @@ import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effectivePolicy';
 import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -57,7 +57,7 @@ describe('Two agents on one backup folder', function () {
   const lines: [string[], string[]] = [[], []];
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     proxy = await startFaultProxy(consul.address);
     folder = await temporaryFolder('two-agents');
     const homes = ['one', 'other'].map((name) => ({
@@ -75,7 +75,6 @@ describe('Two agents on one backup folder', function () {
     await observed?.stop();
     await Promise.all(agents.map((agent) => agent.child.stop('SIGKILL')));
     await proxy.close();
-    await consul.stop();
     await folder.remove();
   });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -25,7 +25,7 @@ describe('The agent whose backup folder stops responding', function () {
 
   before(async () => {
     [consul, receiver, folder] = await Promise.all([
-      startConsul(),
+      sharedConsul(),
       startWebhookReceiver(),
       temporaryFolder('silent-vault'),
     ]);
@@ -34,7 +34,7 @@ describe('The agent whose backup folder stops responding', function () {
   });
   after(async () => {
     await agent?.end('SIGKILL');
-    await Promise.all([consul.stop(), receiver.close()]);
+    await receiver.close();
     await folder.remove();
   });
 

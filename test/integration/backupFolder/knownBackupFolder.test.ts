@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { cp, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
@@ -18,13 +18,10 @@ describe('The identity marker of a backup folder, on the command line', function
   let places = 0;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('known-vault');
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
   beforeEach(async () => {
     at = new CliWorkspace(join(folder.path, String(++places)));
     await at.configure({

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmod, cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 
@@ -17,7 +17,7 @@ describe('A service user without a home, from the command line', function () {
   let config: string;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('no-home');
     await chmod(folder.path, 0o755);
     // Copies the program, because other users may not be able to read the project's folder.
@@ -30,10 +30,7 @@ describe('A service user without a home, from the command line', function () {
     const prod = { system: 'consul', address: consul.address, policy };
     await writeFile(config, JSON.stringify({ backupFolder, clusters: { prod } }));
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   async function run(...args: string[]) {
     const child = spawn(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
@@ -19,13 +19,10 @@ describe('A backup folder that is not writable, on the command line', function (
   let places = 0;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('unwritable');
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   /** A backup in a backup folder on a disk of its own, of two megabytes. */
   beforeEach(async () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { chmod, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { ensureDebianPackage } from '../../programs/debian';
 import { temporaryFolder } from '../../programs/folders';
@@ -44,7 +44,7 @@ describe('Completion by the shells themselves', function () {
   before(async () => {
     requireUnixFeature('bash, zsh and fish');
     for (const shell of ['zsh', 'fish']) await ensureDebianPackage(shell, shell, noLog);
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('completion');
     const at = new CliWorkspace(folder.path);
     await at.configure({
@@ -73,10 +73,7 @@ describe('Completion by the shells themselves', function () {
       ['inspect found', 'found-on-disk.snap'],
     ];
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   for (const [name, { start, setup }] of Object.entries(SHELLS)) {
     it(name, async () => {

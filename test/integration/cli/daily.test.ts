@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { openSync } from 'node:fs';
 import { z } from 'zod';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { freePort } from '../../programs/ports';
@@ -15,7 +15,7 @@ describe('The command line in daily use', function () {
   let at: CliWorkspace;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('daily');
     at = new CliWorkspace(folder.path);
     const gone = `http://127.0.0.1:${await freePort()}`;
@@ -25,10 +25,7 @@ describe('The command line in daily use', function () {
       test: { system: 'consul', address: consul.address },
     });
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   it('backs up all clusters, even after one that is unreachable', async () => {
     const { code, out, err } = await at.run(['create', '--all', '--label', 'nightly', '--json']);

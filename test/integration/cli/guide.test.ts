@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, readFile, readdir, symlink, writeFile } from 'node:fs/promises';
 import { delimiter, dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { run } from '../../programs/processes';
@@ -26,7 +26,7 @@ describe('The guide, with its commands as printed', () => {
   let consul: RunningConsul;
 
   before(async () => {
-    [folder, consul] = await Promise.all([temporaryFolder('guide'), startConsul()]);
+    [folder, consul] = await Promise.all([temporaryFolder('guide'), sharedConsul()]);
     await consul.request('PUT', '/v1/kv/app/config', { body: 'a value' });
     for (const path of ['home/ops', 'mnt/nas', 'usr/local/bin']) {
       await mkdir(join(folder.path, path), { recursive: true });
@@ -34,10 +34,7 @@ describe('The guide, with its commands as printed', () => {
     await symlink(CLI, join(folder.path, 'usr/local/bin/cluster-backup'));
     await symlink(process.execPath, join(folder.path, 'usr/local/bin/node'));
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   it('prints what the page shows, and leads to an encrypted backup and its copy by cron', async () => {
     const top = folder.path;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
 
@@ -9,7 +9,7 @@ describe('A passphrase from the environment', function () {
   this.timeout(120_000);
 
   it('must open the newest backup, unless the previous passphrase does or it is declared new', async () => {
-    const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('mistyped')]);
+    const [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('mistyped')]);
     try {
       const at = new CliWorkspace(folder.path);
       const encryption = { passphrase: { secret: 'key' } };
@@ -46,13 +46,12 @@ describe('A passphrase from the environment', function () {
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);
     } finally {
-      await consul.stop();
       await folder.remove();
     }
   });
 
   it('encrypts the backups that a cluster already has, and their copies', async () => {
-    const [consul, folder] = await Promise.all([startConsul(), temporaryFolder('existing')]);
+    const [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('existing')]);
     try {
       const env = { CLUSTER_BACKUP_SECRET_PROD_PASSPHRASE: 'open sesame' };
       const at = new CliWorkspace(folder.path, env);
@@ -70,7 +69,6 @@ describe('A passphrase from the environment', function () {
       assert.equal(copied.filter((name) => name.endsWith('.snap')).length, 0);
       assert.equal(copied.filter((name) => name.endsWith('.snap.gpg')).length, 1);
     } finally {
-      await consul.stop();
       await folder.remove();
     }
   });

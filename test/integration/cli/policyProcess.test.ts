@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { temporaryFolder } from '../../programs/folders';
 import { outputSchemas } from './support/outputSchemas';
@@ -24,13 +24,10 @@ describe('The policy commands as a process', function () {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     folder = await temporaryFolder('cli-policy');
   });
-  after(async () => {
-    await consul.stop();
-    await folder.remove();
-  });
+  after(() => folder.remove());
 
   it('pin, prune and verify what is due, with the right exit codes', async () => {
     const at = new CliWorkspace(join(folder.path, 'one'));

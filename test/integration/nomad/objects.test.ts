@@ -7,7 +7,7 @@ import type { UndoChoices } from '../../../src/core/operations/undo/undoPlan';
 import type { RestorePlan } from '../../../src/core/plan';
 import { isItemised } from '../../../src/core/ports';
 import { nomadCapabilities } from '../../../src/systems/nomad/capabilities';
-import { defaultVersion } from '../../programs/hashicorp/shared';
+import { defaultVersion } from '../../programs/hashicorp/version';
 import { sharedNomad } from '../../programs/nomad/server';
 import type { RunningNomad } from '../../programs/nomad/server';
 import type { SiteBackup } from '../../support/clusterSite';

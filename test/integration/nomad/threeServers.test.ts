@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { manualRestoreSteps } from '../../../src/systems/nomad/restore/manualSteps';
-import { defaultVersion } from '../../programs/hashicorp/shared';
+import { defaultVersion } from '../../programs/hashicorp/version';
 import { startNomad } from '../../programs/nomad/server';
 import type { RunningNomad } from '../../programs/nomad/server';
 import { run } from '../../programs/processes';

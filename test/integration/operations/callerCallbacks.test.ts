@@ -4,7 +4,7 @@ import { basename } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { agentErrors } from '../../../src/core/agent/clusterProblem';
 import { coreErrors } from '../../../src/core/errors';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { OperationsClient } from '../../../src/app/workers/operationsClient';
@@ -20,8 +20,7 @@ describe('an operation with callbacks', function () {
   let client: OperationsClient;
   let other: OperationsClient;
 
-  before(async () => (consul = await startConsul()));
-  after(() => consul.stop());
+  before(async () => (consul = await sharedConsul()));
   beforeEach(async () => {
     place = await createTestFolders();
     [client, other] = [operationsIn(place), operationsIn(place)];

@@ -16,7 +16,7 @@ import { manifestSchema } from '../../../src/core/manifest';
 import type { BackupFile } from '../../../src/core/model';
 import { reencryptBackup } from '../../../src/core/operations/backup/reencrypt';
 import type { RunContext } from '../../../src/core/ports';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { expectError } from '../../support/expectError';
 import { expectFilePlan, expectStored } from '../../support/expectResult';
@@ -53,10 +53,9 @@ describe('A backup with a damaged file', function () {
   };
 
   before(async () => {
-    consul = await startConsul();
+    consul = await sharedConsul();
     await consul.request('PUT', '/v1/kv/app/a', { body: 'needle' });
   });
-  after(() => consul.stop());
   beforeEach(async () => {
     warnings = [];
     place = await createTestFolders();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as openpgp from 'openpgp';
 import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
 import { prune } from '../../../src/core/operations/prune/prune';
-import { startConsul } from '../../programs/consul/server';
+import { sharedConsul } from '../../programs/consul/shared';
 import type { RunningConsul } from '../../programs/consul/server';
 import { openActivityFolder } from '../../../src/app/state/activityFolder';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
@@ -65,8 +65,7 @@ describe('a policy on a real Consul', function () {
   let place: TestFolders;
   let client: OperationsClient;
 
-  before(async () => (consul = await startConsul()));
-  after(() => consul.stop());
+  before(async () => (consul = await sharedConsul()));
   beforeEach(async () => {
     place = await createTestFolders();
     client = operationsIn(place);

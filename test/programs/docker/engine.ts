@@ -1,6 +1,7 @@
 import { readFile, statfs } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { testsAllCrashes } from '../../support/crash/points';
 import { makeBusyboxImage, makeEmptyTar } from './images';
 import { joinLabNetwork } from './labNetwork';
 import { cgroupOf, markOwner, removeCgroups, sweepLeftovers } from './leftovers';
@@ -80,13 +81,20 @@ export interface RunningEngine {
   readonly stop: () => Promise<void>;
 }
 
+/**
+ * runc compiles the seccomp filter again for each container and each `exec`. The installed release and the full trials
+ * keep the filter.
+ */
+const QUICK_ARGS = ['--seccomp-profile=unconfined', '--ip6tables=false'];
+
 const startTimeoutMs = 120_000;
 let leftoverCleanup: Promise<void> | undefined;
 
 /** Starts a private dockerd and waits until it responds. Needs Linux and root. */
 export async function startEngine(options: EngineOptions = {}): Promise<RunningEngine> {
   const log = options.log ?? noLog;
-  const programs = await ensureEnginePrograms(options.release ?? chosenRelease(), log);
+  const release = options.release ?? chosenRelease();
+  const programs = await ensureEnginePrograms(release, log);
   // Failing to remove another process's leftovers is no error: the next process tries again.
   await (leftoverCleanup ??= sweepLeftovers().catch((error: unknown) =>
     log(`Left over: ${String(error)}`),
@@ -139,6 +147,7 @@ export async function startEngine(options: EngineOptions = {}): Promise<RunningE
     '--iptables=false',
     '--shutdown-timeout',
     '3',
+    ...(release === 'newest' && !testsAllCrashes() ? QUICK_ARGS : []),
     ...(tls ? tlsArguments(tls) : []),
     ...(options.args ?? []),
   ];

@@ -29,9 +29,12 @@ export interface RunningPodman {
   readonly stop: () => Promise<void>;
 }
 
+export const ensurePodman = (): Promise<string> =>
+  ensureEnvironmentFromCondaForge('podman', 'podman=5.8');
+
 /** Starts Podman in namespaces of its own. Needs Linux and root. */
 export async function startPodman(): Promise<RunningPodman> {
-  const prefix = await ensureEnvironmentFromCondaForge('podman', 'podman=5.8');
+  const prefix = await ensurePodman();
   const nameServer = await ensureNameServer();
   const { cli } = await ensureEnginePrograms(chosenRelease(), noLog);
   const folder = await temporaryFolder('engine');

@@ -57,7 +57,7 @@ export async function startRegistry(log: Log = noLog): Promise<RunningRegistry> 
  * Returns the path of Debian's docker-registry. The package is only unpacked, because installing it would start a
  * registry.
  */
-async function ensureRegistry(log: Log): Promise<string> {
+export async function ensureRegistry(log: Log): Promise<string> {
   if (!(await isDebian())) {
     throw new MissingPart('docker-registry', 'The registry for tests is fetched from Debian only.');
   }

@@ -22,16 +22,16 @@ interface EtcdOptions {
 
 export type RunningEtcd = Awaited<ReturnType<typeof startEtcd>>;
 
+export const ensureOldEtcd = (): Promise<string> =>
+  ensureProgramsFromCondaForge(['etcd', 'etcdctl'], ['etcd=3.4.16']);
+
 export async function startEtcd({
   version = '3.5',
   members = 1,
   tls,
   args = [],
 }: EtcdOptions = {}) {
-  const programs =
-    version === '3.5'
-      ? dirname(await ensureEtcd())
-      : await ensureProgramsFromCondaForge(['etcd', 'etcdctl'], ['etcd=3.4.16']);
+  const programs = version === '3.5' ? dirname(await ensureEtcd()) : await ensureOldEtcd();
   const { path: folder, remove } = await temporaryFolder('etcd');
   const authority = tls ? await makeAuthority(folder, [], noLog) : undefined;
   const pair = await authority?.issue('root');

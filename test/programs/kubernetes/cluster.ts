@@ -1,6 +1,7 @@
 import { defined } from '../../../src/core/util/defined';
 import type { LabNode } from '../docker/labNode';
 import { type Log, noLog } from '../log';
+import { oneForAllTests } from '../oneForAllTests';
 import { run } from '../processes';
 import { type KubernetesApi, connectApi } from './api';
 import { startApiServer, startControllers, startEtcd } from './controlPlane';
@@ -81,15 +82,8 @@ export async function startKubernetes(options: KubernetesOptions = {}): Promise<
   }
 }
 
-let shared: Promise<RunningKubernetes> | undefined;
-
-// The sandbox and the benchmark run without Mocha.
-if ('after' in globalThis) after(async () => (await shared?.catch(() => undefined))?.stop());
-
 /** Returns the newest version with a node. The test files of a process share it, so each uses names of its own. */
-export function sharedKubernetes(): Promise<RunningKubernetes> {
-  return (shared ??= startKubernetes({ parts: 'node' }));
-}
+export const sharedKubernetes = oneForAllTests(() => startKubernetes({ parts: 'node' }));
 
 async function startOn(
   machine: Machine,

@@ -7,7 +7,8 @@ import {
   type Members,
   startMembers,
 } from '../hashicorp/members';
-import { defaultVersion, oneForAllTests } from '../hashicorp/shared';
+import { defaultVersion } from '../hashicorp/version';
+import { oneForAllTests } from '../oneForAllTests';
 
 /** `oldest` has all kinds of objects that the tests use, but keeps the keys of variables outside the snapshot. */
 export const nomadVersions = {

@@ -17,15 +17,13 @@ export interface RunningMinio extends RunningS3 {
 /** The name of the server's key for SSE-KMS. */
 export const MINIO_KMS_KEY = 'one';
 
+export const ensureMinio = (): Promise<string> =>
+  ensureFromCondaForge('minio', 'minio-server=2025');
 export const ensureMc = (): Promise<string> => ensureFromCondaForge('mc', 'minio-client=2025');
 
 /** Starts a MinIO, which has versions, Object Lock, quotas, policies and SSE-KMS. */
 export async function startMinio(): Promise<RunningMinio> {
-  const [minio, client, port] = await Promise.all([
-    ensureFromCondaForge('minio', 'minio-server=2025'),
-    ensureMc(),
-    freePort(),
-  ]);
+  const [minio, client, port] = await Promise.all([ensureMinio(), ensureMc(), freePort()]);
   const server = await startS3Server(minio, port, (folder) =>
     Promise.resolve({
       args: ['server', '--quiet', '--address', `127.0.0.1:${port}`, join(folder, 'data')],

@@ -27,7 +27,7 @@ export async function ensureRestic(): Promise<string> {
 }
 
 /**
- * In the calling `describe`, new local repositories get a key that opens at once: see quickResticKey.ts. Not for tests
+ * In the calling `describe`, new local repositories get a key that opens at once: see quickResticInit.ts. Not for tests
  * that depend on restic's time or memory. The full trials keep restic's own keys.
  */
 export function useQuickResticKeys(): void {
@@ -50,10 +50,10 @@ export function useQuickResticKeys(): void {
 
 function quickScript(program: string): string {
   const restic = `${shellWord(program)} "$@"`;
-  const replaceKey = [process.execPath, join(__dirname, 'quickResticKey.js')].map(shellWord);
+  const init = [process.execPath, join(__dirname, 'quickResticInit.js')].map(shellWord);
   return `#!/bin/sh
 case "$RESTIC_REPOSITORY $* " in
-  local:*' init '*) ${restic} && exec ${replaceKey.join(' ')} ;;
+  local:*' init '*) exec ${init.join(' ')} ;;
   *) exec ${restic} ;;
 esac
 `;

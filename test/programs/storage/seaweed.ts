@@ -7,9 +7,11 @@ import type { RunningS3 } from './s3Server';
 
 const SERVICES = ['s3', 'master', 'volume', 'filer'];
 
+export const ensureSeaweed = (): Promise<string> => ensureFromCondaForge('weed', 'seaweedfs=4');
+
 /** Starts a SeaweedFS, which has versions and Object Lock. */
 export async function startSeaweed(): Promise<RunningS3> {
-  const weed = await ensureFromCondaForge('weed', 'seaweedfs=4');
+  const weed = await ensureSeaweed();
   const ports = await freePorts(2 * SERVICES.length);
   return startS3Server(weed, ports[0] ?? 0, async (folder) => {
     const identities = join(folder, 'identities.json');

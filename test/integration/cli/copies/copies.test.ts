@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { startConsul } from '../../../programs/consul/server';
+import { sharedConsul } from '../../../programs/consul/shared';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
 import { startMinio } from '../../../programs/storage/minio';
@@ -54,13 +54,12 @@ describe('Copies on the command line', function () {
 
   before(async () => {
     folder = await temporaryFolder('cli-copies');
-    [consul, s3] = await Promise.all([startConsul(), startMinio()]);
+    [consul, s3] = await Promise.all([sharedConsul(), startMinio()]);
     bucket = `s3://${s3.bucket}/ours?endpoint=${s3.endpoint}`;
     Object.assign(process.env, s3.env);
   });
   after(async () => {
     for (const name of Object.keys(s3.env)) Reflect.deleteProperty(process.env, name);
-    await consul.stop();
     await s3.stop();
     await folder.remove();
   });

@@ -5,7 +5,7 @@ import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
 import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 import { openCopies } from '../../../../src/backupFolder/copies/openCopies';
-import { startConsul } from '../../../programs/consul/server';
+import { sharedConsul } from '../../../programs/consul/shared';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
 import { allowAllBut, startMinio } from '../../../programs/storage/minio';
@@ -44,7 +44,7 @@ describe('Re-encrypting on the command line', function () {
   before(async () => {
     folder = await temporaryFolder('again');
     [consul, s3, programs] = await Promise.all([
-      startConsul(),
+      sharedConsul(),
       startMinio(),
       startPrograms(folder.path, PASSPHRASE),
     ]);
@@ -52,7 +52,7 @@ describe('Re-encrypting on the command line', function () {
   });
   after(async () => {
     for (const name of Object.keys(s3.env)) Reflect.deleteProperty(process.env, name);
-    await Promise.all([consul.stop(), s3.stop(), programs.stop()]);
+    await Promise.all([s3.stop(), programs.stop()]);
     await folder.remove();
   });
 

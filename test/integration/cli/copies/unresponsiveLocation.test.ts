@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { join } from 'node:path';
-import { startConsul } from '../../../programs/consul/server';
+import { sharedConsul } from '../../../programs/consul/shared';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { temporaryFolder } from '../../../programs/folders';
 import { CliWorkspace } from '../support/cliWorkspace';
@@ -24,12 +24,11 @@ describe('A copy location that never responds', function () {
   before(async () => {
     server = createServer((socket) => sockets.add(socket.on('error', () => undefined)));
     server.listen(0, '127.0.0.1');
-    [consul, folder] = await Promise.all([startConsul(), temporaryFolder('silent-location')]);
+    [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('silent-location')]);
   });
   after(async () => {
     for (const socket of sockets) socket.destroy();
     server.close();
-    await consul.stop();
     await folder.remove();
   });
 

@@ -1,10 +1,14 @@
 import { spawn } from 'node:child_process';
 import type { ChildProcess, StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { removeOnExit } from '../../../programs/cleanup';
 import { repositoryRoot } from '../../../programs/folders';
 import { plainEnvironment } from '../../../programs/processes';
+import { testsAllCrashes } from '../../../support/crash/points';
 
 /** The bundled command line, as installed. */
 export const CLI = join(repositoryRoot, 'dist', 'cli.js');
@@ -47,10 +51,13 @@ export class CliWorkspace {
     args: string[],
     options: { env?: Record<string, string>; stdio?: StdioOptions; cwd?: string } = {},
   ): RunningCli {
-    const child = spawn(process.execPath, [this.script, ...args], {
+    const env = this.environment(options.env);
+    const mayCache = this.script === CLI && env['NODE_OPTIONS'] === undefined && !testsAllCrashes();
+    const launcher = mayCache ? cachingLauncher(args[0] ?? '') : [];
+    const child = spawn(process.execPath, [...launcher, this.script, ...args], {
       cwd: options.cwd ?? this.folder,
       stdio: options.stdio ?? ['ignore', 'pipe', 'pipe'],
-      env: this.environment(options.env),
+      env,
     });
     return { child, result: waitForResult(child) };
   }
@@ -91,6 +98,23 @@ export class CliWorkspace {
       .map((e) => e.name)
       .sort();
   }
+}
+
+let codeCaches: string | undefined;
+const startedCommands: string[] = [];
+
+/** The first start of each command in this process has no launcher, so that the chunks that users load are tested too. */
+function cachingLauncher(command: string): string[] {
+  const index = startedCommands.indexOf(command);
+  if (index < 0) {
+    startedCommands.push(command);
+    return [];
+  }
+  if (codeCaches === undefined) {
+    codeCaches = mkdtempSync(join(tmpdir(), 'cluster-backup-code-'));
+    removeOnExit({ folder: codeCaches });
+  }
+  return [join(__dirname, 'cachedCli.js'), join(codeCaches, String(index))];
 }
 
 async function waitForResult(child: ChildProcess): Promise<CliResult> {

@@ -1,8 +1,3 @@
-/** The version of Nomad and Vault for tests that name none. */
-export function defaultVersion(): 'oldest' | 'newest' {
-  return process.env['CLUSTER_BACKUP_TEST_VERSION'] === 'oldest' ? 'oldest' : 'newest';
-}
-
 /** Returns a function that starts a cluster at its first call. The cluster is stopped after the last test. */
 export function oneForAllTests<T extends { stop: () => Promise<void> }>(
   start: () => Promise<T>,

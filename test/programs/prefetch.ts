@@ -1,0 +1,65 @@
+/**
+ * `node prefetch.js editor|servers` installs programs before the tests start. Otherwise several test processes would
+ * download the same program at once, and each would read the package lists of Debian and conda-forge again.
+ */
+import { ensureConsul } from './consul/binary';
+import { ensureEnginePrograms } from './docker/binaries';
+import { ensureCompose } from './docker/compose';
+import { downloadDatabases } from './docker/databaseImage';
+import { ensurePodman } from './docker/podman';
+import { ensureRegistry } from './docker/registry';
+import { ensureChromium } from './editor/chromium';
+import { ensureCodeServer } from './editor/codeServer';
+import { ensureOldEtcd } from './etcd/server';
+import { ensureEtcd, ensureKubernetes, ensureRuntime } from './kubernetes/programs';
+import { ensureNomad } from './nomad/server';
+import { ensureMc, ensureMinio } from './storage/minio';
+import { ensureRcloneOf } from './storage/rclone';
+import { resticImageFiles } from './storage/restic';
+import { ensureSeaweed } from './storage/seaweed';
+import { ensurePromtool } from './tools/promtool';
+import { ensureVault } from './vault/server';
+
+type Install = () => Promise<unknown>;
+
+const { log } = console;
+
+const fromDebian: Install[] = [
+  () => ensureEnginePrograms('installed', log),
+  () => ensureConsul(log),
+  () => ensureRuntime(log),
+  () => ensureCompose(log),
+  () => ensureRegistry(log),
+  () => ensureRcloneOf('bullseye', log),
+  () => ensureRcloneOf('sid', log),
+  ensureEtcd,
+  ensurePromtool,
+  () => downloadDatabases(log),
+];
+
+const fromCondaForge: Install[] = [
+  () => ensureKubernetes('newest'),
+  () => ensureKubernetes('oldest'),
+  () => ensureNomad('newest'),
+  () => ensureNomad('oldest'),
+  () => ensureNomad('beforeVariables'),
+  () => ensureVault('newest'),
+  () => ensureVault('oldest'),
+  ensureOldEtcd,
+  ensureMinio,
+  ensureMc,
+  ensureSeaweed,
+  ensurePodman,
+  resticImageFiles,
+];
+
+/** A failure is only printed: the test that needs the program tries again, and reports it. */
+async function installInTurn(installs: readonly Install[]): Promise<void> {
+  for (const install of installs) await install().catch((error: unknown) => log(String(error)));
+}
+
+const queues =
+  process.argv[2] === 'editor'
+    ? [[() => ensureCodeServer(log)], [() => ensureChromium(log)]]
+    : [fromDebian, fromCondaForge];
+for (const queue of queues) void installInTurn(queue);
