@@ -5,7 +5,10 @@ import { root } from './install.mjs';
 
 const ONE_IN = 3;
 
-/** Neighbours are in different samples. Tests of crashes and of emergency instructions don't belong here. */
+/**
+ * Neighbours are in different samples. The main path of a cluster type does not belong here, and neither do tests of
+ * crashes and of emergency instructions.
+ */
 const longTrials = [
   ...['swarm', 'policy', 'kubernetes', 'ucp', 'dcos', 'upsun', 'overview', 'history', 'raft'].map(
     (name) => `e2e/${name}Journey`,
@@ -22,13 +25,10 @@ const longTrials = [
     'incremental/making/twoNodes',
     'kubernetes/data/unreadable',
     'kubernetes/data/agent',
-    'kubernetes/data/lostCluster',
     'kubernetes/moment',
     'kubernetes/restore/application',
     'agent/year',
     'sandbox/clusters',
-    'nomad/mainPath',
-    'vault/mainPath',
   ].map((name) => `integration/${name}`),
 ];
 

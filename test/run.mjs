@@ -1,16 +1,18 @@
-// `node test/run.mjs` runs the quick steps, `… rest` the others, `… all` both, and `… NAME` the named ones. Steps run
-// in parallel after the build.
+// `node test/run.mjs` runs the quick steps, `… rest` the others, `… all` both, and `… NAME` the named ones.
+// `… all AREA` runs those of one area. Steps run in parallel after the build.
 import { spawn } from 'node:child_process';
 import { mkdir, open, readFile, rm } from 'node:fs/promises';
-import { availableParallelism } from 'node:os';
+import { availableParallelism, cpus } from 'node:os';
 import { join } from 'node:path';
 import process from 'node:process';
-import { clearTimeout, setTimeout } from 'node:timers';
+import { clearTimeout, setInterval, setTimeout } from 'node:timers';
 import { ensureInstalled, root } from './install.mjs';
 import { notSampled } from './longTrials.mjs';
-import { all, quick, rest } from './steps.mjs';
+import { all, areas, quick, rest } from './steps.mjs';
 
-const STEP_MINUTES = 60;
+const STEP_MINUTES = process.env.CLUSTER_BACKUP_TEST_CRASHES === 'all' ? 300 : 60;
+/** More than the cores, because a step waits for engines or the editor about half of the time. */
+const USUAL_STEPS = availableParallelism() + 2;
 const SLOWEST_FILES = 30;
 const SLOWEST_TESTS = 10;
 const strict = ['1', 'true'].includes(process.env.CI ?? '');
@@ -92,11 +94,36 @@ async function runStep(step) {
 
 const hasFailed = ({ problem, failed = 0 }) => problem !== undefined || failed > 0;
 
+/** Returns a function that tells which share of the machine's CPU time was used since its previous call. */
+function cpuMeter() {
+  const sumOf = (...kinds) =>
+    cpus()
+      .flatMap(({ times }) => kinds.map((kind) => times[kind]))
+      .reduce((a, b) => a + b, 0);
+  const read = () => ({ busy: sumOf('user', 'nice', 'sys', 'irq'), idle: sumOf('idle') });
+  let last = read();
+  return () => {
+    const first = last;
+    last = read();
+    const busy = last.busy - first.busy;
+    return busy / (busy + last.idle - first.idle);
+  };
+}
+
+/** Admits up to two more steps, one at a time, while the running ones leave CPU time unused. */
+function raiseWhileIdle(limit) {
+  const usedShare = cpuMeter();
+  setInterval(() => {
+    const wanted = usedShare() < 0.85 ? limit.activeCount + 1 : 0;
+    limit.concurrency = Math.max(USUAL_STEPS, Math.min(wanted, USUAL_STEPS + 2));
+  }, 20_000).unref();
+}
+
 /** Runs steps in parallel, each after its dependencies. Returns the results in the order of the steps. */
 async function runAll(steps) {
   const { default: pLimit } = await import('p-limit');
-  // More than the cores, because a step waits for engines, the editor or downloads about half of the time.
-  const limit = pLimit(availableParallelism() + 2);
+  const limit = pLimit(USUAL_STEPS);
+  raiseWhileIdle(limit);
   const idleLimit = pLimit(availableParallelism());
   const ends = new Map();
   for (const step of steps) {
@@ -144,7 +171,7 @@ function lineOf(result) {
   if (skipped > 0) tests.push(`${skipped} skipped`);
   if (repeated > 0) tests.push(`${repeated} repeated`);
   const state = hasFailed(result) ? 'FAILED' : missing.length > 0 ? 'part' : 'ok';
-  return `${state.padEnd(7)}${step.name.padEnd(13)}${`${seconds} s`.padStart(6)}  ${tests.join(', ')}`;
+  return `${state.padEnd(7)}${step.name.padEnd(15)}${`${seconds} s`.padStart(6)}  ${tests.join(', ')}`;
 }
 
 function printSlowest(heading, count, timed) {
@@ -158,17 +185,18 @@ function chosenSteps(names) {
   if (names.length === 0) return quick;
   if (names.join() === 'rest') return rest;
   if (names.join() === 'all') return all;
-  const known = [...quick, ...rest.filter(({ name }) => name !== 'build')];
-  const unknown = names.find((name) => !known.some((step) => step.name === name));
+  if (names.length === 2 && names[0] === 'all' && areas.has(names[1])) return areas.get(names[1]);
+  const unknown = names.find((name) => !all.some((step) => step.name === name));
   if (unknown !== undefined) {
-    const list = known.map(({ name }) => name).join(', ');
+    const list = all.map(({ name }) => name).join(', ');
     console.error(`No step is called ${unknown}; there are ${list}.`);
     process.exit(2);
   }
-  return known.filter(({ name }) => name === 'build' || names.includes(name));
+  return all.filter(({ name }) => name === 'build' || names.includes(name));
 }
 
 const began = Date.now();
+const usedShare = cpuMeter();
 const steps = chosenSteps(process.argv.slice(2));
 await ensureInstalled();
 await rm(folder, { recursive: true, force: true });
@@ -200,7 +228,9 @@ if (notSampled.length > 0)
   console.log(`\nLong trials not in this sample: ${notSampled.join(', ')}`);
 const sum = (kind) => results.reduce((all, result) => all + (result[kind] ?? 0), 0);
 const broken = results.filter(hasFailed).length;
-console.log(`\n${Math.round((Date.now() - began) / 1000)} s in all`);
+console.log(
+  `\n${Math.round((Date.now() - began) / 1000)} s in all, with the cores ${Math.round(100 * usedShare())}% busy`,
+);
 console.log(`${sum('repeated')} repeated: failed at first, and succeeded when run again`);
 console.log(`${sum('passed')} passed, ${Math.max(sum('failed'), broken)} failed`);
 process.exitCode = broken > 0 ? 1 : 0;

@@ -4,34 +4,44 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: '17 2 * * *'
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.event_name }}-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
   linux:
-    name: All tests on Linux
+    name: Tests of ${{ matrix.area }} on Linux
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 45 }}
+    strategy:
+      fail-fast: false
+      matrix:
+        area: [docker, swarm, kubernetes, hashicorp, cli, editor, core]
+    env:
+      # The nightly run has all long trials, and kills at every step instead of a sample.
+      CLUSTER_BACKUP_TEST_TRIALS: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
+      CLUSTER_BACKUP_TEST_CRASHES: ${{ github.event_name == 'schedule' && 'all' || 'sample' }}
     # The tests install Debian packages, and start Docker engines in their own network namespaces.
     container:
       image: node:20-bookworm
       options: --privileged --init --volume /tmp
     steps:
       - uses: actions/checkout@v4
-      # For MinIO and SeaweedFS.
+      # For the servers that come from conda-forge.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.area }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output-linux
+          name: test-output-${{ matrix.area }}
           path: test-output
 
   desktop:

@@ -197,6 +197,7 @@ describe('Intentions that are restored into Consul 1.9 or later', () => {
     // Follows agent/structs/config_entry_intentions.go: normalize clears IDs and times, validate refuses metadata.
     server.replies = [
       ({ method, path, body }) => {
+        if (!path.startsWith('/v1/config')) return { status: 404 };
         if (method === 'GET') return { body: entry };
         const given = JSON.parse(body) as { Sources: Record<string, unknown>[] };
         if (given.Sources.some((one) => 'LegacyMeta' in one)) {
