@@ -25,7 +25,7 @@ const network = {
   message: 'The core reaches no network; an adapter does.',
 };
 const outward = {
-  regex: String.raw`\.\./(systems|openpgp|restic|backupFolder|app|vscode|cli)/`,
+  regex: String.raw`\.\./(systems|openpgp|restic|backupFolder|runtime|vscode|cli)/`,
   message: 'The core imports nobody: say what is needed as a port.',
 };
 const heavy = {
@@ -95,14 +95,14 @@ export default tseslint.config(
   },
   { files: ['src/core/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   {
-    files: ['src/{systems,openpgp,restic,backupFolder,app,sheets}/**/*.ts'],
+    files: ['src/{systems,openpgp,restic,backupFolder,runtime,sheets}/**/*.ts'],
     rules: restrict([editor, callers, heavy]),
   },
   {
     files: ['src/systems/*/**/*.ts'],
     rules: restrict([editor, callers, heavy, otherSystems]),
   },
-  { files: ['src/app/messages/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
+  { files: ['src/runtime/messages/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },
   // Exceptions: the file that wraps file calls with retries, and the lazily loaded files that re-export heavy packages.
   {

@@ -73,7 +73,7 @@ const ofFilesAlone = ['crash', 'fullDisk', 'processes', 'together'].map(
 /** Unit tests that depend on files, paths, processes or clocks. The others behave the same on every system. */
 const ofTheSystem = [
   'cli',
-  'app',
+  'runtime',
   'backupFolder',
   'vscode',
   'core/agent',
@@ -85,15 +85,15 @@ const ofTheSystem = [
 const slowUnderWine = [
   'backupFolder/manyBackups',
   'core/agent/clockChanges',
-  'app/workers/threadedFormat',
+  'runtime/workers/threadedFormat',
   'sheets/prune',
 ].flatMap(testsOfModule);
 
 /** Tests whose files are all read and written by code that has its own tests under Wine. Only the full trials repeat them there. */
 const onlyInFullUnderWine = [
-  'app/operations/searchOperations',
-  'app/operations/shownChanges',
-  'app/operations/otherFiles',
+  'runtime/calls/searchOperations',
+  'runtime/calls/shownChanges',
+  'runtime/calls/otherFiles',
   'core/agent/copyQueues',
   'vscode/panels/historyReader',
 ].flatMap(testsOfModule);

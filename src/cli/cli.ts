@@ -1,4 +1,4 @@
-import type { Operations } from '../app/operations';
+import type { Operations } from '../runtime/operations';
 import type { HostedBackup } from '../core/model';
 import type { RunContext } from '../core/ports';
 import { untilCancelled } from '../core/util/untilCancelled';

@@ -5,7 +5,7 @@ import type { ErrorInfo } from '../core/errors';
 import { sharedProgress } from '../core/operations/copy/copyBackups';
 import type { CopyReport } from '../core/operations/copy/copyTypes';
 import type { CopyTarget } from '../core/config/policy';
-import type { Operations } from '../app/operations';
+import type { Operations } from '../runtime/operations';
 import type { RunContext } from '../core/ports';
 import type { Cli } from './cli';
 

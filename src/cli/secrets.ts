@@ -7,12 +7,12 @@ import {
   secretProblem,
 } from '../core/config/secrets';
 import type { SecretLookup, SecretNeed } from '../core/config/secrets';
-import type { ResolvedCluster } from '../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../runtime/setup/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { readEnvironmentSecret, readPreviousSecrets } from '../app/config/environmentSecret';
-import type { PassphraseTestResult } from '../app/operations/passphraseOperations';
+import { readEnvironmentSecret, readPreviousSecrets } from '../runtime/setup/environmentSecret';
+import type { PassphraseTestResult } from '../runtime/calls/passphraseOperations';
 import { promptLine } from './terminal/prompt';
 
 /**
@@ -34,7 +34,7 @@ export async function resolveClusterSecrets(
 }
 
 async function resolveWithLookup(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
-  const { resolveCluster } = await import('../app/config/resolvedCluster');
+  const { resolveCluster } = await import('../runtime/setup/resolvedCluster');
   return resolveCluster(cluster, await requireSystem(cli, cluster), lookup);
 }
 

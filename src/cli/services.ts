@@ -1,9 +1,9 @@
 import { dirname } from 'node:path';
 import { open } from '../backupFolder/fs/retryingFs';
-import type { Operations } from '../app/operations';
+import type { Operations } from '../runtime/operations';
 import type { ActivityStore } from '../core/operations/activity';
 import type { Clock, Log, SystemDefinition, BackupFolder } from '../core/ports';
-import type { UserFolders } from '../app/environment/userFolders';
+import type { UserFolders } from '../runtime/environment/userFolders';
 import type { ParsedConfig } from '../core/config/parse';
 import type { Terminal } from './terminal/terminal';
 
@@ -50,9 +50,9 @@ export interface HangUpHandler {
 export function createServices(terminal: Terminal, hangUp: HangUpHandler): Services {
   const clock = { now: () => new Date() };
   const folders = async () =>
-    (await import('../app/environment/userFolders')).userFolders(terminal.env);
+    (await import('../runtime/environment/userFolders')).userFolders(terminal.env);
   const owner = async (runner: Runner = 'command line') =>
-    (await import('../app/state/activityOwnerLabel')).activityOwnerLabel(runner);
+    (await import('../runtime/state/activityOwnerLabel')).activityOwnerLabel(runner);
   const systems = async () => (await import('../systems/registry')).systems;
   return {
     clock,
@@ -60,20 +60,20 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     systems,
     owner,
     async readConfig(file, log) {
-      const { readConfigFile } = await import('../app/config/configFiles');
-      await (await import('../app/environment/snapMigration')).migrateFromSnap(terminal.env, log);
+      const { readConfigFile } = await import('../runtime/setup/configFiles');
+      await (await import('../runtime/environment/snapMigration')).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).backupFolder);
     },
     async operations(runner, file) {
-      const { createOperations } = await import('../app/operations');
+      const { createOperations } = await import('../runtime/operations');
       const { activities, state } = await folders();
       const [by, from] = [await owner(runner), dirname(file)];
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
     openFolderOrCopies: async (folder, log) =>
-      (await import('../app/openFolderOrCopies')).openFolderOrCopies(folder, log),
+      (await import('../runtime/openFolderOrCopies')).openFolderOrCopies(folder, log),
     async activities() {
-      const { openActivityFolder } = await import('../app/state/activityFolder');
+      const { openActivityFolder } = await import('../runtime/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });
     },
     onHangUp(listener) {
@@ -81,7 +81,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       return () => (hangUp.listener = undefined);
     },
     async detectEncryption(path) {
-      const { loadEncryptor } = await import('../app/createClusterDependencies');
+      const { loadEncryptor } = await import('../runtime/createClusterDependencies');
       const file = await open(path, 'r');
       try {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);

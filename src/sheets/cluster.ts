@@ -1,5 +1,5 @@
-import { backupFolderErrorOf } from '../app/clusterEntry';
-import type { ClusterEntry } from '../app/clusterEntry';
+import { backupFolderErrorOf } from '../runtime/clusterEntry';
+import type { ClusterEntry } from '../runtime/clusterEntry';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
 import type { Fact } from '../core/sheet';

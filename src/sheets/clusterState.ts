@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../app/clusterEntry';
+import type { ClusterEntry } from '../runtime/clusterEntry';
 import type { Verdict } from '../core/backups/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';

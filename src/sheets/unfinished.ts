@@ -1,4 +1,4 @@
-import type { Way } from '../app/messages/planMessages';
+import type { Way } from '../runtime/messages/planMessages';
 import { distinct } from '../core/operations/replace/marks';
 import type { AnyPlan } from '../core/plan';
 import { countActions } from '../core/restoreChoices';

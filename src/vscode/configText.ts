@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { changeConfigFile, readConfigText as readStoredText } from '../app/config/configFiles';
+import { changeConfigFile, readConfigText as readStoredText } from '../runtime/setup/configFiles';
 import { configErrors } from '../core/config/configErrors';
 import { samePath } from '../core/util/paths';
 

@@ -1,4 +1,4 @@
-import { backupsInFolder } from '../app/clusterEntry';
+import { backupsInFolder } from '../runtime/clusterEntry';
 import { locationText } from '../core/copies/copyAddress';
 import type { CopyTarget } from '../core/config/policy';
 import { noCopiesReason } from '../core/policy/hostedPolicy';

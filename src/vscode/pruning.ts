@@ -1,4 +1,4 @@
-import type { PolicyLocation } from '../app/operations/policyOperations';
+import type { PolicyLocation } from '../runtime/calls/policyOperations';
 import type { SecretLookup } from '../core/config/secrets';
 import type { HostedBackup } from '../core/model';
 import { decideHosted, isHostedMode, noPruningReason } from '../core/policy/hostedPolicy';

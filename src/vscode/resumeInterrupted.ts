@@ -1,5 +1,5 @@
 import type * as vscode from 'vscode';
-import { unfinishedRestoresOf } from '../app/clusterEntry';
+import { unfinishedRestoresOf } from '../runtime/clusterEntry';
 import { toErrorInfo } from '../core/errors';
 import type { Services } from './services';
 import type { ClusterEntry } from './store/clusterStore';

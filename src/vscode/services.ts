@@ -1,6 +1,6 @@
 import type * as vscode from 'vscode';
 import type { ActivityStore } from '../core/operations/activity';
-import type { OperationsClient } from '../app/workers/operationsClient';
+import type { OperationsClient } from '../runtime/workers/operationsClient';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 import type { ContentsStore, HostedStore } from './store/onDemandStore';
 import type { ScheduledRuns } from './schedules/scheduledRuns';

@@ -43,10 +43,10 @@ const EXCEPTIONS: Record<string, string[]> = {
   'sheets/backup.ts': ['raft'],
   // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
   'core/ports/inspect.ts': ['compose'],
-  'app/messages/fileMessages.ts': ['compose'],
+  'runtime/messages/fileMessages.ts': ['compose'],
   'vscode/editors/': ['compose'],
   // The released name of the backup folder: in paths, in the configuration and in the JSON of `doctor`.
-  'app/environment/': ['vault'],
+  'runtime/environment/': ['vault'],
   'cli/agent/units/container.ts': ['vault'],
   'cli/agent/units/userSetup.ts': ['vault'],
   'cli/commands/setup/doctor.ts': ['vault'],

@@ -53,7 +53,7 @@ const under = (folder: string): string[] => [...all].filter((f) => f.startsWith(
 
 describe('the layers', () => {
   it('all contain source files whose imports are found', () => {
-    for (const folder of ['core', 'systems', 'openpgp', 'backupFolder', 'app', 'vscode', 'cli']) {
+    for (const folder of ['core', 'systems', 'openpgp', 'backupFolder', 'runtime', 'vscode', 'cli']) {
       assert.ok(under(folder).length > 0, folder);
     }
     assert.ok(
@@ -83,7 +83,7 @@ describe('the layers', () => {
       [],
     );
     assert.ok(!transitiveImports('cli/main.ts').modules.has('vscode'));
-    assert.ok(!transitiveImports('app/workers/operations.worker.ts').modules.has('vscode'));
+    assert.ok(!transitiveImports('runtime/workers/operations.worker.ts').modules.has('vscode'));
   });
 
   it('read files without a size limit only in the listed places', () => {
@@ -94,7 +94,7 @@ describe('the layers', () => {
     });
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
-      'app/environment/container.ts',
+      'runtime/environment/container.ts',
       'backupFolder/locks/processOwner.ts',
       'systems/docker/data/pause/ownContainer.ts',
       'systems/docker/data/pause/pauseRules.ts',
@@ -171,7 +171,7 @@ describe('the layers', () => {
   });
 
   it('keep test code out of the package', () => {
-    for (const entry of ['extension.ts', 'cli/main.ts', 'app/workers/operations.worker.ts']) {
+    for (const entry of ['extension.ts', 'cli/main.ts', 'runtime/workers/operations.worker.ts']) {
       const shipped = [...transitiveImports(entry).files].filter((f) => f.startsWith('..'));
       assert.deepEqual(shipped, []);
     }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterEntry } from '../../src/app/clusterEntry';
+import type { ClusterEntry } from '../../src/runtime/clusterEntry';
 import type { HostedBackup } from '../../src/core/model';
 import { views } from '../../src/ids';
 import type { ClusterProblem } from '../../src/sheets/clusterState';

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { resolveCluster } from '../../src/app/config/resolvedCluster';
-import type { ResolvedCluster } from '../../src/app/config/resolvedCluster';
-import { withClusterDependencies } from '../../src/app/createClusterDependencies';
-import type { BackupRef } from '../../src/app/createClusterDependencies';
-import { createOperations } from '../../src/app/operations';
-import type { Operations } from '../../src/app/operations';
+import { resolveCluster } from '../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../src/runtime/setup/resolvedCluster';
+import { withClusterDependencies } from '../../src/runtime/createClusterDependencies';
+import type { BackupRef } from '../../src/runtime/createClusterDependencies';
+import { createOperations } from '../../src/runtime/operations';
+import type { Operations } from '../../src/runtime/operations';
 import { parseConfig } from '../../src/core/config/parse';
 import type { BackupFile } from '../../src/core/model';
 import type { BackupOptions } from '../../src/core/operations/backup/backup';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { dirname, join } from 'node:path';
-import { createOperations } from '../../src/app/operations';
+import { createOperations } from '../../src/runtime/operations';
 import { openBackupFolder } from '../../src/backupFolder/backupFolder';
 import { isUsableFile } from '../../src/core/backups/backup';
 import type { CopyTarget } from '../../src/core/config/policy';

@@ -1,10 +1,10 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { createClusterEntry } from '../../src/app/clusterEntry';
-import type { ClusterEntry } from '../../src/app/clusterEntry';
-import { resolveCluster } from '../../src/app/config/resolvedCluster';
-import { dependsOnPlatform, judgedCluster } from '../../src/app/verdictSources';
-import type { OperationsClient } from '../../src/app/workers/operationsClient';
+import { createClusterEntry } from '../../src/runtime/clusterEntry';
+import type { ClusterEntry } from '../../src/runtime/clusterEntry';
+import { resolveCluster } from '../../src/runtime/setup/resolvedCluster';
+import { dependsOnPlatform, judgedCluster } from '../../src/runtime/verdictSources';
+import type { OperationsClient } from '../../src/runtime/workers/operationsClient';
 import { parseConfig } from '../../src/core/config/parse';
 import { systems } from '../../src/systems/registry';
 import type { ToolContext } from '../../src/vscode/assistant/tool';

@@ -10,7 +10,7 @@ import { checkCopies } from './checkCopies';
 import { checkCopyVerification } from './checkCopyVerification';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
 import { scheduleBackupsOf } from '../../core/backups/backupList';
-import { dependsOnPlatform } from '../../app/verdictSources';
+import { dependsOnPlatform } from '../../runtime/verdictSources';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import { loadRecoverySheetCluster } from '../lookup/recoverySheetCluster';
@@ -126,7 +126,7 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
         next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup passphrase ${cluster.name}".`,
       };
     }
-    const { loadEncryptor } = await import('../../app/createClusterDependencies');
+    const { loadEncryptor } = await import('../../runtime/createClusterDependencies');
     const [warning] = (await (await loadEncryptor()).warnings?.(encryption)) ?? [];
     return warning === undefined
       ? {
@@ -213,7 +213,7 @@ async function checkRecoverySheet(
   cluster: ClusterConfig,
   judged: JudgedBackups,
 ): Promise<Check[]> {
-  const { printedSheetStatus } = await import('../../app/state/printedSheets');
+  const { printedSheetStatus } = await import('../../runtime/state/printedSheets');
   const { state } = await cli.services.folders();
   const sheet = await printedSheetStatus(
     state,

@@ -69,7 +69,7 @@ export async function checkInterruptedRuns(
     return { state: 'warning', message, next: 'Fix the connection first.' };
   }
   const { services, context, terminal } = cli;
-  const { withClusterDependencies } = await import('../../app/createClusterDependencies');
+  const { withClusterDependencies } = await import('../../runtime/createClusterDependencies');
   const { activities, state } = await services.folders();
   const options = {
     activities,

@@ -1,4 +1,4 @@
-import { changeConfigFile } from '../../app/config/configFiles';
+import { changeConfigFile } from '../../runtime/setup/configFiles';
 import type { ClusterConfig } from '../../core/config/parse';
 import { folderRows } from '../../core/folders/folderRows';
 import type { FolderRow } from '../../core/folders/folderRows';

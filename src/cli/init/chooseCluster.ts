@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { findNewClusters } from '../../app/config/findNewClusters';
+import { findNewClusters } from '../../runtime/setup/findNewClusters';
 import type { ClusterConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
 import type { SystemDefinition } from '../../core/ports';

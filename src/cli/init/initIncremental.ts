@@ -1,4 +1,4 @@
-import { changeConfigFile } from '../../app/config/configFiles';
+import { changeConfigFile } from '../../runtime/setup/configFiles';
 import { editConfig } from '../../core/config/edit';
 import type { ClusterConfig } from '../../core/config/parse';
 import { largeDataText, turnOnAdvice } from '../../core/incremental/advice';

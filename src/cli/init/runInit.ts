@@ -1,4 +1,4 @@
-import { changeConfigFile, readConfigText } from '../../app/config/configFiles';
+import { changeConfigFile, readConfigText } from '../../runtime/setup/configFiles';
 import { configErrors } from '../../core/config/configErrors';
 import { addCluster } from '../../core/config/edit';
 import { parseConfig } from '../../core/config/parse';

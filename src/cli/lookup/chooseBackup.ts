@@ -1,6 +1,6 @@
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { Command } from 'commander';
-import { judgedCluster } from '../../app/verdictSources';
+import { judgedCluster } from '../../runtime/verdictSources';
 import { isStored, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';

@@ -34,7 +34,7 @@ export async function judgeCluster(
   { locations = 'ifNeeded', platformTimeoutMs, platformError }: VerdictOptions = {},
 ): Promise<JudgedBackups> {
   const { services } = cli;
-  const { dependsOnPlatform, judgedCluster } = await import('../../app/verdictSources');
+  const { dependsOnPlatform, judgedCluster } = await import('../../runtime/verdictSources');
   const definition = (await services.systems()).find(({ id }) => id === cluster.system);
   const listPlatform = () =>
     platformError === undefined

@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../../core/model';

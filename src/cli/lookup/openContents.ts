@@ -1,4 +1,4 @@
-import type { Operations } from '../../app/operations';
+import type { Operations } from '../../runtime/operations';
 import type { ContentsQuery } from '../../core/ports';
 import type { Cli } from '../cli';
 import { resolveSource, resolveSourceDecryption } from './source';

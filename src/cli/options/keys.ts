@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { STDIN } from '../../app/stdinSource';
+import { STDIN } from '../../runtime/stdinSource';
 import { defined } from '../../core/util/defined';
 import type { AskKey, RunContext } from '../../core/ports';
 import type { Cli } from '../cli';

@@ -1,7 +1,7 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
 import { coreErrors } from '../../core/errors';
 import { intervalProblem } from '../../core/retention/interval';
 import type { StorageKind } from '../../core/retention/interval';

@@ -1,4 +1,4 @@
-import type { FileSetting, ShownPolicy } from '../../app/messages/policyMessages';
+import type { FileSetting, ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { Hook } from '../../core/config/hooks';
 import type { WrittenPolicy } from '../../core/config/editPolicy';

@@ -1,4 +1,4 @@
-import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { locationText } from '../../core/copies/copyAddress';
 import { forecastCopies } from '../../core/policy/copyForecast';

@@ -1,6 +1,6 @@
-import { backupSourceOf } from '../../app/clusterEntry';
-import type { ClusterEntry } from '../../app/clusterEntry';
-import type { ComparedSide } from '../../app/index/tableOf';
+import { backupSourceOf } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ComparedSide } from '../../runtime/indexing/tableOf';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
 import { countByKind } from '../../core/contents/compare';

@@ -1,5 +1,5 @@
-import type { ClusterEntry } from '../../app/clusterEntry';
-import { verdictSourcesOf } from '../../app/verdictSources';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
+import { verdictSourcesOf } from '../../runtime/verdictSources';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { verdictOf } from '../../core/backups/verdict';

@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
 import { isStored, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';

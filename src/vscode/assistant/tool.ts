@@ -1,7 +1,7 @@
 import * as z from 'zod';
-import type { ClusterEntry } from '../../app/clusterEntry';
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
-import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { ErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import { editorErrors } from '../editorErrors';

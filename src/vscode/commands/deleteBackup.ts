@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { backupName } from '../tree/backupItem';
 import { backupDisplayName } from '../../sheets/backup';
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
 import type { BackupFile, HostedBackup } from '../../core/model';
 import { isInBackupFolder, planRemoval } from '../../core/operations/prune/deleteBackup';
 import type { RemovePlan } from '../../core/plan';
@@ -21,7 +21,7 @@ import { chooseAnyBackup } from './choose';
 import type { BackupArgument, ChosenBackup } from './choose';
 import { fitDialog } from '../ui/messages/dialog';
 import { flashStatusMessage } from '../ui/progress';
-import { secretsToFreeSpace } from '../../app/repositories/unusedData';
+import { secretsToFreeSpace } from '../../runtime/repositories/unusedData';
 import { configuredDecryption } from '../secrets/decryption';
 
 /** Backups of one cluster that are to be deleted. */

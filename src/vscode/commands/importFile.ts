@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { isBackupWithGenericEnding } from '../../app/backupFolderOptions';
+import { isBackupWithGenericEnding } from '../../runtime/backupFolderOptions';
 import { commands } from '../../ids';
 import { detectOtherSnapshot, formatOfFile, possibleFormats } from '../../systems/formats';
 import { bytesText } from '../../text/figures';

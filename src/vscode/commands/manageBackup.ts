@@ -1,7 +1,7 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import { backupSourceOf, isInFolder } from '../../app/clusterEntry';
+import { backupSourceOf, isInFolder } from '../../runtime/clusterEntry';
 import { backupName } from '../tree/backupItem';
 import { filesInFolder } from '../../core/backups/backup';
 import type { StoredBackup } from '../../core/backups/backup';

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { lostFilesOf } from '../../core/backups/lostBackups';
 import type { ClusterEntry } from '../store/clusterStore';
 import { counted, truncatedListText } from '../../text/figures';
-import { backupsInFolder } from '../../app/clusterEntry';
+import { backupsInFolder } from '../../runtime/clusterEntry';
 import { editConfig } from '../../core/config/edit';
 import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
 import { commands, settings } from '../../ids';

@@ -26,7 +26,7 @@ import { bytesText, counted } from '../../text/figures';
 import { fullTimeText, timeText } from '../../text/localTime';
 import { notify } from '../ui/messages/notify';
 import { messageFrom } from '../ui/messages/message';
-import { secretsToFreeSpace } from '../../app/repositories/unusedData';
+import { secretsToFreeSpace } from '../../runtime/repositories/unusedData';
 import { configuredDecryption } from '../secrets/decryption';
 
 /** Above this many backups, no quick pick is shown; the plan can be read as a document. */

@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import * as vscode from 'vscode';
-import { withEarlierSecrets } from '../../app/earlierSecrets';
-import { backupSourceOf } from '../../app/clusterEntry';
-import type { SourceRef } from '../../app/createClusterDependencies';
-import type { ShownPlan } from '../../app/messages/planMessages';
+import { withEarlierSecrets } from '../../runtime/earlierSecrets';
+import { backupSourceOf } from '../../runtime/clusterEntry';
+import type { SourceRef } from '../../runtime/createClusterDependencies';
+import type { ShownPlan } from '../../runtime/messages/planMessages';
 import type { ContentsItem, RestoreChoices } from '../../core/model';
 import { rememberKeys } from '../../core/operations/restore/rememberKeys';
 import type { Revert } from '../../core/operations/restore/revert';

@@ -1,5 +1,5 @@
 import { ulid } from 'ulid';
-import type { Operations, ActivityParams } from '../../app/operations';
+import type { Operations, ActivityParams } from '../../runtime/operations';
 import { withProgress, withStatusBarProgress } from '../ui/progress';
 import type { ProgressHandle } from '../ui/progress';
 import { progressText, RateMeter } from '../ui/progressText';

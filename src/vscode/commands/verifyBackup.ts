@@ -13,7 +13,7 @@ import { backupName } from '../tree/backupItem';
 import { findBackupByPath } from '../store/findByPath';
 import { runOperation } from './runOperation';
 import type { Services } from '../services';
-import { backupSourceOf } from '../../app/clusterEntry';
+import { backupSourceOf } from '../../runtime/clusterEntry';
 import type { ListedBackup } from '../store/clusterStore';
 import { chooseBackup } from './choose';
 import type { ClusterArgument } from './choose';

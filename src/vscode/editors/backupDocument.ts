@@ -7,9 +7,9 @@ import type {
   FileState,
   RowsQuery,
   ShownError,
-} from '../../app/messages/fileMessages';
-import { backupSourceOf } from '../../app/clusterEntry';
-import type { CallOptions } from '../../app/workers/operationsClient';
+} from '../../runtime/messages/fileMessages';
+import { backupSourceOf } from '../../runtime/clusterEntry';
+import type { CallOptions } from '../../runtime/workers/operationsClient';
 import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, isCancellation, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
+import type { FileReply, FileRequest } from '../../runtime/messages/fileMessages';
 import { toErrorInfo } from '../../core/errors';
 import { parseSelector } from '../../core/model';
 import { commands } from '../../ids';

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupSourceOf } from '../../app/clusterEntry';
+import { backupSourceOf } from '../../runtime/clusterEntry';
 import { coreErrors, isCancellation, toErrorInfo } from '../../core/errors';
 import { SPECIAL_KINDS, fileNamesOf } from '../../core/history/fileNames';
 import type { ContentsEntry, DecryptionSecrets } from '../../core/ports';

@@ -1,8 +1,8 @@
 import { stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import * as vscode from 'vscode';
-import type { SourceRef } from '../../app/createClusterDependencies';
-import type { FilePage } from '../../app/messages/fileMessages';
+import type { SourceRef } from '../../runtime/createClusterDependencies';
+import type { FilePage } from '../../runtime/messages/fileMessages';
 import { isRemote } from '../../core/copies/copyAddress';
 import { coreErrors } from '../../core/errors';
 import type { BackupFile } from '../../core/model';

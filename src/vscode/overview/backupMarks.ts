@@ -1,4 +1,4 @@
-import type { Mark, MarkStyle } from '../../app/messages/timelineMark';
+import type { Mark, MarkStyle } from '../../runtime/messages/timelineMark';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { hasIntactFile, isProtection, lacksParts } from '../../core/backups/restorable';

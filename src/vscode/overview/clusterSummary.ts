@@ -1,6 +1,6 @@
-import { unfinishedRestoresOf } from '../../app/clusterEntry';
-import type { ClusterEntry } from '../../app/clusterEntry';
-import type { ShownCluster } from '../../app/messages/overviewMessages';
+import { unfinishedRestoresOf } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ShownCluster } from '../../runtime/messages/overviewMessages';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { locationText } from '../../core/copies/copyAddress';

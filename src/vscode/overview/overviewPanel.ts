@@ -4,7 +4,7 @@ import type {
   BackupKey,
   OverviewMessage,
   OverviewRequest,
-} from '../../app/messages/overviewMessages';
+} from '../../runtime/messages/overviewMessages';
 import { newerFirst } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import { defined } from '../../core/util/defined';

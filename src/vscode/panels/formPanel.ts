@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
-import { policyRequestSchema } from '../../app/messages/policyMessages';
-import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
+import { policyRequestSchema } from '../../runtime/messages/policyMessages';
+import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { coreErrors } from '../../core/errors';

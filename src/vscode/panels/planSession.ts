@@ -1,5 +1,5 @@
 import { setTimeout } from 'node:timers/promises';
-import type { PlanOutcome, PlanInputs, ShownPlan } from '../../app/messages/planMessages';
+import type { PlanOutcome, PlanInputs, ShownPlan } from '../../runtime/messages/planMessages';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';

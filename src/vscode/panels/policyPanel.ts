@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as vscode from 'vscode';
 import { factsOfBackup } from '../../core/backups/backup';
-import { backupFolderErrorOf, backupsInFolder } from '../../app/clusterEntry';
-import type { NamedBackup, PolicyRequest } from '../../app/messages/policyMessages';
+import { backupFolderErrorOf, backupsInFolder } from '../../runtime/clusterEntry';
+import type { NamedBackup, PolicyRequest } from '../../runtime/messages/policyMessages';
 import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';

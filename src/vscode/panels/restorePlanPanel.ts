@@ -1,5 +1,5 @@
 import type * as vscode from 'vscode';
-import type { PlanRequest, ShownPlan, Way } from '../../app/messages/planMessages';
+import type { PlanRequest, ShownPlan, Way } from '../../runtime/messages/planMessages';
 import type { ItemSelector } from '../../core/model';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';

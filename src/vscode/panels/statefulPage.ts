@@ -1,6 +1,6 @@
 import type * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import type { ShownProblem } from '../../app/messages/shownProblem';
+import type { ShownProblem } from '../../runtime/messages/shownProblem';
 import type { Services } from '../services';
 import { openPage, pageHtml } from './webviewPage';
 import type { Screen } from './webviewPage';

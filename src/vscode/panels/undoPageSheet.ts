@@ -1,5 +1,5 @@
-import type { ShownPlan } from '../../app/messages/planMessages';
-import type { ShownProblem } from '../../app/messages/shownProblem';
+import type { ShownPlan } from '../../runtime/messages/planMessages';
+import type { ShownProblem } from '../../runtime/messages/shownProblem';
 import type { ErrorInfo } from '../../core/errors';
 import type {
   UndoAction,

@@ -1,4 +1,4 @@
-import type { UndoTarget } from '../../app/operations/undoOperations';
+import type { UndoTarget } from '../../runtime/calls/undoOperations';
 import { toErrorInfo } from '../../core/errors';
 import { selectExactly } from '../../core/operations/undo/selection';
 import type { UndoChoices, UndoPlan } from '../../core/operations/undo/undoPlan';
@@ -26,7 +26,7 @@ import {
   withUndoAnswer,
 } from './undoPageSheet';
 import { backupName } from '../tree/backupItem';
-import { backupSourceOf, isSameCluster } from '../../app/clusterEntry';
+import { backupSourceOf, isSameCluster } from '../../runtime/clusterEntry';
 import type { UndoPageState } from './undoPageSheet';
 
 export interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<UndoPageState, 'reverts'> {

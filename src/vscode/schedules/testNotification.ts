@@ -1,4 +1,4 @@
-import { testNotifications } from '../../app/notifications/testNotifications';
+import { testNotifications } from '../../runtime/notifications/testNotifications';
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';

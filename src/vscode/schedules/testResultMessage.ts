@@ -1,4 +1,4 @@
-import type { RecipientReport } from '../../app/notifications/testNotifications';
+import type { RecipientReport } from '../../runtime/notifications/testNotifications';
 import { applicableEntries } from '../../core/sheet';
 import type { Notice } from '../../core/sheet';
 import { counted } from '../../text/figures';

@@ -1,4 +1,4 @@
-import type { PassphraseTestResult } from '../../app/operations/passphraseOperations';
+import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
 import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
 import type { PassphraseRule, SecretNeed } from '../../core/config/secrets';
 import type { DecryptionSecrets } from '../../core/ports';

@@ -1,6 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { DecryptionSecrets } from '../../core/ports';
-import { readKeyFile } from '../../app/config/resolvedCluster';
+import { readKeyFile } from '../../runtime/setup/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { Services } from '../services';

@@ -29,7 +29,7 @@ export class SecretStore {
   readonly stored: SecretLookup = Object.assign(
     async ({ reference, binding }: SecretNeed) =>
       'env' in reference
-        ? (await import('../../app/config/environmentSecret')).readEnvironmentSecret(
+        ? (await import('../../runtime/setup/environmentSecret')).readEnvironmentSecret(
             this.env,
             reference.env,
           )
@@ -128,7 +128,7 @@ export class SecretStore {
 
   async #previousPassphrases({ reference, binding }: SecretNeed): Promise<string[]> {
     if ('env' in reference) {
-      return (await import('../../app/config/environmentSecret')).readPreviousSecrets(
+      return (await import('../../runtime/setup/environmentSecret')).readPreviousSecrets(
         this.env,
         reference.env,
       );

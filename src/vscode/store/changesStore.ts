@@ -1,7 +1,7 @@
 import type * as vscode from 'vscode';
 import { isUsable } from '../../core/retention/guards';
 import type { StoredBackup } from '../../core/backups/backup';
-import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { Differences } from '../../core/model';
 import { toErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';

@@ -1,24 +1,24 @@
 import * as vscode from 'vscode';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isStored } from '../../core/backups/backup';
-import { userFolders } from '../../app/environment/userFolders';
-import type { UserFolders } from '../../app/environment/userFolders';
-import type { ResolvedCluster } from '../../app/config/resolvedCluster';
+import { userFolders } from '../../runtime/environment/userFolders';
+import type { UserFolders } from '../../runtime/environment/userFolders';
+import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
-import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
-import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../app/clusterEntry';
-import type { ClusterEntry, ListedBackup } from '../../app/clusterEntry';
+import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../runtime/clusterEntry';
+import type { ClusterEntry, ListedBackup } from '../../runtime/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
 import { LocationListings } from './locationListings';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../backupFolder/watch';
 
-export type { ClusterEntry, ListedBackup } from '../../app/clusterEntry';
+export type { ClusterEntry, ListedBackup } from '../../runtime/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
 const loadDependencies = () => import('./lazyDependencies');

@@ -1,8 +1,8 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import * as vscode from 'vscode';
-import { backupsInFolder } from '../../app/clusterEntry';
-import { isDeletedWithContainer } from '../../app/environment/container';
+import { backupsInFolder } from '../../runtime/clusterEntry';
+import { isDeletedWithContainer } from '../../runtime/environment/container';
 import { backupFolderFieldFor } from '../../core/config/backupFolderField';
 import { editConfig } from '../../core/config/edit';
 import { coreErrors } from '../../core/errors';
@@ -12,7 +12,7 @@ import { changeConfigText } from '../configText';
 import type { PickItem } from '../ui/quickPickItems';
 import { withStatusBarProgress } from '../ui/progress';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
 
 /**
  * The backup folder in a project. The name identifies this extension and does not clash with the project's folders.

@@ -3,7 +3,7 @@ import { toErrorInfo } from '../../core/errors';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { prunesOnPlatform } from '../pruning';
 import type { ClusterStore, ClusterEntry } from './clusterStore';
-import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
 import { Observable } from './observable';
 

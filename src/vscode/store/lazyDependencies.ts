@@ -1,10 +1,10 @@
 // Loaded together on first use, so that they do not slow down activation.
 export { systems } from '../../systems/registry';
-export { readConfigFile } from '../../app/config/configFiles';
-export { migrateFromSnap } from '../../app/environment/snapMigration';
-export { moveBackups } from '../../app/moveBackups';
-export { resolveCluster } from '../../app/config/resolvedCluster';
-export { backupFolderOptions } from '../../app/backupFolderOptions';
+export { readConfigFile } from '../../runtime/setup/configFiles';
+export { migrateFromSnap } from '../../runtime/environment/snapMigration';
+export { moveBackups } from '../../runtime/moveBackups';
+export { resolveCluster } from '../../runtime/setup/resolvedCluster';
+export { backupFolderOptions } from '../../runtime/backupFolderOptions';
 export { openBackupFolder } from '../../backupFolder/backupFolder';
-export { backupsOfCluster } from '../../app/clusterBackups';
-export { dependsOnPlatform, judgedCluster } from '../../app/verdictSources';
+export { backupsOfCluster } from '../../runtime/clusterBackups';
+export { dependsOnPlatform, judgedCluster } from '../../runtime/verdictSources';

@@ -1,6 +1,6 @@
-import type { ClusterEntry } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
 import { locationsOf } from '../../core/copies/copyAddress';
-import type { OperationsClient } from '../../app/workers/operationsClient';
+import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { BackupSources } from '../../core/backups/backupList';
 import { fromErrorInfo, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';

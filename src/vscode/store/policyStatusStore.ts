@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupFolderErrorOf, backupsInFolder } from '../../app/clusterEntry';
+import { backupFolderErrorOf, backupsInFolder } from '../../runtime/clusterEntry';
 import type { Activity } from '../../core/operations/activity';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { policyStatusOf } from '../../core/policy/policyStatus';

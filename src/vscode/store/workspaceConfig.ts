@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { join } from 'node:path';
-import { CONFIG_FILE } from '../../app/environment/userFolders';
+import { CONFIG_FILE } from '../../runtime/environment/userFolders';
 import type { ClusterConfig, ConfigProblem, ParsedConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
 import { pathKey } from '../../core/util/paths';

@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../app/clusterEntry';
+import type { ClusterEntry } from '../../runtime/clusterEntry';
 import type { StoredBackup } from '../../core/backups/backup';
 import { isMissingFromFolder } from '../../core/backups/verdict';
 import type { Verdict } from '../../core/backups/verdict';

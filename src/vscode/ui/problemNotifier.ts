@@ -8,7 +8,7 @@ import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { Observable } from '../store/observable';
 import { remedyFor } from '../tree/remedies';
-import { CONFIG_FILE } from '../../app/environment/userFolders';
+import { CONFIG_FILE } from '../../runtime/environment/userFolders';
 import type { ConfigProblem } from '../../core/config/parse';
 import { messageFrom } from './messages/message';
 import { editorAdvice } from './messages/errorMessage';

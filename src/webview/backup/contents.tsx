@@ -1,5 +1,5 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import type { FileReply, FileRequest } from '../../app/messages/fileMessages';
+import type { FileReply, FileRequest } from '../../runtime/messages/fileMessages';
 import type { ProgressUpdate } from '../../core/ports';
 import { amountText, bytesText, counted, skippedFilesText } from '../../text/figures';
 import { timeText, withLocalTimes } from '../../text/localTime';

@@ -1,6 +1,6 @@
 import { defined } from '../../core/util/defined';
 import type { SkippedFiles } from '../../core/search/searchFiles';
-import type { ContentsRow, ContentsRows, RowsQuery } from '../../app/messages/fileMessages';
+import type { ContentsRow, ContentsRows, RowsQuery } from '../../runtime/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
 
 /** The user's view settings, which are kept while the page is hidden. */

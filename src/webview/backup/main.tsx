@@ -1,5 +1,5 @@
 import { useLayoutEffect, useState } from 'preact/hooks';
-import type { FilePage, FileReply } from '../../app/messages/fileMessages';
+import type { FilePage, FileReply } from '../../runtime/messages/fileMessages';
 import type { Action } from '../../core/sheet';
 import { post, startPage, useMessages, useSavedState } from '../components/page';
 import { SheetView } from '../components/sheet';

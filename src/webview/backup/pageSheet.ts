@@ -1,4 +1,4 @@
-import type { FilePage } from '../../app/messages/fileMessages';
+import type { FilePage } from '../../runtime/messages/fileMessages';
 import { locationText } from '../../core/copies/copyAddress';
 import { hiddenTexts } from '../../core/copies/copyText';
 import { errorNotice, applicableEntries } from '../../core/sheet';

@@ -1,12 +1,12 @@
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { NOW } from '../../app/messages/historyMessages';
+import { NOW } from '../../runtime/messages/historyMessages';
 import type {
   CurrentVersion,
   HistoryRequest,
   ListedVersion,
   ShownHistory,
-} from '../../app/messages/historyMessages';
+} from '../../runtime/messages/historyMessages';
 import type { Excerpt, Line, VersionLines } from '../../core/contents/changeLines';
 import { applicableEntries } from '../../core/sheet';
 import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/history/versions';

@@ -1,11 +1,11 @@
 import './history.css';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { NOW, VERSIONS_PER_PAGE } from '../../app/messages/historyMessages';
+import { NOW, VERSIONS_PER_PAGE } from '../../runtime/messages/historyMessages';
 import type {
   HistoryRequest,
   ListedVersion,
   ShownHistory,
-} from '../../app/messages/historyMessages';
+} from '../../runtime/messages/historyMessages';
 import type { Sheet } from '../../core/sheet';
 import { CHANGE_WORDS, versionTexts } from '../../sheets/history/versions';
 import { pageText } from '../../text/escape';

@@ -1,4 +1,4 @@
-import type { OverviewRequest, ShownCluster } from '../../app/messages/overviewMessages';
+import type { OverviewRequest, ShownCluster } from '../../runtime/messages/overviewMessages';
 import { capitalised } from '../../text/figures';
 import { Button, Icon } from '../components/controls';
 import { post } from '../components/page';

@@ -4,7 +4,7 @@ import type {
   OverviewMessage,
   OverviewRequest,
   ShownCluster,
-} from '../../app/messages/overviewMessages';
+} from '../../runtime/messages/overviewMessages';
 import { counted } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { Button, Icon, SearchField } from '../components/controls';

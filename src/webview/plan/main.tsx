@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
-import type { ShownPlan } from '../../app/messages/planMessages';
+import type { ShownPlan } from '../../runtime/messages/planMessages';
 import { isHostedPlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
 import { contentsTable } from '../../sheets/restore';

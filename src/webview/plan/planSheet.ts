@@ -1,4 +1,4 @@
-import type { PlanOutcome, ShownPlan } from '../../app/messages/planMessages';
+import type { PlanOutcome, ShownPlan } from '../../runtime/messages/planMessages';
 import { isHostedPlan } from '../../core/plan';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import { countActions, destructiveLines } from '../../core/restoreChoices';

@@ -1,4 +1,4 @@
-import type { PlanRequest, ShownPlan } from '../../app/messages/planMessages';
+import type { PlanRequest, ShownPlan } from '../../runtime/messages/planMessages';
 import type { RestoreChoices } from '../../core/model';
 import { isHostedPlan } from '../../core/plan';
 import type { PlannedChange } from '../../core/plan';

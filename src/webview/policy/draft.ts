@@ -1,4 +1,4 @@
-import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { intervalProblem, parseInterval } from '../../core/retention/interval';

@@ -1,5 +1,5 @@
 import type { ComponentChild } from 'preact';
-import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import { UNIT_NAMES } from '../../core/retention/interval';
 import { retentionPolicyText } from '../../sheets/retention';
 import { Button, Expander, IconButton, Select, TextField } from '../components/controls';

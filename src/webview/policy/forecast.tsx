@@ -1,5 +1,5 @@
 import { useMemo, useState } from 'preact/hooks';
-import type { ShownPolicy } from '../../app/messages/policyMessages';
+import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../core/retention/forecast';
 import { forecastBackupFolder, storageAt } from '../../core/retention/forecastBackupFolder';

@@ -7,7 +7,7 @@ import {
 } from '../components/page';
 import './policy.css';
 import { useEffect, useLayoutEffect, useMemo, useState } from 'preact/hooks';
-import type { PolicyRequest, ShownPolicy } from '../../app/messages/policyMessages';
+import type { PolicyRequest, ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
 import { effectivePolicy } from '../../core/policy/effectivePolicy';

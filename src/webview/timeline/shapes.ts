@@ -1,4 +1,4 @@
-import type { Mark, MarkStyle } from '../../app/messages/timelineMark';
+import type { Mark, MarkStyle } from '../../runtime/messages/timelineMark';
 import type { Scale } from './axis';
 
 export type { Mark, MarkStyle };

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { z } from 'zod';
 import { policyKey } from '../../../src/core/policy/effectivePolicy';
-import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
 import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../src/core/retention/decide';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
-import { withClusterDependencies } from '../../../src/app/createClusterDependencies';
+import { withClusterDependencies } from '../../../src/runtime/createClusterDependencies';
 import { covers } from '../../../src/core/backups/covers';
 import { compareContents } from '../../../src/core/contents/compare';
 import { readLiveContents } from '../../../src/core/contents/liveContents';

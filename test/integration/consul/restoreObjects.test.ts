@@ -8,7 +8,7 @@ import { createConsulAdapter } from '../../../src/systems/consul/adapter';
 import { coreContext } from '../../unit/core/mocks';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
-import type { OperationsClient } from '../../../src/app/workers/operationsClient';
+import type { OperationsClient } from '../../../src/runtime/workers/operationsClient';
 import { clusterAt, createTestFolders, operationsIn } from '../operations/support';
 import type { TestFolders } from '../operations/support';
 import { expectStored } from '../../support/expectResult';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { SourceRef } from '../../../src/app/createClusterDependencies';
-import { createOperations } from '../../../src/app/operations';
+import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
+import { createOperations } from '../../../src/runtime/operations';
 import type { RunContext } from '../../../src/core/ports';
 import type { HistoryMatch } from '../../../src/core/search/searchResults';
 import { findOnPath, run } from '../../programs/processes';

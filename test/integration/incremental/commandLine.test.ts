@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { loadEncryptor } from '../../../src/app/createClusterDependencies';
+import { loadEncryptor } from '../../../src/runtime/createClusterDependencies';
 import type { Check } from '../../../src/cli/doctor/check';
 import type { BackupDocument } from '../../../src/cli/terminal/backupOutput';
 import { readPassword } from '../../../src/restic/passwords';

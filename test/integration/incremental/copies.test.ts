@@ -4,7 +4,7 @@ import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { DeleteObjectCommand, GetObjectRetentionCommand } from '@aws-sdk/client-s3';
 import { PutObjectCommand } from '@aws-sdk/client-s3';
-import { findBackupFiles } from '../../../src/app/reading/backupFiles';
+import { findBackupFiles } from '../../../src/runtime/reading/backupFiles';
 import { filesInFolder, withStore } from '../../../src/restic/files';
 import { openRepository } from '../../../src/restic/read/dataReader';
 import { ensureDebianPackage } from '../../programs/debian';

@@ -2,11 +2,11 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { resolveCluster } from '../../../src/app/config/resolvedCluster';
-import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { Log } from '../../../src/core/ports';
-import { OperationsClient } from '../../../src/app/workers/operationsClient';
+import { OperationsClient } from '../../../src/runtime/workers/operationsClient';
 import { repositoryRoot } from '../../programs/folders';
 
 export const silentLog: Log = {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
-import { createOperations } from '../../../src/app/operations';
+import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import { createOperations } from '../../../src/runtime/operations';
 import type { HostedBackup } from '../../../src/core/model';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { waitFor } from '../../programs/wait';

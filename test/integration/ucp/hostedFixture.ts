@@ -2,10 +2,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { createOperations } from '../../../src/app/operations';
-import type { Operations, OperationsOptions } from '../../../src/app/operations';
-import { resolveCluster } from '../../../src/app/config/resolvedCluster';
-import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../src/runtime/operations';
+import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
+import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
 /** A folder with a backup folder and an activity log, and the operations as callers use them. */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
-import { createOperations } from '../../../src/app/operations';
+import { createOperations } from '../../../src/runtime/operations';
 import { startEngine } from '../../programs/docker/engine';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { startSshServer } from '../../programs/storage/sshServer';

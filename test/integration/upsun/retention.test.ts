@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { upsun } from '../../../src/systems/upsun/definition';
 import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
 import { UpsunRetention } from '../../../src/systems/upsun/retention/retention';
-import { createOperations } from '../../../src/app/operations';
-import type { Operations } from '../../../src/app/operations';
-import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../src/runtime/operations';
+import type { Operations } from '../../../src/runtime/operations';
+import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
 import type {
   RetentionPolicy,
   RetentionPlan,

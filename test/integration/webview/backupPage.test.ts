@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { inspectOperations } from '../../../src/app/operations/inspectOperations';
-import type { FileRequest, FileState, RowsQuery } from '../../../src/app/messages/fileMessages';
+import { inspectOperations } from '../../../src/runtime/calls/inspectOperations';
+import type { FileRequest, FileState, RowsQuery } from '../../../src/runtime/messages/fileMessages';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
 import { ScreenPage } from '../../support/pages/screenPage';

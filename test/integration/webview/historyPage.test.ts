@@ -3,7 +3,7 @@ import type {
   HistoryRequest,
   ListedVersion,
   ShownHistory,
-} from '../../../src/app/messages/historyMessages';
+} from '../../../src/runtime/messages/historyMessages';
 import { versionLines } from '../../../src/core/contents/changeLines';
 import { ScreenPage } from '../../support/pages/screenPage';
 

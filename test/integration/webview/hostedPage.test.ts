@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../src/core/model';
 import type { HostedRestorePlan } from '../../../src/core/plan';
-import type { PlanRequest, ShownPlan } from '../../../src/app/messages/planMessages';
+import type { PlanRequest, ShownPlan } from '../../../src/runtime/messages/planMessages';
 import { ScreenPage } from '../../support/pages/screenPage';
 import { hostedSheet } from '../../../src/sheets/hosted';
 import { systemById } from '../../../src/systems/registry';

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import type { BuildOptions, Plugin } from 'esbuild';
-import type { InspectOperations } from '../../../src/app/operations/inspectOperations';
+import type { InspectOperations } from '../../../src/runtime/calls/inspectOperations';
 import type { InspectedFile } from '../../../src/core/ports';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { backupsOf } from '../../../src/core/backups/backup';
@@ -84,7 +84,7 @@ describe('A new fact about a backup that is defined in one place @repeatable', f
     } as const;
     const cli = await bundle('cli.js', { ...node, entryPoints: ['src/cli/main.ts'] });
     const contents =
-      "export * from './app/operations/inspectOperations'; export * from './vscode/tree/backupItem';";
+      "export * from './runtime/calls/inspectOperations'; export * from './vscode/tree/backupItem';";
     const stdin = { contents, resolveDir: join(repositoryRoot, 'src') };
     editor = createRequire(__filename)(await bundle('editor.js', { ...node, stdin })) as Editor;
 

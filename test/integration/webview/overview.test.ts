@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { OverviewRequest } from '../../../src/app/messages/overviewMessages';
+import type { OverviewRequest } from '../../../src/runtime/messages/overviewMessages';
 import { sampleCluster, sampleMarks, sampleOverview } from '../../support/pages/sampleOverview';
 import { ScreenPage } from '../../support/pages/screenPage';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PolicyRequest } from '../../../src/app/messages/policyMessages';
+import type { PolicyRequest } from '../../../src/runtime/messages/policyMessages';
 import { backupsEvery, shownPolicy } from '../../support/pages/samplePolicy';
 import { ScreenPage } from '../../support/pages/screenPage';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Locator } from 'playwright-core';
-import type { PolicyRequest } from '../../../src/app/messages/policyMessages';
+import type { PolicyRequest } from '../../../src/runtime/messages/policyMessages';
 import { shownPolicy } from '../../support/pages/samplePolicy';
 import { ScreenPage } from '../../support/pages/screenPage';
 

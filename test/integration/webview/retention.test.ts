@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PolicyRequest, ShownPolicy } from '../../../src/app/messages/policyMessages';
+import type { PolicyRequest, ShownPolicy } from '../../../src/runtime/messages/policyMessages';
 import {
   retentionPlan,
   retentionSettings,

@@ -1,6 +1,6 @@
-import { createOperations } from '../../../src/app/operations';
-import type { OperationsOptions } from '../../../src/app/operations';
-import type { ResolvedCluster } from '../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../src/runtime/operations';
+import type { OperationsOptions } from '../../../src/runtime/operations';
+import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
 
 /** Downloads a backup from a manager, and kills itself partway through. */
 async function main(): Promise<void> {

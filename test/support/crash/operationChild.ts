@@ -1,6 +1,6 @@
-import { createOperations } from '../../../src/app/operations';
-import { withClusterDependencies } from '../../../src/app/createClusterDependencies';
-import { backupFolderOptions } from '../../../src/app/backupFolderOptions';
+import { createOperations } from '../../../src/runtime/operations';
+import { withClusterDependencies } from '../../../src/runtime/createClusterDependencies';
+import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
 import { backUp } from '../../../src/core/operations/backup/backup';
 import { planRestore } from '../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../src/core/operations/restore/restore';

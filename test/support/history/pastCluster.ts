@@ -1,7 +1,7 @@
 import { join } from 'node:path';
-import { resolveCluster } from '../../../src/app/config/resolvedCluster';
-import { withClusterDependencies } from '../../../src/app/createClusterDependencies';
-import { createOperations } from '../../../src/app/operations';
+import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
+import { withClusterDependencies } from '../../../src/runtime/createClusterDependencies';
+import { createOperations } from '../../../src/runtime/operations';
 import { parseConfig } from '../../../src/core/config/parse';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { Manifest } from '../../../src/core/model';

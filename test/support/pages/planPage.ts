@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import type { PlanRequest, ShownPlan } from '../../../src/app/messages/planMessages';
+import type { PlanRequest, ShownPlan } from '../../../src/runtime/messages/planMessages';
 import { repositoryRoot } from '../../programs/folders';
 import { sharedBrowser, startCpuTimer } from './browser';
 import { itemisedPlan } from './samplePlans';

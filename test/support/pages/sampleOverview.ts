@@ -1,5 +1,5 @@
-import type { OverviewMessage, ShownCluster } from '../../../src/app/messages/overviewMessages';
-import type { Mark } from '../../../src/app/messages/timelineMark';
+import type { OverviewMessage, ShownCluster } from '../../../src/runtime/messages/overviewMessages';
+import type { Mark } from '../../../src/runtime/messages/timelineMark';
 
 export const OVERVIEW_NOW = Date.parse('2026-05-03T12:00:00Z');
 

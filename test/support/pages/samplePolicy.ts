@@ -1,4 +1,4 @@
-import type { NamedBackup, ShownPolicy } from '../../../src/app/messages/policyMessages';
+import type { NamedBackup, ShownPolicy } from '../../../src/runtime/messages/policyMessages';
 import type { ClusterConfig } from '../../../src/core/config/parse';
 import { fileSettingsOf } from '../../../src/sheets/policy/policy';
 

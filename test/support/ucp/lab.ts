@@ -2,7 +2,7 @@ import { fork } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { Operations, OperationsOptions } from '../../../src/app/operations';
+import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
 import { fromErrorInfo } from '../../../src/core/errors';
 import type { RunningEngine } from '../../programs/docker/engine';
 import type { LabReply, LabRequest } from './labChild';

@@ -1,5 +1,5 @@
-import { createOperations } from '../../../src/app/operations';
-import type { Operations, OperationsOptions } from '../../../src/app/operations';
+import { createOperations } from '../../../src/runtime/operations';
+import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { ErrorInfo } from '../../../src/core/errors';
 import type { RunContext } from '../../../src/core/ports';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Operations } from '../../../src/app/operations';
+import type { Operations } from '../../../src/runtime/operations';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { Activity } from '../../../src/core/operations/activity';
 import { copyErrors } from '../../../src/backupFolder/copies/errors';

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { Readable, PassThrough } from 'node:stream';
 import { tmpdir } from 'node:os';
-import type { UserFolders } from '../../../src/app/environment/userFolders';
-import type { Operations } from '../../../src/app/operations';
+import type { UserFolders } from '../../../src/runtime/environment/userFolders';
+import type { Operations } from '../../../src/runtime/operations';
 import type { ClusterConfig, ParsedConfig } from '../../../src/core/config/parse';
 import type { BackupFile, Manifest } from '../../../src/core/model';
 import type { Activity } from '../../../src/core/operations/activity';

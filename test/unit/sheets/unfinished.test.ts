@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { Health } from '../../../src/app/clusterEntry';
-import type { ShownPlan } from '../../../src/app/messages/planMessages';
+import type { Health } from '../../../src/runtime/clusterEntry';
+import type { ShownPlan } from '../../../src/runtime/messages/planMessages';
 import type { Verdict } from '../../../src/core/backups/verdict';
 import type { UnfinishedRestore } from '../../../src/core/restoreRecord';
 import { applicableEntries } from '../../../src/core/sheet';

@@ -1,4 +1,4 @@
-import type { Environment } from '../../../app/environment/userFolders';
+import type { Environment } from '../../../runtime/environment/userFolders';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
 import type { CopyAddress } from '../../../core/copies/copyAddress';

@@ -17,7 +17,7 @@ import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { backupDisplayName } from '../../../sheets/backup';
 import { removalSheet } from '../../../sheets/removal';
 import { listText } from '../../../text/figures';
-import { secretsToFreeSpace } from '../../../app/repositories/unusedData';
+import { secretsToFreeSpace } from '../../../runtime/repositories/unusedData';
 import { resolveDecryptionSecrets } from '../../secrets';
 
 interface Options {

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { PassphraseTestResult } from '../../../app/operations/passphraseOperations';
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import type { PassphraseTestResult } from '../../../runtime/calls/passphraseOperations';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
 import {
   passphraseSecretName,
@@ -19,7 +19,7 @@ import type { Table } from '../../../core/sheet';
 import { ageText, counted } from '../../../text/figures';
 import { editConfig } from '../../../core/config/edit';
 import { encodeText } from '../../../core/config/textFile';
-import { readConfigText } from '../../../app/config/configFiles';
+import { readConfigText } from '../../../runtime/setup/configFiles';
 import { writeFileAtomic } from '../../../backupFolder/fs/retryingFs';
 import {
   EXPOSED_TEXT,

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { STDIN } from '../../../app/stdinSource';
+import { STDIN } from '../../../runtime/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
 import type { Comparison, Difference } from '../../../core/contents/compare';
 import { throwIfCancelled } from '../../../core/errors';
@@ -9,7 +9,7 @@ import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
 import { notComparedTexts } from '../../../sheets/search';
-import type { ComparedSide } from '../../../app/index/tableOf';
+import type { ComparedSide } from '../../../runtime/indexing/tableOf';
 import { resolveClusterSecrets } from '../../secrets';
 import {
   resolveSource,

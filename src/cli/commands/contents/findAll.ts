@@ -1,5 +1,5 @@
 import { text as readText } from 'node:stream/consumers';
-import type { SearchedCluster } from '../../../app/operations/searchOperations';
+import type { SearchedCluster } from '../../../runtime/calls/searchOperations';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { comparePaths } from '../../../core/contents/pathIndex';
 import type { SearchMatch } from '../../../core/search/search';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import {
   recipientReportText,
   testNotifications,
-} from '../../../app/notifications/testNotifications';
+} from '../../../runtime/notifications/testNotifications';
 import { agentErrors } from '../../../core/agent/clusterProblem';
 import { counted } from '../../../text/figures';
 import type { WithCli } from '../../cli';

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { defined } from '../../../core/util/defined';
-import type { Operations } from '../../../app/operations';
-import type { PolicyLocation } from '../../../app/operations/policyOperations';
+import type { Operations } from '../../../runtime/operations';
+import type { PolicyLocation } from '../../../runtime/calls/policyOperations';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { locationText } from '../../../core/copies/copyAddress';
 import { isStoppedByGuard, pruneStoppedError } from '../../../core/operations/prune/prune';
@@ -25,7 +25,7 @@ import {
   withPolicyOptions,
 } from '../../options/policyOptions';
 import type { PolicyOptions } from '../../options/policyOptions';
-import { secretsToFreeSpace } from '../../../app/repositories/unusedData';
+import { secretsToFreeSpace } from '../../../runtime/repositories/unusedData';
 
 interface Options extends PolicyOptions {
   all?: boolean;

@@ -1,5 +1,5 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
-import type { SourceRef } from '../../../app/createClusterDependencies';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { SourceRef } from '../../../runtime/createClusterDependencies';
 import { coreErrors, toErrorInfo } from '../../../core/errors';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
 import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
-import type { ListedCluster } from '../../../app/clusterBackups';
-import type { FolderRefillPlan, RefilledCluster } from '../../../app/operations/refillOperations';
+import type { ListedCluster } from '../../../runtime/clusterBackups';
+import type { FolderRefillPlan, RefilledCluster } from '../../../runtime/calls/refillOperations';
 import { locationText, locationsOf } from '../../../core/copies/copyAddress';
 import { incrementalSettingsIn } from '../../../core/incremental/settings';
 import {

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { STDIN } from '../../../app/stdinSource';
+import { STDIN } from '../../../runtime/stdinSource';
 import { toErrorInfo } from '../../../core/errors';
 import { rememberKeys } from '../../../core/operations/restore/rememberKeys';
 import { isHostedByDefault } from '../../../core/policy/hostedPolicy';

@@ -38,7 +38,7 @@ export function sheetCommand(program: Command, withCli: WithCli): void {
         // Printed raw, so that requested passphrases are not masked.
         if (!cli.out.options.json) cli.out.raw(sheet);
         for (const settings of unread) cli.out.alert(unreadWarning(settings));
-        const { rememberSheet } = await import('../../../app/state/printedSheets');
+        const { rememberSheet } = await import('../../../runtime/state/printedSheets');
         const { state } = await cli.services.folders();
         await rememberSheet(state, clusters, cli.services.clock.now());
         assertAllClustersValid(cli.out, { file: configuration.file, problems: invalidClusters });

@@ -1,6 +1,6 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
-import { withEarlierSecrets } from '../../../app/earlierSecrets';
-import { STDIN } from '../../../app/stdinSource';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
+import { STDIN } from '../../../runtime/stdinSource';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { WayOut } from '../../../core/restoreRecord';

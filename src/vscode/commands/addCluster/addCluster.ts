@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import { dirname } from 'node:path';
-import { findNewClusters } from '../../../app/config/findNewClusters';
-import { readKeyFile, resolveCluster } from '../../../app/config/resolvedCluster';
+import { findNewClusters } from '../../../runtime/setup/findNewClusters';
+import { readKeyFile, resolveCluster } from '../../../runtime/setup/resolvedCluster';
 import { addCluster as addToText } from '../../../core/config/edit';
 import { parseConfig } from '../../../core/config/parse';
 import { secretNeeds } from '../../../core/config/secretNeeds';

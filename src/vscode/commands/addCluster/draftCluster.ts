@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import { addCluster } from '../../../core/config/edit';
 import { secretReferenceSchema } from '../../../core/config/secrets';
 import type { SecretReference } from '../../../core/config/secrets';

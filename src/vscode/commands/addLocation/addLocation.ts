@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupsInFolder } from '../../../app/clusterEntry';
+import { backupsInFolder } from '../../../runtime/clusterEntry';
 import { filesInFolder } from '../../../core/backups/backup';
 import { addCopyLocation } from '../../../core/config/edit';
 import { resolveConfigPath } from '../../../core/config/parse';

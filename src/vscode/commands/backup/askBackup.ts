@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import {
   needsBackupPlan,
   backupQuestions,

@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import { backupFolderErrorOf } from '../../../app/clusterEntry';
+import { backupFolderErrorOf } from '../../../runtime/clusterEntry';
 import { undecidedFoldersOf } from '../../../core/folders/undecided';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../../core/model';
 import { isHostedMode } from '../../../core/policy/hostedPolicy';
@@ -19,7 +19,7 @@ import type { ConfirmedBackup } from './askBackup';
 import { spanText } from '../../../text/figures';
 import { toErrorInfo, coreErrors } from '../../../core/errors';
 import type { Ui } from '../../ui/ui';
-import type { ClusterEntry } from '../../../app/clusterEntry';
+import type { ClusterEntry } from '../../../runtime/clusterEntry';
 
 const OPEN = 'Open';
 const USE_AS_NEW = 'Use as New Passphrase';

@@ -3,7 +3,7 @@ import type { BackupScope } from '../../../core/model';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { openReadOnlyText } from '../../editors/definitionContent';
 import type { Services } from '../../services';
-import { backupSourceOf } from '../../../app/clusterEntry';
+import { backupSourceOf } from '../../../runtime/clusterEntry';
 import type { ClusterEntry, ListedBackup } from '../../store/clusterStore';
 import { backupName } from '../../tree/backupItem';
 import type { BrowsableContents } from './openContents';

@@ -12,7 +12,7 @@ import type { DefinitionQuery } from '../../editors/definitionUris';
 import { commands } from '../../../ids';
 import { runCommand } from '../runCommand';
 import type { Services } from '../../services';
-import { backupSourceOf } from '../../../app/clusterEntry';
+import { backupSourceOf } from '../../../runtime/clusterEntry';
 import type { ListedBackup } from '../../store/clusterStore';
 import { backupName } from '../../tree/backupItem';
 import type { BrowsableContents } from './openContents';

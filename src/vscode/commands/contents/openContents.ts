@@ -1,13 +1,13 @@
 import { basename } from 'node:path';
 import type { StoredBackup } from '../../../core/backups/backup';
-import type { SourceRef } from '../../../app/createClusterDependencies';
+import type { SourceRef } from '../../../runtime/createClusterDependencies';
 import type { BackupScope } from '../../../core/model';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { configuredDecryption, withDecryption } from '../../secrets/decryption';
 import { readWithDecryption, withReadProgress } from '../../editors/definitionContent';
 import { findBackupByPath, sourceOfPath } from '../../store/findByPath';
 import type { Services } from '../../services';
-import { backupSourceOf } from '../../../app/clusterEntry';
+import { backupSourceOf } from '../../../runtime/clusterEntry';
 import type { ClusterEntry } from '../../store/clusterStore';
 import { backupName } from '../../tree/backupItem';
 

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { readKeyFile } from '../../../app/config/resolvedCluster';
+import { readKeyFile } from '../../../runtime/setup/resolvedCluster';
 import { editConfig } from '../../../core/config/edit';
 import type { EncryptionConfig } from '../../../core/config/schema';
 import {

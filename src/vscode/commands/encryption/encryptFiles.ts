@@ -1,4 +1,4 @@
-import { resolveCluster } from '../../../app/config/resolvedCluster';
+import { resolveCluster } from '../../../runtime/setup/resolvedCluster';
 import { isCancellation } from '../../../core/errors';
 import type { LeftFile, Replacements } from '../../../core/operations/encrypt/encryptionTypes';
 import { applicableEntries } from '../../../core/sheet';

@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import { EXPOSED_TEXT, NEW_REPOSITORY_TEXT } from '../../../core/incremental/advice';
 import type { Services } from '../../services';
 import { fitDialog } from '../../ui/messages/dialog';

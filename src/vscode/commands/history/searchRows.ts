@@ -17,7 +17,7 @@ import {
 } from '../../../sheets/search';
 import { capitalised, counted, countText } from '../../../text/figures';
 import { clockText, dayText, timeText } from '../../../text/localTime';
-import type { ClusterEntry } from '../../../app/clusterEntry';
+import type { ClusterEntry } from '../../../runtime/clusterEntry';
 
 /** More rows below one row would make the view slow. */
 const MAX_ROWS = 500;

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
-import { withEarlierSecrets } from '../../../app/earlierSecrets';
-import { backupSourceOf } from '../../../app/clusterEntry';
+import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
+import { backupSourceOf } from '../../../runtime/clusterEntry';
 import { newerFirst } from '../../../core/backups/backup';
 import { selectExactly } from '../../../core/operations/undo/selection';
 import type { UndoChoices } from '../../../core/operations/undo/undoPlan';

@@ -1,4 +1,4 @@
-import { withEarlierSecrets } from '../../../app/earlierSecrets';
+import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { timeText } from '../../../text/localTime';
 import { askDecryption } from '../../secrets/decryption';

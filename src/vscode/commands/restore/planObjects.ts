@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { SourceRef } from '../../../app/createClusterDependencies';
+import type { SourceRef } from '../../../runtime/createClusterDependencies';
 import type { StoredBackup } from '../../../core/backups/backup';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { commands } from '../../../ids';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
-import { backupSourceOf, unfinishedRestoresOf } from '../../../app/clusterEntry';
-import type { ClusterEntry } from '../../../app/clusterEntry';
-import type { Way } from '../../../app/messages/planMessages';
+import { backupSourceOf, unfinishedRestoresOf } from '../../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../../runtime/clusterEntry';
+import type { Way } from '../../../runtime/messages/planMessages';
 import { isRemote, splitAddress } from '../../../core/copies/copyAddress';
 import { coreErrors } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';

@@ -1,6 +1,6 @@
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
-import type { SourceRef } from '../../../app/createClusterDependencies';
-import type { PlanOutcome } from '../../../app/messages/planMessages';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { SourceRef } from '../../../runtime/createClusterDependencies';
+import type { PlanOutcome } from '../../../runtime/messages/planMessages';
 import { messageOf, toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';

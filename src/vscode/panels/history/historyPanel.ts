@@ -1,7 +1,7 @@
 import * as vscode from 'vscode';
 import * as z from 'zod';
-import { HISTORY_REQUESTS, NOW } from '../../../app/messages/historyMessages';
-import type { HistoryRequest, ShownHistory } from '../../../app/messages/historyMessages';
+import { HISTORY_REQUESTS, NOW } from '../../../runtime/messages/historyMessages';
+import type { HistoryRequest, ShownHistory } from '../../../runtime/messages/historyMessages';
 import { changeTexts } from '../../../core/contents/changeTexts';
 import type { ShownVersion } from '../../../core/contents/changeTexts';
 import { parseSelector } from '../../../core/model';

@@ -1,10 +1,10 @@
-import type { ClusterEntry } from '../../../app/clusterEntry';
-import type { ResolvedCluster } from '../../../app/config/resolvedCluster';
-import type { IndexLocation, UnreadBackup } from '../../../app/index/clusterIndex';
-import { NOW, VERSIONS_PER_PAGE } from '../../../app/messages/historyMessages';
-import type { CurrentVersion, ShownHistory } from '../../../app/messages/historyMessages';
-import type { ReadVersion } from '../../../app/operations/historyOperations';
-import type { CallOptions, OperationsClient } from '../../../app/workers/operationsClient';
+import type { ClusterEntry } from '../../../runtime/clusterEntry';
+import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { IndexLocation, UnreadBackup } from '../../../runtime/indexing/clusterIndex';
+import { NOW, VERSIONS_PER_PAGE } from '../../../runtime/messages/historyMessages';
+import type { CurrentVersion, ShownHistory } from '../../../runtime/messages/historyMessages';
+import type { ReadVersion } from '../../../runtime/calls/historyOperations';
+import type { CallOptions, OperationsClient } from '../../../runtime/workers/operationsClient';
 import { isSameVersion, lacksValue } from '../../../core/contents/fingerprint';
 import { versionBefore } from '../../../core/contents/history';
 import type { ObjectVersion } from '../../../core/contents/history';

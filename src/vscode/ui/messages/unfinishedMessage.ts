@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../../app/clusterEntry';
+import type { ClusterEntry } from '../../../runtime/clusterEntry';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
 import { commands } from '../../../ids';

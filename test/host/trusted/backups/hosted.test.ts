@@ -4,7 +4,7 @@ import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { backupOfFile } from '../../../../src/core/backups/backup';
-import type { Operations } from '../../../../src/app/operations';
+import type { Operations } from '../../../../src/runtime/operations';
 import { coreErrors, rewordError } from '../../../../src/core/errors';
 import type { ContentsItem, HostedBackup } from '../../../../src/core/model';
 import type { HostedRestorePlan, RemovePlan } from '../../../../src/core/plan';

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import type { FileRequest, RowsQuery } from '../../../../src/app/messages/fileMessages';
+import type { FileRequest, RowsQuery } from '../../../../src/runtime/messages/fileMessages';
 import { commands } from '../../../../src/ids';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
 import { connectPanel } from '../../../../src/vscode/editors/backupPanel';

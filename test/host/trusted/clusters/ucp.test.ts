@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import type { Operations } from '../../../../src/app/operations';
+import type { Operations } from '../../../../src/runtime/operations';
 import { coreErrors } from '../../../../src/core/errors';
 import type { BackupFile, ContentsItem, HostedBackup } from '../../../../src/core/model';
 import type { BackupPlan } from '../../../../src/core/ports';

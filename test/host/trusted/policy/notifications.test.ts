@@ -8,7 +8,7 @@ import { KNOWN_IDS_FOLDER } from '../../../../src/backupFolder/names';
 import { writeUndelivered } from '../../../../src/backupFolder/undelivered';
 import { commands } from '../../../../src/ids';
 import type { Activity } from '../../../../src/core/operations/activity';
-import { activityOwnerLabel } from '../../../../src/app/state/activityOwnerLabel';
+import { activityOwnerLabel } from '../../../../src/runtime/state/activityOwnerLabel';
 import { ProblemNotifier } from '../../../../src/vscode/ui/problemNotifier';
 import type { Services } from '../../../../src/vscode/services';
 import {

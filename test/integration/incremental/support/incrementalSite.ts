@@ -4,8 +4,8 @@ import { buffer } from 'node:stream/consumers';
 import {
   loadEncryptor,
   withClusterDependencies,
-} from '../../../../src/app/createClusterDependencies';
-import type { BackupRef } from '../../../../src/app/createClusterDependencies';
+} from '../../../../src/runtime/createClusterDependencies';
+import type { BackupRef } from '../../../../src/runtime/createClusterDependencies';
 import type { IncrementalData } from '../../../../src/core/incremental/incrementalData';
 import type { Manifest } from '../../../../src/core/model';
 import { backUp, type BackupOptions } from '../../../../src/core/operations/backup/backup';

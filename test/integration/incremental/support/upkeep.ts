@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { chmod, cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { backupsOfCluster } from '../../../../src/app/clusterBackups';
-import { createOperations } from '../../../../src/app/operations';
+import { backupsOfCluster } from '../../../../src/runtime/clusterBackups';
+import { createOperations } from '../../../../src/runtime/operations';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { verdictOf } from '../../../../src/core/backups/verdict';
 import type { DecryptionSecrets } from '../../../../src/core/ports';

@@ -3,7 +3,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { loadEncryptor } from '../../../../src/app/createClusterDependencies';
+import { loadEncryptor } from '../../../../src/runtime/createClusterDependencies';
 import { backupsOf } from '../../../../src/core/backups/backup';
 import { verdictOf } from '../../../../src/core/backups/verdict';
 import { readPassword } from '../../../../src/restic/passwords';

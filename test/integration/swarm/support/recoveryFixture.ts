@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../../src/systems/registry';
-import { createOperations } from '../../../../src/app/operations';
-import type { Operations } from '../../../../src/app/operations';
-import { resolveCluster } from '../../../../src/app/config/resolvedCluster';
-import type { ResolvedCluster } from '../../../../src/app/config/resolvedCluster';
+import { createOperations } from '../../../../src/runtime/operations';
+import type { Operations } from '../../../../src/runtime/operations';
+import { resolveCluster } from '../../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../../src/runtime/setup/resolvedCluster';
 import { parseConfig } from '../../../../src/core/config/parse';
 import type { RunContext } from '../../../../src/core/ports';
 import type { Recovery, RecoveryStep } from '../../../../src/core/recovery/quorumRecovery';

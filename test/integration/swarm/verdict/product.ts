@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { judgedCluster, verdictSourcesOf } from '../../../../src/app/verdictSources';
+import { judgedCluster, verdictSourcesOf } from '../../../../src/runtime/verdictSources';
 import { renderMetrics } from '../../../../src/cli/agent/metrics';
 import { prepareAgent } from '../../../../src/cli/agent/prepareAgent';
 import { agentHealth } from '../../../../src/cli/agent/server';

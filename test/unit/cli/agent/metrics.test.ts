@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { renderMetrics } from '../../../../src/cli/agent/metrics';
-import { agentState, clusterState, NOW } from '../../app/agent/fixtures';
+import { agentState, clusterState, NOW } from '../../runtime/unattended/fixtures';
 import { parseMetrics } from './exposition';
 
 const PROBLEM = { code: 'vault.notMounted', message: 'x', next: 'y' };

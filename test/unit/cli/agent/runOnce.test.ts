@@ -6,7 +6,7 @@ import type { ClusterConfig } from '../../../../src/core/config/parse';
 import { toErrorInfo } from '../../../../src/core/errors';
 import { cluster } from '../mocks';
 import { MockAgentWorld, failure, madeAt } from '../../core/agent/mockAgent';
-import { memoryLog } from '../../app/agent/fixtures';
+import { memoryLog } from '../../runtime/unattended/fixtures';
 import { listOf } from '../../../support/backupList';
 
 describe('agent --once', () => {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { judgedCluster } from '../../../../src/app/verdictSources';
+import { judgedCluster } from '../../../../src/runtime/verdictSources';
 import { backupsOf } from '../../../../src/core/backups/backup';
 import { verdictOf } from '../../../../src/core/backups/verdict';
 import { knownFoldersOf } from '../../../../src/core/folders/knownFolders';

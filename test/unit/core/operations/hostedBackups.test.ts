@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { openActivityFolder } from '../../../../src/app/state/activityFolder';
+import { openActivityFolder } from '../../../../src/runtime/state/activityFolder';
 import { coreErrors } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model';
 import { recordActivity } from '../../../../src/core/operations/activity';

@@ -4,7 +4,7 @@ import { listCopies } from '../../../../src/backupFolder/copies/listCopies';
 import { openCopyChecks } from '../../../../src/backupFolder/copies/copyChecksFile';
 import { copyErrors } from '../../../../src/backupFolder/copies/errors';
 import type { LocalBackupFolder } from '../../../../src/backupFolder/backupFolder';
-import { recordCopyResult } from '../../../../src/app/reading/copyResults';
+import { recordCopyResult } from '../../../../src/runtime/reading/copyResults';
 import { nameInAddress } from '../../../../src/core/copies/copyAddress';
 import { copyBackups } from '../../../../src/core/operations/copy/copyBackups';
 import { withKnownDamage } from '../../../../src/core/operations/verify/knownCopies';

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ClusterEntry } from '../../../../src/app/clusterEntry';
-import type { ResolvedCluster } from '../../../../src/app/config/resolvedCluster';
-import type { ShownHistory } from '../../../../src/app/messages/historyMessages';
-import { createOperations } from '../../../../src/app/operations';
-import type { OperationsClient } from '../../../../src/app/workers/operationsClient';
+import type { ClusterEntry } from '../../../../src/runtime/clusterEntry';
+import type { ResolvedCluster } from '../../../../src/runtime/setup/resolvedCluster';
+import type { ShownHistory } from '../../../../src/runtime/messages/historyMessages';
+import { createOperations } from '../../../../src/runtime/operations';
+import type { OperationsClient } from '../../../../src/runtime/workers/operationsClient';
 import { systemById } from '../../../../src/systems/registry';
 import { HistoryReader } from '../../../../src/vscode/panels/history/historyReader';
 import { temporaryFolder } from '../../../programs/folders';

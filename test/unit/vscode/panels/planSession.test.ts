@@ -3,7 +3,7 @@ import { setTimeout as after } from 'node:timers/promises';
 import { coreErrors } from '../../../../src/core/errors';
 import type { RestoreChoices } from '../../../../src/core/model';
 import type { RestorePlan } from '../../../../src/core/plan';
-import type { ShownPlan } from '../../../../src/app/messages/planMessages';
+import type { ShownPlan } from '../../../../src/runtime/messages/planMessages';
 import { PlanSession } from '../../../../src/vscode/panels/planSession';
 import type { Replan } from '../../../../src/vscode/panels/planSession';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';

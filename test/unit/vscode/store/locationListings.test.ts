@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { OperationsClient } from '../../../../src/app/workers/operationsClient';
+import type { OperationsClient } from '../../../../src/runtime/workers/operationsClient';
 import { LocationListings } from '../../../../src/vscode/store/locationListings';
 
 describe('The last response of a location', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PlannedChange } from '../../../../src/core/plan';
-import type { PlanRequest, ShownPlan } from '../../../../src/app/messages/planMessages';
+import type { PlanRequest, ShownPlan } from '../../../../src/runtime/messages/planMessages';
 import { PlanState } from '../../../../src/webview/plan/planState';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 

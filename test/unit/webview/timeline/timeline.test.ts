@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import * as fc from 'fast-check';
-import type { Mark } from '../../../../src/app/messages/timelineMark';
+import type { Mark } from '../../../../src/runtime/messages/timelineMark';
 import { defaultRange, timeRangeOf } from '../../../../src/webview/overview/ranges';
 import { scaleOf, ticksOf } from '../../../../src/webview/timeline/axis';
 import { barsPath, marksAt, marksPath, sizePaths } from '../../../../src/webview/timeline/shapes';

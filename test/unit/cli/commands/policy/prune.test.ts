@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Operations } from '../../../../../src/app/operations';
+import type { Operations } from '../../../../../src/runtime/operations';
 import type { PrunePlan } from '../../../../../src/core/operations/prune/prune';
 import { toPolicyBackup } from '../../../../../src/core/policy/policyBackup';
 import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from '../../mocks';

@@ -24,7 +24,7 @@ import type {
 } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
-import { withPreviousPassphrases } from '../../../../../src/app/previousPassphrases';
+import { withPreviousPassphrases } from '../../../../../src/runtime/previousPassphrases';
 import { keepNeededBackups } from '../../../../../src/core/operations/replace/neededBackups';
 import { reencryptBackup } from '../../../../../src/core/operations/backup/reencrypt';
 import { expectStored } from '../../../../support/expectResult';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ClusterEntry } from '../../../../../src/app/clusterEntry';
+import type { ClusterEntry } from '../../../../../src/runtime/clusterEntry';
 import type { HistoryMatch } from '../../../../../src/core/search/searchResults';
 import { unreadPart } from '../../../../../src/core/search/searchResults';
 import { coreErrors, toErrorInfo } from '../../../../../src/core/errors';

@@ -1,0 +1,141 @@
+import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import { listHosted } from '../../core/operations/clusterDependencies';
+import {
+  hasRestoreRecords,
+  interruptedWork,
+  resumeInterrupted,
+} from '../../core/operations/interruptedRuns';
+import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
+import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
+import { listUnfinished } from '../../core/operations/replace/resumeRestores';
+import type { RunContext } from '../../core/ports';
+import type { RetentionChange, RetentionPlan } from '../../core/retention/settings';
+import type { ResolvedCluster } from '../setup/resolvedCluster';
+import type { Runtime, ActivityParams } from './runtime';
+
+interface StatusParams {
+  /** Also fails if the credentials do not allow a backup. */
+  testAccess?: boolean;
+  /** The backup mode to test. */
+  mode?: string | undefined;
+}
+
+interface ResumeParams extends ActivityParams {
+  cluster: ResolvedCluster;
+  /** Accepts half-restored files as they are, and releases their programs. */
+  keepsFiles?: boolean;
+  /** Does not contact the cluster unless a run of this machine was interrupted. */
+  isLocalOnly?: boolean;
+}
+
+/** Operations that query a cluster or its platform, or repair it. */
+export function createClusterOperations({ onCluster, asActivity }: Runtime) {
+  const hasLeftovers = onCluster(
+    async (deps, p: ResumeParams, c) =>
+      (await interruptedWork(deps.adapter)).length > 0 ||
+      (p.isLocalOnly !== true && (await hasRestoreRecords(deps, c))),
+  );
+  const resume = asActivity(
+    (deps, p: ResumeParams, c) => resumeInterrupted(deps, c, p.keepsFiles),
+    () => ({ kind: 'resume' }),
+  );
+  return {
+    status: onCluster(async (deps, p: StatusParams, c): Promise<ClusterStatus> => {
+      const { adapter, encryptor, encryption } = deps;
+      const status = await adapter.status(c);
+      // Without a leader, a cluster can't look up permissions.
+      if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
+      const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];
+      const warningTexts = keyWarnings.map(({ message, next }) => `${message} ${next}`);
+      const warnings = [...status.warnings, ...warningTexts];
+      if (status.health === 'noLeader') return { ...status, warnings };
+      // An account that only makes backups may not read the records. `doctor` reports that.
+      const unfinished = await listUnfinished(deps, c).catch((error: unknown) => {
+        throwIfCancelled(c.signal);
+        c.log.info(`It is not known whether a restore is unfinished: ${messageOf(error)}`);
+        return [];
+      });
+      return { ...status, warnings, ...(unfinished.length > 0 && { unfinished }) };
+    }),
+
+    /** Lists the cluster's objects. Empty if its system can't list them. */
+    contents: onCluster(
+      async ({ adapter, definition }, _, c) =>
+        (await definition.capabilities.contents?.list(adapter.connections, c)) ?? [],
+    ),
+
+    /** Lists the children of an object that `contents` has returned without them. */
+    contentsBelow: onCluster(async ({ adapter, definition }, p: { id: string }, c) => {
+      const group = await definition.capabilities.contents?.listBelow?.(
+        adapter.connections,
+        p.id,
+        c,
+      );
+      if (group !== undefined) return [group];
+      throw coreErrors.unsupported({
+        message: `The objects of ${definition.title} are listed all at once.`,
+        next: 'Leave out the ID.',
+      });
+    }),
+
+    /** Returns the current text of one object, in the same format as in a backup. */
+    liveText: onCluster(async ({ adapter, definition }, p: { id: string }, c) =>
+      definition.capabilities.contents?.compare?.liveText(adapter.connections, p.id, c),
+    ),
+
+    /** Completes an interrupted run, and returns what was done. */
+    resume: async (p: ResumeParams, c: RunContext) =>
+      (await hasLeftovers(p, c)) ? resume(p, c) : [],
+
+    /** Lists the restores that have left data half restored or programs stopped. */
+    unfinished: onCluster((deps, _, c) => listUnfinished(deps, c)),
+
+    /** Returns the status of the recovery from a lost quorum. */
+    recovery: onCluster(({ adapter, definition }, _, c) => {
+      const { recovery } = definition.capabilities;
+      if (recovery === undefined) throw noRecoveryError(definition.title);
+      return recovery.read(adapter.connections, c);
+    }),
+
+    recover: asActivity(
+      async (deps, p: { step: string; answers: Record<string, string> }, c) => {
+        const { recovery } = deps.definition.capabilities;
+        const runStep = recovery?.runStep?.bind(recovery, deps.adapter.connections);
+        if (runStep === undefined) throw noRecoveryError(deps.definition.title);
+        // The lock keeps backups and restores of this cluster from running meanwhile.
+        const lock = await lockIfPossible(deps.backupFolder, deps.name, 'recover', c.log);
+        return runWithLock(lock, c, (locked) => runStep(p.step, p.answers, locked));
+      },
+      ({ step }) => ({ kind: 'recover', subject: step }),
+    ),
+
+    /** Returns the choices that *Add Cluster* offers for a field. */
+    setupOptions: onCluster(
+      async ({ adapter }, p: { field: string }, c) =>
+        (await adapter.setupOptions?.(p.field, c)) ?? [],
+    ),
+
+    /** Backups on the platform, newest first. */
+    listHosted: onCluster((deps, _, c) => listHosted(deps, c)),
+
+    /** How long the platform keeps its backups. */
+    retention: onCluster(async (deps, _, c) => (await hostedRetentionOf(deps)).read(c)),
+
+    planRetention: onCluster(async (deps, p: { change: RetentionChange }, c) =>
+      (await hostedRetentionOf(deps)).plan(p.change, c),
+    ),
+
+    writeRetention: asActivity(
+      (deps, p: { plan: RetentionPlan }, c) => writeRetention(deps, p.plan, c),
+      ({ plan }) => ({ kind: 'retention', subject: plan.change.kind }),
+    ),
+  };
+}
+
+function noRecoveryError(title: string): Error {
+  return coreErrors.unsupported({
+    message: `${title} has no guided recovery, so there is nothing to recover here.`,
+    next: 'To get data back, restore a backup.',
+  });
+}

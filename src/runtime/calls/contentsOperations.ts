@@ -1,0 +1,200 @@
+import { randomInt } from 'node:crypto';
+import { shownVersionOf } from '../../core/contents/changeTexts';
+import { compareContents } from '../../core/contents/compare';
+import { findObject, isSameObject, listFolder } from '../../core/contents/data/lookUp';
+import { pathNotFoundError } from '../../core/contents/errors';
+import { readLiveContents } from '../../core/contents/liveContents';
+import { searchContents } from '../../core/search/search';
+import type { BackupScope } from '../../core/model';
+import type { SearchQuery } from '../../core/search/search';
+import { searchFiles } from '../../core/search/searchFiles';
+import { shareContents } from '../../core/contents/share';
+import { defined } from '../../core/util/defined';
+import { coreErrors, throwIfCancelled } from '../../core/errors';
+import type {
+  Contents,
+  ContentsListQuery,
+  ContentsQuery,
+  DecryptionSecrets,
+  RunContext,
+} from '../../core/ports';
+import type { SourceRef } from '../createClusterDependencies';
+import { tableOf } from '../indexing/tableOf';
+import type { OpenSide } from '../indexing/tableOf';
+import { openBackupContents, withTempFiles } from './openContents';
+import type { OpenContents } from './openContents';
+import type { Runtime } from './runtime';
+import { saveObjects } from './saveObjects';
+
+type Session = OpenContents & OpenSide;
+
+interface PathParams {
+  session: number;
+  path: string;
+}
+type FolderParams = ContentsQuery & { session: number; folder: string };
+type SearchParams = SearchQuery & { session: number; text: string };
+
+/**
+ * Operations that browse backups and clusters. A session reads its source once, and lasts until it is closed or its
+ * process ends.
+ */
+export function createContentsOperations({ options, onCluster }: Runtime) {
+  const sessions = new Map<number, Session>();
+  // Starts at random, so that a session ID of an ended process does not refer to another backup in the next.
+  let lastSession = randomInt(2 ** 40);
+  const sessionOf = (id: number): Session => {
+    const session = sessions.get(id);
+    if (session !== undefined) return session;
+    throw coreErrors.unknownBackup({
+      message: 'These contents are no longer open.',
+      next: 'Open them again.',
+    });
+  };
+  const sessionContents = (id: number): Contents => sessionOf(id).contents;
+  const registerSession = (session: Session): number => {
+    sessions.set(++lastSession, session);
+    return lastSession;
+  };
+  return {
+    /**
+     * @param p.damaged also opens a damaged backup, as far as it can be read
+     * @returns the session ID for further calls
+     * @throws the damage of a backup, `core.unsupported`, `contents.noScratch`, and the errors of `inspect`
+     */
+    contentsOpen: async (
+      {
+        source,
+        decryption,
+        damaged,
+      }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
+      context: RunContext,
+    ) => {
+      const opened = await openBackupContents(source, decryption, options, context, { damaged });
+      return registerSession(damaged === true ? opened : { ...opened, source, decryption });
+    },
+
+    /** Opens a session for the current contents of a cluster. */
+    contentsOpenLive: onCluster(
+      async (deps, { scope }: { scope?: BackupScope | undefined }, context) =>
+        registerSession(
+          await withTempFiles(options, async (openTempFile) => ({
+            contents: await readLiveContents(deps, openTempFile, context, scope),
+          })),
+        ),
+    ),
+
+    async contentsList(
+      { session, path, ...query }: ContentsListQuery & PathParams,
+      context: RunContext,
+    ) {
+      return listFolder(sessionContents(session), path, query, context);
+    },
+
+    /** Reads one object. @param secrets shows secrets unmasked @throws `contents.notThere` */
+    async contentsRead(
+      { session, path, secrets }: PathParams & { secrets: boolean },
+      context: RunContext,
+    ) {
+      const object = await findObject(sessionContents(session), path, context);
+      if (object === undefined) throw pathNotFoundError(path);
+      return { kind: object.kind, ...(await object.content(secrets)) };
+    },
+
+    /** @returns `files`: the bytes that `contentsFindInFiles` would search; absent if there are no files */
+    async contentsFind({ session, text, ...query }: SearchParams, context: RunContext) {
+      const contents = sessionContents(session);
+      await contents.data?.list(query.below ?? '', context);
+      const found = await searchContents(contents, text, query, context.signal);
+      return { ...found, ...defined({ files: (contents.data ?? contents.files)?.size }) };
+    },
+
+    /** Searches the content of files, which reads the backup again. */
+    async contentsFindInFiles({ session, text, ...query }: SearchParams, context: RunContext) {
+      return searchFiles(sessionContents(session), text, query, context);
+    },
+
+    /** Returns the differences between two sessions. */
+    async contentsCompare(
+      p: ContentsQuery & { before: number; after: number },
+      context: RunContext,
+    ) {
+      const { before, after, ...query } = p;
+      const [was, is] = [sessionOf(before), sessionOf(after)];
+      if (!was.contents.data && !is.contents.data)
+        return compareContents(was.contents, is.contents, query, context.signal);
+      // With the index, only the files that have changed are read.
+      const { table, ids } = await tableOf([was, is], options, context);
+      return table.compare(ids[0] ?? '', ids[1] ?? '', context.signal, query);
+    },
+
+    /**
+     * Reads one object in two sessions, for `changeTexts`. A side without the object is undefined.
+     *
+     * @param p.maxBytes as in `shownVersionOf`
+     */
+    async contentsVersions(
+      p: { before: number; after: number; path: string; maxBytes?: number },
+      context: RunContext,
+    ) {
+      const [was, is] = await Promise.all(
+        [p.before, p.after].map((one) => findObject(sessionContents(one), p.path, context)),
+      );
+      const before = was && (await shownVersionOf(was, p.maxBytes));
+      const after = is && (await shownVersionOf(is, p.maxBytes));
+      const isSame = was && is ? await isSameObject(was, is, context.signal) : was === is;
+      return { isSame, before, after };
+    },
+
+    /** Returns all objects below a folder as text. @param p.secrets shows secrets unmasked */
+    async contentsShare(p: FolderParams & { secrets: boolean }, context: RunContext) {
+      const { session, folder, ...query } = p;
+      return shareContents(sessionContents(session), folder, query, context);
+    },
+
+    /**
+     * Saves an object, or all objects below a folder, as files in a local folder. Nothing is overwritten.
+     *
+     * @returns `left`: the objects that were not saved, and why
+     */
+    async contentsSave(
+      { session, path, into }: PathParams & { into: string },
+      context: RunContext,
+    ) {
+      const result = await saveObjects(sessionContents(session), path, into, context);
+      if (result.saved + result.left.length === 0) throw pathNotFoundError(path);
+      return result;
+    },
+
+    /**
+     * Returns all objects below a folder in the import format of the system's own tool.
+     *
+     * @throws `core.unsupported` if the tool can't import an object
+     */
+    async contentsExport(p: FolderParams, context: RunContext) {
+      const { session, folder, from = folder, limit } = p;
+      await sessionContents(session).data?.list(folder, context);
+      const exported: object[] = [];
+      for await (const object of sessionContents(session).walk(from)) {
+        throwIfCancelled(context.signal);
+        if (!object.path.startsWith(folder)) break;
+        if (exported.length === limit) return { exported, next: object.path };
+        const converted = object.exported?.();
+        if (converted === undefined) {
+          throw coreErrors.unsupported({
+            message: `The system's own tool can't import a ${object.kind}.`,
+            next: 'Choose a folder of keys, or print each object separately.',
+          });
+        }
+        exported.push(converted);
+      }
+      return { exported };
+    },
+
+    contentsClose({ session }: { session: number }, _: RunContext) {
+      sessions.get(session)?.close();
+      sessions.delete(session);
+      return Promise.resolve();
+    },
+  };
+}

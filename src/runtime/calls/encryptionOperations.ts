@@ -1,0 +1,121 @@
+import { createHash } from 'node:crypto';
+import { join } from 'node:path';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { listCopies } from '../../backupFolder/copies/listCopies';
+import { openFolderStore } from '../../backupFolder/copies/folderStore';
+import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
+import { rm } from '../../backupFolder/fs/retryingFs';
+import type { CopyTarget } from '../../core/config/policy';
+import { locationText } from '../../core/copies/copyAddress';
+import { coreErrors } from '../../core/errors';
+import { applyEncryption } from '../../core/operations/encrypt/applyEncryption';
+import type {
+  EncryptionDependencies,
+  EncryptionPlan,
+} from '../../core/operations/encrypt/encryptionTypes';
+import { assertSafePassphrase, planEncryption } from '../../core/operations/encrypt/planEncryption';
+import type { RunContext } from '../../core/ports';
+import { systemById } from '../../systems/registry';
+import { backupFolderOptions } from '../backupFolderOptions';
+import type { ResolvedCluster } from '../setup/resolvedCluster';
+import { loadEncryptor } from '../createClusterDependencies';
+import { assertLocationResponds } from '../listLocation';
+import { openCopyLocation } from '../openFolderOrCopies';
+import { assertNotBackupFolder, dataAt } from './copyOperations';
+import { runWithLock } from '../../core/operations/optionalWrite';
+import type { BackupFolderLocation } from './policyOperations';
+
+export interface EncryptionParams {
+  cluster: ResolvedCluster;
+  /** The configured locations for copies. */
+  targets: readonly CopyTarget[];
+  /** The user has just entered the passphrase, so it need not open an earlier backup. */
+  knownPassphrase?: boolean | undefined;
+}
+
+/** Brings all files of a cluster to its configured encryption. */
+export function createEncryptionOperations() {
+  return {
+    /** @throws as `assertSafePassphrase` and `planEncryption` */
+    async planEncryption(params: EncryptionParams, context: RunContext) {
+      const deps = await dependenciesOf(params, context);
+      const plan = await planEncryption(deps, context);
+      await assertSafePassphrase(deps, plan, params.knownPassphrase === true);
+      return plan;
+    },
+
+    applyEncryption: async (
+      params: EncryptionParams & { plan: EncryptionPlan },
+      context: RunContext,
+    ) => applyEncryption(await dependenciesOf(params, context), params.plan, context),
+
+    /** Whether new backups go to a repository that a previous passphrase opens. */
+    hasExposedRepository: async (
+      { cluster }: Pick<EncryptionParams, 'cluster'>,
+      { signal }: RunContext,
+    ) => (await (await passphraseChangeOf(cluster))?.isExposed(signal)) ?? false,
+
+    /** Makes the next backup start new repositories. @throws `vault.locked` */
+    async retireRepositories({ backupFolder, cluster }: BackupFolderLocation, context: RunContext) {
+      const { retireRepositories } = await import('../../restic/passphraseChange');
+      const folder = openBackupFolder(backupFolderOptions(backupFolder, context.log));
+      return runWithLock(await folder.lock(cluster, 'encrypting'), context, () =>
+        retireRepositories(join(backupFolder, cluster)),
+      );
+    },
+  };
+}
+
+async function passphraseChangeOf({
+  backupFolder,
+  connected,
+  encryption,
+  decryption,
+}: ResolvedCluster) {
+  if (encryption.kind !== 'passphrase') return undefined;
+  const { PassphraseChange } = await import('../../restic/passphraseChange');
+  const keys = { encryptor: await loadEncryptor(), decryption, passphrase: encryption.passphrase };
+  return new PassphraseChange(join(backupFolder, connected.name), keys);
+}
+
+async function dependenciesOf(
+  { cluster: resolved, targets }: EncryptionParams,
+  { log, clock, signal }: RunContext,
+): Promise<EncryptionDependencies> {
+  const { encryption, decryption, backupFolder: folder } = resolved;
+  const cluster = resolved.connected.name;
+  if (encryption.kind === 'none') {
+    throw coreErrors.unsupported({
+      message: `Encryption is off for "${cluster}", so its backups can't be encrypted.`,
+      next: `Turn encryption on: cluster-backup passphrase ${cluster} --turn-on`,
+    });
+  }
+  return {
+    cluster,
+    locations: targets.map(({ to }) => to),
+    encryption,
+    decryption,
+    encryptor: await loadEncryptor(),
+    backupFolder: openBackupFolder(backupFolderOptions(folder, log)),
+    passwords: await passphraseChangeOf(resolved),
+    allFiles: openFolderStore(folder),
+    endingOf: ({ system }) => `${systemById(system.kind)?.format?.ending ?? '.snap'}.gpg`,
+    open: async (to) => {
+      assertNotBackupFolder(to, folder);
+      await assertLocationResponds(to, cluster, signal);
+      const lock = targets.find((target) => target.to === to)?.lock;
+      return withCopyTimeouts(await openCopyLocation(to, lock), locationText(to));
+    },
+    dataAt,
+    list: (store, { to: address, folders }, c) =>
+      listCopies(store, { address, folders, signal: c.signal }),
+    async withTemporaryFolder(to, work) {
+      // The backup folder has room for a backup, and the system's temporary folder may not.
+      const hash = createHash('sha256').update(to).digest('hex').slice(0, 16);
+      const path = join(folder, cluster, `.reencrypting-${hash}`);
+      const remove = () => rm(path, { recursive: true, force: true });
+      await remove();
+      return work(openBackupFolder({ folder: path, clock })).finally(remove);
+    },
+  };
+}

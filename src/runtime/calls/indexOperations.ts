@@ -1,0 +1,62 @@
+import { listFolder } from '../../core/contents/data/lookUp';
+import { NeedsDataError } from '../../core/index/lister';
+import type { Differences } from '../../core/model';
+import type { RunContext } from '../../core/ports';
+import { openClusterIndex } from '../indexing/clusterIndex';
+import type { IndexLocation } from '../indexing/clusterIndex';
+import { tableOf } from '../indexing/tableOf';
+import type { ComparedSide, StoredSide } from '../indexing/tableOf';
+import { openBackupContents } from './openContents';
+import type { Runtime } from './runtime';
+
+/**
+ * Questions that need no values. For backups in a backup folder, the index answers them, after missing backups were
+ * added.
+ */
+export function createIndexOperations({ options }: Runtime) {
+  return {
+    /** Lists a folder like `contentsList`, without facts. */
+    async contentsFolder({ path, ...side }: StoredSide & { path: string }, context: RunContext) {
+      const all = { limit: Infinity };
+      try {
+        const { table, ids } = await tableOf([side], options, context, { withoutData: true });
+        return table.tree(ids[0] ?? '').list(path, all).entries;
+      } catch (error) {
+        if (!(error instanceof NeedsDataError)) throw error;
+      }
+      const opened = await openBackupContents(side.source, side.decryption, options, context);
+      return (await listFolder(opened.contents, path, all, context).finally(opened.close)).entries;
+    },
+
+    /** Returns all differences, as `compareContents` does. */
+    async contentsDiff(p: { before: ComparedSide; after: ComparedSide }, context: RunContext) {
+      const { table, ids } = await tableOf([p.before, p.after], options, context);
+      const [before = '', after = ''] = ids;
+      return table.compare(before, after, context.signal);
+    },
+
+    /**
+     * Counts the differences within each pair of backups, in the paths that both cover.
+     *
+     * @param p.pairs IDs
+     * @param p.read the IDs of the backups that are read if the index lacks them, unless they are incremental
+     * @returns undefined for a pair with a backup that is not in the index
+     */
+    async contentsChanges(
+      p: IndexLocation & {
+        pairs: readonly { before: string; after: string }[];
+        read: readonly string[];
+      },
+      context: RunContext,
+    ): Promise<(Differences | undefined)[]> {
+      const index = await openClusterIndex(p, context);
+      const { unread } = await index.complete(
+        index.backups.filter(({ id }) => p.read.includes(id)),
+        { withoutData: true },
+      );
+      for (const { id, error } of unread)
+        context.log.debug(`${id} was not compared: ${error.message}`);
+      return index.table.countChanges(p.pairs);
+    },
+  };
+}

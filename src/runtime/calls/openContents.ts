@@ -1,0 +1,67 @@
+import { join } from 'node:path';
+import { ContentsReader } from '../../core/contents/contentsReader';
+import { fromErrorInfo } from '../../core/errors';
+import type {
+  Contents,
+  DecryptionSecrets,
+  EncryptedTempFile,
+  FileVisitor,
+  RunContext,
+} from '../../core/ports';
+import { formatOfSource } from '../createClusterDependencies';
+import type { SourceRef } from '../createClusterDependencies';
+import { createPlainBytesReader } from '../decryptedBytes';
+import { openDataOrCopy } from '../indexing/openDataOf';
+import type { OperationsOptions } from '../messages/workerMessages';
+import { readSource } from '../reading/readSource';
+import { readToEnd } from '../readToEnd';
+import { createTempFileSet } from '../state/encryptedTempFile';
+
+export interface OpenContents {
+  contents: Contents;
+  close: () => void;
+}
+
+type Folders = Pick<OperationsOptions, 'state'>;
+
+interface ReadOptions {
+  /** Also opens a damaged backup. */
+  damaged?: boolean | undefined;
+  /** Gets the content of files while they are read. */
+  files?: FileVisitor;
+}
+
+/** Reads with temporary files, which last until the caller closes the result. */
+export async function withTempFiles<T>(
+  { state }: Folders,
+  read: (openTempFile: () => EncryptedTempFile) => Promise<T>,
+): Promise<T & Pick<OpenContents, 'close'>> {
+  const { openTempFile, close } = createTempFileSet(join(state, 'scratch'));
+  try {
+    return { ...(await read(openTempFile)), close };
+  } catch (error) {
+    close();
+    throw error;
+  }
+}
+
+/** Reads a backup to its end. The caller closes the result. */
+export function openBackupContents(
+  source: SourceRef,
+  decryption: DecryptionSecrets,
+  folders: Folders,
+  context: RunContext,
+  { damaged = false, files }: ReadOptions = {},
+) {
+  return withTempFiles(folders, (openTempFile) =>
+    readSource(source, context, async (stored) => {
+      files?.restart?.();
+      const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
+      const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
+      const { error } = await readToEnd(stored, decryption, reader, context);
+      if (error !== undefined && !damaged) throw fromErrorInfo(error);
+      const contents = await reader.contents(openDataOrCopy(stored, source, decryption, context));
+      return { stored, reader, contents };
+    }),
+  );
+}

@@ -1,0 +1,133 @@
+import type { Failure } from '../../core/agent/clusterNotifier';
+import type { AgentCluster } from '../../core/agent/ports';
+import type { ClusterConfig } from '../../core/config/parse';
+import { throwIfCancelled } from '../../core/errors';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { defined } from '../../core/util/defined';
+import { counted, truncatedListText } from '../../text/figures';
+import { createAgentConfiguration } from '../unattended/agentConfiguration';
+import { sendEvent } from './delivery';
+import type { Delivery } from './delivery';
+import { Notifications } from './notifications';
+import type { NotificationOptions } from './notifications';
+import { distinct, recipientsOf } from './recipients';
+import type { Recipient } from './recipients';
+
+/** The result of a test for one recipient, in the `--json` output. Fields may be added, never changed. */
+export interface RecipientReport {
+  /** A command's program, a webhook's origin, or the name of its secret. */
+  recipient: string;
+  clusters: string[];
+  /** Whether the test notification arrived. */
+  arrived: boolean;
+  /** How many earlier notifications were delivered now, were dropped, and are still waiting. */
+  delivered: number;
+  dropped: number;
+  waiting: number;
+  /** Set unless everything has arrived. */
+  error?: Failure;
+}
+
+type TestOptions = Omit<NotificationOptions, 'configuration'> & { defaultBackupFolder: string };
+
+const ignore = () => undefined;
+const silentLog = { debug: ignore, info: ignore, warn: ignore, error: ignore };
+
+/**
+ * Sends each recipient of these clusters its waiting notifications, then one test notification, which is never kept.
+ *
+ * @throws `config.unreadable`, `config.invalid`, `core.cancelled`
+ */
+export async function testNotifications(
+  configs: readonly ClusterConfig[],
+  { defaultBackupFolder, ...rest }: TestOptions,
+): Promise<RecipientReport[]> {
+  const files = [...new Set(configs.map(({ file }) => file))];
+  // The caller has already reported the problems of these files.
+  const configuration = createAgentConfiguration({
+    files: () => files,
+    defaultBackupFolder,
+    log: silentLog,
+  });
+  const withPolicy = await configuration.clusters();
+  const clusters = configs.map((config): AgentCluster => {
+    const key = policyKey(config);
+    return withPolicy.find((one) => one.key === key) ?? { key, name: config.name, policy: {} };
+  });
+  const options = { ...rest, configuration, keepsOthers: true };
+  const notifications = new Notifications(options);
+  for (const cluster of clusters) await notifications.cleanUp(cluster);
+  const all = clusters.flatMap((cluster) => distinct(recipientsOf(cluster)));
+  const reports = await Promise.all(
+    distinct(all).map((first) =>
+      testRecipient(
+        options,
+        notifications,
+        first,
+        all.filter(({ id }) => id === first.id),
+      ),
+    ),
+  );
+  throwIfCancelled(options.signal);
+  return reports;
+}
+
+/** @param uses the same recipient, once for each of its clusters */
+async function testRecipient(
+  options: NotificationOptions,
+  notifications: Notifications,
+  recipient: Recipient,
+  uses: readonly Recipient[],
+): Promise<RecipientReport> {
+  const deliverAll = (isWorking: boolean) =>
+    Promise.all(uses.map((one) => notifications.deliverTo(one, isWorking)));
+  const clusters = uses.map(({ cluster }) => cluster.name);
+  const names = truncatedListText(clusters.map((name) => `"${name}"`));
+  const before = await deliverAll(false);
+  const asksToWait = before.find(({ failure }) => failure?.waitUntil !== undefined);
+  const failure =
+    asksToWait?.failure ??
+    (await sendEvent(options, recipient, {
+      kind: 'test',
+      cluster: recipient.cluster.name,
+      at: new Date().toISOString(),
+      text: `This is a test of Cluster Backup. Notifications about ${names} arrive here.`,
+    }));
+  const after = failure === undefined ? await deliverAll(true) : undefined;
+  const last = after ?? before;
+  const both = [...before, ...(after ?? [])];
+  const sum = (deliveries: Delivery[], count: (one: Delivery) => number) =>
+    deliveries.reduce((total, one) => total + count(one), 0);
+  return {
+    recipient: recipientName(recipient),
+    clusters,
+    arrived: failure === undefined,
+    delivered: sum(both, ({ delivered }) => delivered),
+    dropped: sum(both, ({ dropped }) => dropped),
+    waiting: sum(last, ({ waiting }) => waiting.length),
+    ...defined({ error: (failure ?? last.find((one) => one.failure)?.failure)?.error }),
+  };
+}
+
+/** Without a path or arguments, which may contain a secret. */
+function recipientName({ hook, field }: Recipient): string {
+  if ('command' in hook) return `${field} (${hook.command[0] ?? ''})`;
+  const { webhook } = hook;
+  if (typeof webhook === 'string') return `${field} (${new URL(webhook).origin})`;
+  return `${field} (${'env' in webhook ? webhook.env : webhook.secret})`;
+}
+
+export function recipientReportText(report: RecipientReport): string {
+  const { recipient, clusters, arrived, delivered, dropped, waiting, error } = report;
+  const earlier = (count: number, what: string) =>
+    count > 0 && `${counted(count, 'earlier notification')} ${what}.`;
+  return [
+    `${truncatedListText(clusters)}: ${recipient}: the test notification ${arrived ? 'arrived' : 'did not arrive'}.`,
+    earlier(delivered, 'delivered'),
+    earlier(dropped, 'dropped'),
+    earlier(waiting, 'still waiting'),
+    error && `${error.message} Next: ${error.next}`,
+  ]
+    .filter(Boolean)
+    .join(' ');
+}

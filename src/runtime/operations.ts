@@ -1,0 +1,254 @@
+import { throwIfCancelled } from '../core/errors';
+import { planUndecidedFolders, surveyFolders } from '../core/folders/surveyFolders';
+import type { BackupChoices, HostedRef } from '../core/model';
+import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
+import type { BackupOptions } from '../core/operations/backup/backup';
+import { hostedAction } from '../core/operations/clusterDependencies';
+import type { ClusterDependencies } from '../core/operations/clusterDependencies';
+import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
+import { planRestore } from '../core/operations/restore/planRestore';
+import type { PlanOptions } from '../core/operations/restore/planRestore';
+import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteBackup';
+import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
+import type { StoredSource } from '../core/operations/storedSource';
+import { reportDamageBehind } from '../core/operations/verify/recordDamage';
+import { isDamageCode } from '../core/operations/verify/verifySource';
+import { defined } from '../core/util/defined';
+import { isHostedPlan } from '../core/plan';
+import type { AnyPlan, RemovePlan } from '../core/plan';
+import { isHostedMode } from '../core/policy/hostedPolicy';
+import type { DecryptionSecrets, RunContext } from '../core/ports';
+import { openBackupFolder } from '../backupFolder/backupFolder';
+import { openFolderOrCopies } from './openFolderOrCopies';
+import { createClusterOperations } from './calls/clusterOperations';
+import { createContentsOperations } from './calls/contentsOperations';
+import { createHistoryOperations } from './calls/historyOperations';
+import { createIndexOperations } from './calls/indexOperations';
+import { forgetDeletedBackups } from '../core/index/updateIndex';
+import { readSource } from './reading/readSource';
+import { createVerifyCopiesOperation } from './reading/verifyCopiesOperation';
+import { createVerifyOperation } from './calls/verifyOperation';
+import { createCopyOperations } from './calls/copyOperations';
+import { inspectOperations } from './calls/inspectOperations';
+import type { OperationsOptions } from './messages/workerMessages';
+import {
+  formatToRestore,
+  loadEncryptor,
+  withClusterDependencies,
+} from './createClusterDependencies';
+import type { SourceRef } from './createClusterDependencies';
+import { createEncryptionOperations } from './calls/encryptionOperations';
+import { createPassphraseOperations } from './calls/passphraseOperations';
+import { planWithDifferences } from './calls/planWithDifferences';
+import { createPolicyOperations } from './calls/policyOperations';
+import { createRefillOperations } from './calls/refillOperations';
+import { createRehearsalOperations } from './calls/rehearsalOperations';
+import type { ResolvedCluster } from './setup/resolvedCluster';
+import { createRuntime } from './calls/runtime';
+import type { ActivityParams } from './calls/runtime';
+import { createUndoOperations } from './calls/undoOperations';
+import { createVerdictOperations } from './calls/verdictOperations';
+import { createSearchOperations } from './calls/searchOperations';
+import { createBackupFolderOperations } from './calls/backupFolderOperations';
+import { backupFolderOptions } from './backupFolderOptions';
+import { createIncrementalSetupOperations } from './setup/incrementalSetupOperations';
+import { freeUnusedData, keepDataForTrash } from './repositories/unusedData';
+
+export type { ActivityParams } from './calls/runtime';
+export type { OperationsOptions } from './messages/workerMessages';
+
+/** All operations that a caller can request. Each can run in any process. */
+export type Operations = ReturnType<typeof createOperations>;
+
+interface BackupParams extends BackupOptions {
+  cluster: ResolvedCluster;
+  /** The answer to `vault.notMounted`: start a backup folder in this folder, or accept the one that is there. */
+  newVault?: boolean | undefined;
+}
+
+interface RestoreSource {
+  source: SourceRef;
+  cluster: ResolvedCluster;
+  /** Set if the source is encrypted differently from the target cluster's own backups. */
+  decryption?: DecryptionSecrets | undefined;
+}
+
+type PlanParams = RestoreSource & Omit<PlanOptions, 'known'> & { known?: AnyPlan | undefined };
+type RestoreParams = ActivityParams & RestoreSource & RestoreOptions;
+type DownloadParams = Pick<RestoreSource, 'decryption'> & {
+  id: string;
+  label?: string | undefined;
+};
+
+interface RemoveParams extends ActivityParams {
+  plans: readonly RemovePlan[];
+  /** For backups on a platform. */
+  cluster?: ResolvedCluster | undefined;
+  /** For all others. */
+  backupFolder: string;
+  /** To free the space of incremental backups. */
+  decryption?: DecryptionSecrets | undefined;
+  /** Disposes of a backup folder file, for example into the trash. By default, it is deleted permanently. */
+  discard?: ((path: string) => Promise<void>) | undefined;
+}
+
+/** Puts adapters, formats, encryption and backup folders together behind one table of operations. */
+export function createOperations(options: OperationsOptions) {
+  const runtime = createRuntime(options);
+  const { record, onCluster, asActivity, threaded } = runtime;
+  return {
+    ...createClusterOperations(runtime),
+    ...createBackupFolderOperations(runtime),
+    ...inspectOperations,
+    ...createContentsOperations(runtime),
+    ...createIndexOperations(runtime),
+    ...createHistoryOperations(runtime),
+    ...createSearchOperations(runtime),
+    ...createCopyOperations(runtime),
+    ...createRefillOperations(runtime),
+    ...createRehearsalOperations(runtime),
+    ...createPassphraseOperations(),
+    ...createEncryptionOperations(),
+    ...createIncrementalSetupOperations(runtime),
+    ...createPolicyOperations(runtime),
+    ...createUndoOperations(runtime),
+    ...createVerdictOperations(runtime),
+
+    /** Returns what a backup would do to the cluster, if its system has anything to report. */
+    planBackup: onCluster(planBackup),
+
+    /** The plan of a mode that needs none: only the folders that wait for a decision. */
+    planUndecidedFolders: onCluster((deps, p: BackupChoices & { cluster: ResolvedCluster }, c) =>
+      planUndecidedFolders(deps, p, p.cluster.connected.connection, c),
+    ),
+
+    surveyFolders: onCluster((deps, _, c) => surveyFolders(deps, c)),
+
+    /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
+    backup: asActivity(
+      async (deps, { cluster, newVault, ...of }: BackupParams, c) => {
+        if (newVault && !isHostedMode(deps, of.mode))
+          await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
+        return backUp(threaded(deps), of, c);
+      },
+      ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
+      ({ backup }) => backup?.manifest.id,
+    ),
+
+    /** Downloads a backup from the platform to the backup folder. */
+    fetchHosted: asActivity(
+      (deps, { id, label, decryption }: DownloadParams, c) =>
+        downloadHosted(threaded(deps, decryption), { id, label }, c),
+      ({ id }) => ({ kind: 'fetch', subject: id }),
+      ({ manifest }) => manifest.id,
+    ),
+
+    /** Plans the deletion of a backup on the platform. */
+    planHostedRemove: onCluster((deps, p: { ref: HostedRef }, c) =>
+      hostedAction(deps, 'remove').plan(deps.adapter.connections, p.ref, c),
+    ),
+
+    verify: createVerifyOperation(runtime),
+    verifyCopies: createVerifyCopiesOperation(runtime),
+
+    /** Plans the restore of a backup in the backup folder, of a file, or of a backup on the platform. */
+    async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
+      const { source, cluster, decryption = cluster.decryption, known, ...planOptions } = params;
+      if (source.kind === 'hosted') {
+        const { kind: _, ...ref } = source;
+        return withClusterDependencies(cluster, options, context.log, (deps) =>
+          planRestore(ref, deps, planOptions, context),
+        );
+      }
+      const plan = { ...planOptions, known: known && !isHostedPlan(known) ? known : undefined };
+      const namedId = source.kind === 'backup' ? source.id : undefined;
+      const read = async (stored: StoredSource) => {
+        const made = await withClusterDependencies(cluster, options, context.log, async (deps) =>
+          planWithDifferences(
+            stored,
+            threaded({ ...deps, format: await formatToRestore(stored, deps) }, decryption),
+            plan,
+            context,
+          ),
+        );
+        const isNamedFile = stored.copy === undefined && stored.backup?.manifest.id === namedId;
+        const isDamaged = made.items.some(({ code }) => isDamageCode(code));
+        return isNamedFile || isDamaged
+          ? made
+          : { ...made, ...defined({ readFrom: stored.backup?.path }) };
+      };
+      return readSource(source, context, read, { only: plan.known?.readFrom });
+    },
+
+    /**
+     * Deletes the planned backups one by one. Each deletion is an activity, and `activityId` is the ID of the first.
+     */
+    async remove(params: RemoveParams, context: RunContext) {
+      const { plans, cluster, backupFolder: location, discard, decryption = {} } = params;
+      const backupFolder = await openFolderOrCopies(location, context.log);
+      for (const [done, plan] of plans.entries()) {
+        throwIfCancelled(context.signal);
+        context.progress({ phase: 'Deleting', done, total: plans.length });
+        const { backup } = plan;
+        const [of, subject, backupId] = isInBackupFolder(backup)
+          ? [backup.manifest.cluster, backup.manifest.file, backup.manifest.id]
+          : [cluster, backup.name];
+        if (of === undefined) throw new Error(`Whose platform keeps ${subject}?`);
+        const run = (c: RunContext) =>
+          typeof of === 'string'
+            ? deleteBackup({ backupFolder, cluster: of }, plan, c, discard)
+            : withClusterDependencies(of, options, c.log, (platform) =>
+                deleteBackup(
+                  { backupFolder: platform.backupFolder, cluster: platform.name, platform },
+                  plan,
+                  c,
+                ),
+              );
+        if (discard && isInBackupFolder(backup)) await keepDataForTrash(backup, context);
+        const id = done === 0 ? params.activityId : undefined;
+        await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
+      }
+      const names = plans.flatMap(({ backup }) =>
+        isInBackupFolder(backup) ? backup.manifest.cluster : [],
+      );
+      const deps = { backupFolder, encryptor: await loadEncryptor(), decryption: {} };
+      for (const name of new Set(names)) {
+        await forgetDeletedBackups({ ...deps, name }, context.log);
+        const keys = { encryptor: deps.encryptor, decryption, state: options.state };
+        await freeUnusedData({ backupFolder, name }, () => Promise.resolve(keys), context);
+      }
+    },
+
+    async restore({ source, decryption, ...restoreOptions }: RestoreParams, context: RunContext) {
+      const { plan } = restoreOptions;
+      const isRehearsal = isHostedPlan(plan) && plan.rehearsedIn !== undefined;
+      const run = (
+        subject: string,
+        work: (deps: ClusterDependencies, c: RunContext) => Promise<RestoreResult>,
+      ) =>
+        asActivity(
+          (deps, _, c) => work(threaded(deps, decryption), c),
+          () => ({ kind: isRehearsal ? 'rehearse' : 'restore', subject }),
+          // The activity log links only to backups in a backup folder.
+          ({ hosted, safetyBackup }) => (hosted ? undefined : safetyBackup),
+        )(restoreOptions, context);
+      if (isHostedPlan(plan))
+        return run(plan.backup.name, (deps, c) => restore(plan.backup, deps, restoreOptions, c));
+      const read = (stored: StoredSource) =>
+        run(stored.name, (deps, c) => {
+          const backupFolder =
+            source.kind === 'backup' && stored.inFolder !== undefined
+              ? openBackupFolder(backupFolderOptions(source.backupFolder, c.log))
+              : deps.backupFolder;
+          return withRestoreRecorded(stored.inFolder, backupFolder, c, () =>
+            restore(stored, deps, restoreOptions, c).catch(async (error: unknown) => {
+              await reportDamageBehind(error, stored, c);
+              throw error;
+            }),
+          );
+        });
+      // Another file needs another plan, so a restore never starts again by itself.
+      return readSource(source, context, read, { only: plan.readFrom, hasOutput: () => true });
+    },
+  };
+}

@@ -1,0 +1,370 @@
+import { join } from 'node:path';
+import { systemById } from '../../systems/registry';
+import { agentErrors } from '../../core/agent/clusterProblem';
+import type { AgentCluster, AgentWork } from '../../core/agent/ports';
+import type { BackupList } from '../../core/backups/backupList';
+import type { PolicyBackup } from '../../core/policy/policyBackup';
+import { configErrors } from '../../core/config/configErrors';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { SecretLookup } from '../../core/config/secrets';
+import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
+import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
+import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { DEFAULT_MB_PER_SECOND } from '../../core/schedule/verificationDue';
+import { defined } from '../../core/util/defined';
+import { untilCancelled } from '../../core/util/untilCancelled';
+import type { Operations } from '../operations';
+import type { PolicyLocation } from '../calls/policyOperations';
+import { backupSourceOf } from '../clusterEntry';
+import { resolveCluster } from '../setup/resolvedCluster';
+import type { ResolvedCluster } from '../setup/resolvedCluster';
+import { folderDecisionsOf, schedulesExports, verdictSourcesOf } from '../verdictSources';
+import type { AgentConfiguration } from './agentConfiguration';
+import { ListingGuard } from './listingGuard';
+import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
+import type { RunnerKind } from '../../backupFolder/runners';
+import { recordRunner } from '../../backupFolder/runners';
+import { secretsToFreeSpace } from '../repositories/unusedData';
+
+/** The operations that the agent calls. In the editor, they run in separate processes. */
+export type AgentOperations = Pick<
+  Operations,
+  | 'scheduledBackup'
+  | 'prune'
+  | 'scheduledCheck'
+  | 'copyBackups'
+  | 'verifyCopies'
+  | 'rehearse'
+  | 'cleanUpBackupFolder'
+  | 'verdictBackups'
+  | 'resume'
+>;
+
+export interface AgentWorkOptions {
+  configuration: AgentConfiguration;
+  operations: AgentOperations;
+  /** Never prompts. Throws or returns undefined if a secret is missing. */
+  lookup: SecretLookup;
+  clock: Clock;
+  log: Log;
+  listings?: ListingGuard;
+  /** Recorded in the backup folder, for `doctor`. */
+  runner?: RunnerKind;
+}
+
+/** How long a notification waits for the locations that its verdict depends on. */
+const VERDICT_TIMEOUT_MS = 60_000;
+
+/** After reading a repository for so long, other backups and clusters get their turn. */
+const PORTION_SECONDS = 600;
+
+/** Implements the agent's work with the operations. Secrets are looked up for each run and not kept afterwards. */
+export function createAgentWork(options: AgentWorkOptions): AgentWork {
+  const { configuration, operations, lookup, clock, log, listings = new ListingGuard() } = options;
+  /** The keys of clusters that have had backups in their backup folder. */
+  const clustersWithBackups = new Set<string>();
+  /** By the cluster's key: why its files were not imported at the last listing. */
+  const waitingFiles = new Map<string, string>();
+  let imports = Promise.resolve();
+  /** Aborted when the agent stops. */
+  let stopSignal = new AbortController().signal;
+  const recordRunnerIfDue = options.runner && createRunnerRecorder(options.runner, clock);
+  const context = (signal: AbortSignal, progress = () => {}): RunContext => ({
+    signal,
+    clock,
+    log,
+    progress,
+  });
+  const configOf = ({ key, name, problem, unread }: AgentCluster): ClusterConfig => {
+    const config = configuration.find(key);
+    // If the entry was never valid, its connection and encryption are unknown.
+    if (unread && problem) throw configErrors.invalid(problem);
+    if (config !== undefined) return config;
+    const message = `Cluster "${name}" is no longer in the configuration.`;
+    throw coreErrors.unknownCluster({ message });
+  };
+  const resolveWithSecrets = (config: ClusterConfig): Promise<ResolvedCluster> =>
+    resolveCluster(config, systemOf(config), lookup);
+
+  /** Returns where a policy's backups are stored. Secrets are only looked up for a platform. */
+  const policyLocationOf = async (config: ClusterConfig): Promise<PolicyLocation> =>
+    isHosted(config)
+      ? { cluster: await resolveWithSecrets(config), mode: config.policy?.mode }
+      : { backupFolder: config.backupFolder, cluster: config.name };
+
+  return {
+    async clusters() {
+      const clusters = await configuration.clusters();
+      return clusters.map((cluster) => {
+        const config = configuration.find(cluster.key);
+        const unreachable = config && listings.problemAt(locationNameOf(config));
+        // During a long backup, nothing lists the backups.
+        if (config && unreachable === undefined && clustersWithBackups.has(cluster.key))
+          recordRunnerIfDue?.(config);
+        const schedulesMake = config && scheduleResultOf(config);
+        const folderDecisions = config && folderDecisionsOf(config);
+        const more = { unreachable, schedulesMake, folderDecisions, file: config?.file };
+        return { ...cluster, ...defined(more) };
+      });
+    },
+
+    watch: (changed) => listings.watch(() => configuration.backupFolders().keys(), changed),
+
+    async backups(cluster, forVerdict) {
+      const config = configuration.find(cluster.key) ?? configOf(cluster);
+      // An entry that was never valid has no connection, so `configOf` throws.
+      const resolve = () => resolveWithSecrets(configOf(cluster));
+      const { platform, ...sources } = await verdictSourcesOf(config, resolve);
+      if (!isHosted(config)) await listings.probe(config.backupFolder);
+      if (forVerdict !== undefined) {
+        // A slow location must not make the backup folder count as unresponsive.
+        const signal = AbortSignal.any([
+          forVerdict.signal,
+          AbortSignal.timeout(VERDICT_TIMEOUT_MS),
+        ]);
+        const listing = operations.verdictBackups({ ...sources, platform }, context(signal));
+        return untilCancelled(listing, signal).catch((error: unknown) => {
+          if (forVerdict.signal.aborted || !signal.aborted) throw error;
+          const message = `The backups of "${config.name}" and their copies were not listed within ${VERDICT_TIMEOUT_MS / 1000} seconds.`;
+          throw agentErrors.vaultSilent({ message });
+        });
+      }
+      const list = await listings.listWithTimeout(locationNameOf(config), (signal) =>
+        operations.verdictBackups(
+          { ...sources, platform: isHosted(config) ? platform : undefined, locations: 'never' },
+          context(signal),
+        ),
+      );
+      if (cluster.unread || list.unknown.some(({ what }) => what === 'backupFolder')) return list;
+      recordRunnerIfDue?.(config);
+      importWaitingFiles(cluster, list);
+      if (!isHosted(config) && list.backups.length > 0) clustersWithBackups.add(cluster.key);
+      return list;
+    },
+
+    async backUp(cluster, { schedule, since, before, reportProgress }, signal) {
+      const config = configOf(cluster);
+      listings.assertResponsive(locationNameOf(config));
+      return operations.scheduledBackup(
+        {
+          cluster: await resolveWithSecrets(config),
+          schedule,
+          since: since.toISOString(),
+          mode: config.policy?.mode,
+          scope: config.policy?.parts && { parts: config.policy.parts },
+          before,
+        },
+        context(signal, reportProgress),
+      );
+    },
+
+    async prune(cluster, signal, known, reportProgress) {
+      const config = configOf(cluster);
+      const { policy = {} } = config;
+      listings.assertResponsive(locationNameOf(config));
+      const secrets = await secretsToFreeSpace(config, () => decryptionOf(config));
+      return operations.prune(
+        { ...(await policyLocationOf(config)), ...secrets, policy, known },
+        context(signal, reportProgress),
+      );
+    },
+
+    async check(cluster, id, signal, reportProgress) {
+      const config = configOf(cluster);
+      listings.assertResponsive(locationNameOf(config));
+      const rate = (config.policy?.verify?.rate ?? DEFAULT_MB_PER_SECOND) * 1e6;
+      return operations.scheduledCheck(
+        {
+          backupFolder: config.backupFolder,
+          cluster: config.name,
+          id,
+          decryption: await decryptionOf(config),
+          rate,
+          portion: rate * PORTION_SECONDS,
+          schedule: config.policy?.verify,
+        },
+        context(signal, reportProgress),
+      );
+    },
+
+    async copy(cluster, to, signal, reportProgress, onReport) {
+      const { backupFolder, name, policy } = configOf(cluster);
+      listings.assertResponsive(backupFolder);
+      const targets = policy?.copies?.filter((copy) => copy.to === to) ?? [];
+      const reports = await operations.copyBackups(
+        { backupFolder, cluster: name, targets, policy, scheduled: true },
+        context(signal, reportProgress),
+      );
+      const error = reports?.find((report) => report.error !== undefined)?.error;
+      // Another process or backup folder is copying to this location. That is no failure: the copy is tried again
+      // later.
+      if (reports === undefined || error?.code === 'vault.locked') return false;
+      for (const report of reports) onReport?.(report);
+      if (error !== undefined) throw fromErrorInfo(error);
+      return true;
+    },
+
+    async takeCopyDefects({ key, unread }) {
+      const config = configuration.find(key);
+      if (config === undefined || unread) return [];
+      const { backupFolder, name, policy } = config;
+      const locations = policy?.copies ?? [];
+      return Promise.all(
+        locations.map(async ({ to }) => ({
+          to,
+          defects: await takeDefects(backupFolder, name, to),
+        })),
+      );
+    },
+
+    async verifyCopies(cluster, request, signal, reportProgress) {
+      const { backupFolder, name } = configOf(cluster);
+      listings.assertResponsive(backupFolder);
+      return operations.verifyCopies(
+        { ...request, backupFolder, cluster: name, scheduled: true },
+        context(signal, reportProgress),
+      );
+    },
+
+    async rehearse(cluster, id, signal, reportProgress) {
+      const config = configOf(cluster);
+      listings.assertResponsive(config.backupFolder);
+      const source = backupSourceOf({ config }, id);
+      const decryption = await decryptionOf(config);
+      const found = await operations.rehearse(
+        { source, decryption, cluster: config, scheduled: true },
+        context(signal, reportProgress),
+      );
+      if (found.result === 'ok') return true;
+      throw coreErrors.notRestorable({
+        message: found.message ?? 'The backup has changed since it was made.',
+      });
+    },
+
+    async cleanUp(signal) {
+      stopSignal = signal;
+      const cleaning = cleanUpBackupFolders(signal);
+      imports = cleaning.catch(() => undefined);
+      await Promise.all([cleaning, resumeAll(signal)]);
+    },
+  };
+
+  /** Imports in the background, for the next listing. Files that can't be imported are tried once. */
+  function importWaitingFiles({ key }: AgentCluster, { unknown }: BackupList<PolicyBackup>): void {
+    const waiting = unknown
+      .flatMap(({ what, error }) => (what === 'import' ? error.message : []))
+      .join();
+    const isNew = waiting !== '' && waiting !== waitingFiles.get(key);
+    waitingFiles.set(key, waiting);
+    if (isNew)
+      imports = imports.then(() => cleanUpBackupFolders(stopSignal)).catch(() => undefined);
+  }
+
+  async function cleanUpBackupFolders(signal: AbortSignal): Promise<void> {
+    for (const [backupFolder, clusters] of configuration.backupFolders()) {
+      try {
+        await listings.probe(backupFolder);
+        const { adopted, removed } = await operations.cleanUpBackupFolder(
+          { backupFolder, clusters },
+          context(signal),
+        );
+        for (const file of removed) log.info(`Cleaned up after a crash: ${file}.`);
+        for (const id of adopted)
+          log.info(`Imported a backup file in the backup folder ${backupFolder}: ${id}.`);
+      } catch (error) {
+        // One unreachable backup folder must not block the others.
+        if (signal.aborted) throw error;
+        const { code, message } = toErrorInfo(error);
+        log.warn(`The backup folder ${backupFolder} could not be cleaned up: ${message} [${code}]`);
+      }
+    }
+  }
+
+  /**
+   * Undoes what interrupted runs left in the clusters, such as paused containers, without waiting for the next backup.
+   */
+  async function resumeAll(signal: AbortSignal): Promise<void> {
+    // The agent's first cycle reports an unreadable configuration.
+    const clusters = await configuration.clusters().catch(() => []);
+    const resume = async (cluster: AgentCluster): Promise<void> => {
+      try {
+        const config = configOf(cluster);
+        if (!isHosted(config)) await listings.probe(config.backupFolder);
+        const resolved = await resolveWithSecrets(config);
+        await operations.resume({ cluster: resolved, isLocalOnly: true }, context(signal));
+      } catch (error) {
+        if (signal.aborted) throw error;
+        const { code, message } = toErrorInfo(error);
+        // The lock's owner resumes the work itself, and missing secrets are reported separately.
+        if (code === 'vault.locked' || code === 'config.secretMissing') return;
+        log.warn(
+          `Cluster "${cluster.name}": an interrupted run could not be completed: ${message} [${code}]`,
+        );
+      }
+    };
+    await Promise.all(clusters.filter(({ unread }) => unread !== true).map(resume));
+  }
+
+  /** Looks up only the secrets that decrypt a cluster's backups. Returns none if they are missing on this machine. */
+  async function decryptionOf(config: ClusterConfig): Promise<DecryptionSecrets> {
+    try {
+      return (await resolveWithSecrets({ ...config, connection: connectionWithoutSecrets(config) }))
+        .decryption;
+    } catch (error) {
+      if (isClusterBackupError(error) && error.code === 'config.secretMissing') return {};
+      throw error;
+    }
+  }
+}
+
+function systemOf({ name, system }: ClusterConfig): SystemDefinition {
+  const found = systemById(system);
+  if (found !== undefined) return found;
+  throw coreErrors.unknownSystem({
+    message: `Cluster "${name}" has an unknown cluster type: "${system}".`,
+  });
+}
+
+function connectionWithoutSecrets(config: ClusterConfig): Record<string, unknown> {
+  const { secretFields } = systemOf(config);
+  const fields = Object.entries(config.connection);
+  return Object.fromEntries(fields.filter(([field]) => !secretFields.includes(field)));
+}
+
+/** Names the location of a policy's backups, for messages and as a key. */
+function locationNameOf(config: ClusterConfig): string {
+  return isHosted(config) ? `the platform of "${config.name}"` : config.backupFolder;
+}
+
+/** Whether the policy's backups stay on the platform. */
+function isHosted(config: ClusterConfig): boolean {
+  const definition = systemById(config.system);
+  return definition !== undefined && isHostedMode({ definition }, config.policy?.mode);
+}
+
+function scheduleResultOf(config: ClusterConfig): AgentCluster['schedulesMake'] {
+  if (isHosted(config)) return 'platformBackups';
+  return schedulesExports(config) ? 'exports' : undefined;
+}
+
+const RUNNER_RENEW_MS = 50_000;
+
+/** Returns a function that records, in the background, that this process runs the schedules of a cluster. */
+function createRunnerRecorder(kind: RunnerKind, clock: Clock): (cluster: ClusterConfig) => void {
+  const recordedAt = new Map<string, number>();
+  // One write at a time for each backup folder, so that an unresponsive share blocks only one thread.
+  const queues = new Map<string, Promise<unknown>>();
+  return ({ backupFolder, name, policy }) => {
+    const folder = join(backupFolder, name);
+    const age = performance.now() - (recordedAt.get(folder) ?? -Infinity);
+    if (policy?.schedules === undefined || age < RUNNER_RENEW_MS) return;
+    recordedAt.set(folder, Infinity);
+    const written = Promise.resolve(queues.get(backupFolder))
+      .then(() => recordRunner(folder, kind, clock.now()))
+      .then(
+        () => recordedAt.set(folder, performance.now()),
+        () => recordedAt.delete(folder),
+      );
+    queues.set(backupFolder, written);
+  };
+}
