@@ -116,7 +116,9 @@ export async function replaceManifest(file: string, raw: Json, step: StepHook): 
 export function keepUnknownFields(raw: Json, before: Json, after: Json): Json {
   const merged: Json = {};
   for (const key of new Set([...Object.keys(raw), ...Object.keys(after)])) {
-    const [old, known, next] = [raw[key], before[key], after[key]];
+    const old = raw[key];
+    const known = before[key];
+    const next = after[key];
     if (isObject(old) && isObject(known) && isObject(next)) {
       merged[key] = keepUnknownFields(old, known, next);
     } else if (next !== undefined) merged[key] = next;

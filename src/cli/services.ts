@@ -61,13 +61,16 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     owner,
     async readConfig(file, log) {
       const { readConfigFile } = await import('../runtime/setup/configFiles');
-      await (await import('../runtime/environment/snapMigration')).migrateFromSnap(terminal.env, log);
+      await (
+        await import('../runtime/environment/snapMigration')
+      ).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).backupFolder);
     },
     async operations(runner, file) {
       const { createOperations } = await import('../runtime/operations');
       const { activities, state } = await folders();
-      const [by, from] = [await owner(runner), dirname(file)];
+      const by = await owner(runner);
+      const from = dirname(file);
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
     openFolderOrCopies: async (folder, log) =>

@@ -191,7 +191,8 @@ export function sortRows(rows: readonly Row[], by: number, descending: boolean):
   const valueOf = (cell: Cell = '') =>
     typeof cell === 'object' ? (cell.value ?? cell.text) : cell;
   const order = (a: Row, b: Row, column: number): number => {
-    const [one, other] = [valueOf(a.cells[column]), valueOf(b.cells[column])];
+    const one = valueOf(a.cells[column]);
+    const other = valueOf(b.cells[column]);
     return one < other ? -1 : one > other ? 1 : 0;
   };
   const sign = descending ? -1 : 1;

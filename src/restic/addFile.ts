@@ -16,7 +16,8 @@ export async function addFile(
   name: string,
   chunks: AsyncIterable<Buffer> | Iterable<Buffer>,
 ): Promise<boolean> {
-  const [temp, path] = [join(root, INCOMING_FOLDER, randomUUID()), join(root, name)];
+  const temp = join(root, INCOMING_FOLDER, randomUUID());
+  const path = join(root, name);
   await makeFolder(dirname(temp));
   const hash = createHash('sha256');
   const file = await openNewFile(temp);

@@ -220,7 +220,8 @@ export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined 
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
   const rows = sorted.map((row) => {
-    const [{ name, title, now, after }, value] = [row, growth(row)];
+    const { name, title, now, after } = row;
+    const value = growth(row);
     const text = value
       ? `${countText(Math.abs(value))} ${value > 0 ? 'more' : 'fewer'}`
       : 'same number';

@@ -61,7 +61,8 @@ export const textColumns = (...titles: (string | false | undefined)[]) =>
  * @param backups oldest first
  */
 export function forecastSummaryText(backups: Backups, at: Date): string {
-  const [oldest, newest] = [backups[0], backups.at(-1)];
+  const oldest = backups[0];
+  const newest = backups.at(-1);
   const made = (one: ForecastBackup) => `made on ${timeText(one.made)} (${ageAt(one.made, at)})`;
   if (!oldest || !newest) return 'no backup';
   if (oldest === newest) return `1 backup, ${made(oldest)}`;
@@ -135,7 +136,8 @@ export function backupsOnDateTable(
 ): Table {
   // The ID of a future backup depends on the policy.
   const keyOf = ({ id, existing, made }: ForecastBackup) => (existing ? id : made.getTime());
-  const [nowKeys, afterKeys] = [new Set(current.map(keyOf)), new Set(after?.map(keyOf))];
+  const nowKeys = new Set(current.map(keyOf));
+  const afterKeys = new Set(after?.map(keyOf));
   const all = [...current.filter((backup) => !afterKeys.has(keyOf(backup))), ...(after ?? [])];
   all.sort((a, b) => b.made.getTime() - a.made.getTime());
   const change = (key: string | number) => {

@@ -90,7 +90,8 @@ async function encryptToFile(plain: string, target: string): Promise<void> {
 /** Encrypts as a backup does, including the checksum and the sync. */
 async function encrypt(plain: string, folder: string): Promise<void> {
   const backupFolder = openBackupFolder({ folder, clock: { now: () => new Date() } });
-  const [id, created] = [ulid(), new Date()];
+  const id = ulid();
+  const created = new Date();
   const writer = await backupFolder.create({ id, cluster: 'bench', created, ending: '.snap.gpg' });
   const request = { kind: 'passphrase' as const, passphrase };
   const { stream } = await createEncryptor().encrypt(read(plain), request);

@@ -7,7 +7,8 @@ const TURNS = 5;
 
 /** Compares the overview's page with 50 clusters and 10,000 backups to the one with 5 and 100. */
 export async function bench(): Promise<BenchRow[]> {
-  const [few, many] = [await measure(5, 20), await measure(50, 200)];
+  const few = await measure(5, 20);
+  const many = await measure(50, 200);
   await closeBrowser();
   return Object.entries(many).map(([what, ours]) => ({
     what: `overview of 50 clusters and 10,000 backups, ${what}`,

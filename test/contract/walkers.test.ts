@@ -96,7 +96,8 @@ describe('the walker of a format', () => {
 
   for (const [id, sample] of Object.entries(samples)) {
     it(`gives the index the same objects as the tree, and does not change the report: ${id}`, async () => {
-      const [format, bytes] = [withTempFile(await formatById(id)), await sample()];
+      const format = withTempFile(await formatById(id));
+      const bytes = await sample();
       const report = await read(format.checker(), bytes);
       const reader = memoryReader(format, bytes);
       assert.deepEqual(await read(reader, bytes), report);
@@ -110,13 +111,15 @@ describe('the walker of a format', () => {
     });
 
     it(`rejects a backup that is cut off: ${id}`, async () => {
-      const [format, bytes] = [withTempFile(await formatById(id)), await sample()];
+      const format = withTempFile(await formatById(id));
+      const bytes = await sample();
       const half = bytes.subarray(0, bytes.length >> 1);
       await assert.rejects(read(new Lister(format), half), { code: /^snapshot\./ });
     });
 
     it(`still verifies a backup that has too many objects to list: ${id}`, async () => {
-      const [format, bytes] = [withTempFile(await formatById(id)), await sample()];
+      const format = withTempFile(await formatById(id));
+      const bytes = await sample();
       const lister = new Lister(format, { limit: 2 });
       assert.deepEqual(await read(lister, bytes), await read(format.checker(), bytes));
       assert.throws(() => lister.listing(), { code: 'contents.tooLarge' });
@@ -136,7 +139,8 @@ describe('the walker of a format', () => {
     const failure = new Error('This record is unknown.');
     const walker = () => ({ push: () => Promise.reject(failure), finish: () => ({}) });
     const format = { ...notebookFormat, walker };
-    const [lister, reader] = [new Lister(format), memoryReader(format, notebook)];
+    const lister = new Lister(format);
+    const reader = memoryReader(format, notebook);
     for (const one of [lister, reader]) {
       assert.deepEqual((await read(one, notebook)).counts, { Note: 2 });
     }

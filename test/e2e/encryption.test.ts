@@ -8,7 +8,8 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 
 const VIEW = 'Clusters';
 const RESULTS = 'Search Results';
-const [FIRST, SECOND] = ['the first passphrase', 'the second passphrase'];
+const FIRST = 'the first passphrase';
+const SECOND = 'the second passphrase';
 
 describe('A person who encrypts the backups of an existing cluster @repeatable', function () {
   this.timeout(240_000);

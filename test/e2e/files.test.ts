@@ -164,7 +164,8 @@ describe('A person with backup files and no cluster @repeatable', function () {
           getComputedStyle(element).color,
           getComputedStyle(document.body).backgroundColor,
         ]);
-        const [a, b] = [luminance(text), luminance(back)];
+        const a = luminance(text);
+        const b = luminance(back);
         const contrast = (Math.max(a, b) + 0.05) / (Math.min(a, b) + 0.05);
         assert.ok(contrast >= 4.5, `${text} on ${back}: ${contrast.toFixed(1)}`);
         assert.equal(b > 0.5, theme.includes('light'), 'it wears the theme');

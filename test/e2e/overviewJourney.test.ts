@@ -20,7 +20,8 @@ describe('A person who opens the overview @repeatable', function () {
   before(async () => {
     [consul, folder] = await Promise.all([startConsul(), temporaryFolder('overview')]);
     const { address } = consul;
-    const [backupFolder, copies] = [join(folder.path, 'backups'), [folder.path]];
+    const backupFolder = join(folder.path, 'backups');
+    const copies = [folder.path];
     backups = await addConsulHistory({ name: 'prod', address, backupFolder, copies, days: 7 });
     const clusters = {
       prod: { system: 'consul', address, policy: DAILY_POLICY, copies },

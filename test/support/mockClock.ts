@@ -58,7 +58,8 @@ export class MockClock implements AgentClock {
 
   async runTo(end: string | number | Date): Promise<void> {
     const until = new Date(end).getTime();
-    let [moment, wakings] = [NaN, 0];
+    let moment = NaN;
+    let wakings = 0;
     for (;;) {
       await this.settle();
       const next = Math.min(...this.sleepers.map((sleeper) => sleeper.until));

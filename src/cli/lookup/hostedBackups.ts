@@ -112,7 +112,8 @@ function matchHostedBackups(
 ): { matches: HostedBackup[]; isWholeId: boolean } {
   const candidates = backups.filter((backup) => group === undefined || backup.group === group);
   const slash = group === undefined ? text.lastIndexOf('/') : -1;
-  const [groupPrefix, rest] = [text.slice(0, Math.max(0, slash)), text.slice(slash + 1)];
+  const groupPrefix = text.slice(0, Math.max(0, slash));
+  const rest = text.slice(slash + 1);
   const inGroup = slash < 1 ? [] : backups.filter((backup) => backup.group === groupPrefix);
   for (const [list, query] of [
     [candidates, text],

@@ -34,7 +34,10 @@ export function backupMetricsOf(
   const [newest] = backups.filter((one) => isProtection(one) && !one.missing).sort(newerFirst);
   const { verify } = policy;
   const base = baseOf(backups);
-  let [bytes, damaged, checksOverdue, oldestCheck] = [0, 0, 0, Infinity];
+  let bytes = 0;
+  let damaged = 0;
+  let checksOverdue = 0;
+  let oldestCheck = Infinity;
   for (const backup of backups) {
     if (backup.missing) continue;
     bytes += storageOf(backup, base);

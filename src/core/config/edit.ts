@@ -47,7 +47,8 @@ function removeEntry(base: string, path: JSONPath): string | undefined {
   const siblings = node?.parent?.children ?? [];
   if (node === undefined || siblings.length < 2) return undefined;
   const end = node.offset + node.length;
-  const [before, rest] = [base.slice(0, node.offset), base.slice(end)];
+  const before = base.slice(0, node.offset);
+  const rest = base.slice(end);
   const last = siblings.at(-1) === node;
   if (!last) return before + rest.replace(/^\s*,/, '').replace(REST_OF_LINE, '');
   const previous = siblings.at(-2);

@@ -111,7 +111,8 @@ function editSchedules(text: string, path: JSONPath, before: Schedules, after: S
 
 function editFields(text: string, path: JSONPath, before: object, after: object): string {
   const values = (of: object) => new Map(Object.entries(of) as [string, unknown][]);
-  const [was, is] = [values(before), values(after)];
+  const was = values(before);
+  const is = values(after);
   return [...new Set([...was.keys(), ...is.keys()])].reduce(
     (current, name) =>
       isSameJson(was.get(name), is.get(name))

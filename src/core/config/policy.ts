@@ -208,7 +208,8 @@ function monthWarnings({ schedules = [] }: PolicyConfig): PolicyFault[] {
   if (units.has('M') || !(units.has('d') || units.has('w') || units.has('y'))) return [];
   return schedules.flatMap(({ interval }, index) => {
     if (!LIKELY_MONTHS.test(interval)) return [];
-    const [one, months] = [interval === '1m', interval.replace('m', 'M')];
+    const one = interval === '1m';
+    const months = interval.replace('m', 'M');
     const message = `${interval} is ${one ? 'a minute' : `${parseInt(interval)} minutes`}. ${one ? 'A month is' : 'Months are'} written with a capital M: ${months}.`;
     return [{ path: ['schedules', index, 'interval'], message }];
   });

@@ -39,7 +39,8 @@ export function versionLines(
   version: ShownVersion | undefined,
   change?: { before: ShownVersion | undefined },
 ): VersionLines {
-  const [before, after] = [withoutBinary(change?.before), withoutBinary(version)];
+  const before = withoutBinary(change?.before);
+  const after = withoutBinary(version);
   const value = linesOf(textOf(after)).map((text): Line => ({ kind: 'same', text }));
   const difference = change && differenceOf(...changeTexts(before, after));
   const described = version ?? change?.before;
@@ -88,9 +89,11 @@ function markReplacements(lines: readonly Line[]): void {
 
 function markDifference(before: Line | undefined, after: Line): void {
   if (before === undefined) return;
-  const [was, is] = [before.text, after.text];
+  const was = before.text;
+  const is = after.text;
   const shorter = Math.min(was.length, is.length);
-  let [start, end] = [0, 0];
+  let start = 0;
+  let end = 0;
   while (start < shorter && was[start] === is[start]) start++;
   while (end < shorter - start && was.at(-1 - end) === is.at(-1 - end)) end++;
   // Whole words are easier to read, and no character is split.

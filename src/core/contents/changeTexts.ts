@@ -41,7 +41,8 @@ export function changeTexts(
   after: ShownVersion | undefined,
 ): [before: string, after: string] {
   if (before === undefined || after === undefined) return [textOf(before), textOf(after)];
-  const [was, is] = [attributesOf(before), attributesOf(after)];
+  const was = attributesOf(before);
+  const is = attributesOf(after);
   const names = [...new Set([...was.keys(), ...is.keys()])].filter(
     (name) => was.get(name) !== is.get(name),
   );
@@ -59,7 +60,8 @@ function contentTexts(
   before: ShownVersion,
   after: ShownVersion,
 ): [[string, string], note?: string] {
-  const [oldText, newText] = [textOf(before), textOf(after)];
+  const oldText = textOf(before);
+  const newText = textOf(after);
   const [was, is] = [before, after].map(({ content }) => content && Buffer.from(content.bytes));
   if (!was || !is || was.equals(is) || withoutSpace(oldText) !== withoutSpace(newText)) {
     return [[oldText, newText]];

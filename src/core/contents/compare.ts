@@ -67,7 +67,8 @@ async function* differencesFrom(
     throwIfCancelled(signal);
     const order = was === undefined ? 1 : is === undefined ? -1 : comparePaths(was.path, is.path);
     const object = (order > 0 ? is : was) as ComparedObject;
-    const [left, right] = [order > 0 ? undefined : was, order < 0 ? undefined : is];
+    const left = order > 0 ? undefined : was;
+    const right = order < 0 ? undefined : is;
     const change = changeOf(object, [left, right], [before, after]);
     if (change === 'notCovered') counts.notCompared++;
     else if (change !== 'same') yield { change, path: object.path, kind: object.kind };

@@ -36,7 +36,8 @@ export class ObjectHistory {
       return;
     }
     if (object === undefined && !state.isCovered) return;
-    const [last, withValue] = [this.#last, this.#lastWithValue];
+    const last = this.#last;
+    const withValue = this.#lastWithValue;
     if (!isSame(last, state)) this.#addVersion(state, last);
     else if (withValue && !isSame(withValue, state)) this.#addVersion(state, withValue);
     this.#last = state;
@@ -81,7 +82,8 @@ export function versionsOf(
       history.add({ ...backup, isCovered: true, object });
       return !backup.undated;
     };
-    let [start, end] = [first, last];
+    let start = first;
+    let end = last;
     while (start <= end && !add(start)) start++;
     while (end > start && !add(end)) end--;
   };

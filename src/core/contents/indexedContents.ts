@@ -71,7 +71,8 @@ export function indexedContents<T extends ListedObject>(
       lines.map((line) => [line, line.slash < 0 ? objectAt(line).changed : undefined]),
     );
     return lines.sort((a, b) => {
-      const [one, other] = [times.get(a), times.get(b)];
+      const one = times.get(a);
+      const other = times.get(b);
       if (one === undefined || other === undefined) {
         return Number(one !== undefined) - Number(other !== undefined);
       }
@@ -89,7 +90,8 @@ export function indexedContents<T extends ListedObject>(
     };
     if (sort !== undefined && (sort.by !== 'name' || sort.descending)) {
       const lines = sorted(childrenOf(prefix, prefix, Infinity), sort);
-      const [begin, end] = [Number(from ?? 0), Number(from ?? 0) + limit];
+      const begin = Number(from ?? 0);
+      const end = Number(from ?? 0) + limit;
       const next = end < lines.length ? { next: String(end) } : {};
       return { entries: lines.slice(begin, end).map(entry), ...next };
     }

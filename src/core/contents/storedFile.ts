@@ -88,7 +88,8 @@ export function rangesOf(extents: readonly Extent[], from: number, into: Buffer)
 
 /** A binary search, because a large file has thousands of extents, and is read in as many blocks. */
 function extentAt(extents: readonly Extent[], position: number): number {
-  let [low, high] = [0, extents.length];
+  let low = 0;
+  let high = extents.length;
   while (high - low > 1) {
     const middle = (low + high) >>> 1;
     if ((extents[middle]?.from ?? Infinity) <= position) low = middle;

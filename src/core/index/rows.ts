@@ -147,7 +147,8 @@ export class RowReader {
   /** Returns the state in the backup at this position. */
   stateAt(position: number): State {
     // A binary search, because an object that changes all the time has a run for each backup.
-    let [low, high] = [0, this.runs.length];
+    let low = 0;
+    let high = this.runs.length;
     while (low < high) {
       const middle = (low + high) >> 1;
       if ((this.runs[middle] as Run).from <= position) low = middle + 1;
@@ -161,7 +162,8 @@ export class RowReader {
     const type = this.#number();
     if (type === ABSENT) return runOf(from, NO_OBJECT);
     const size = this.#number();
-    const [high, low] = [this.#half(), this.#half()];
+    const high = this.#half();
+    const low = this.#half();
     const base = this.#number() === 0 ? undefined : ([this.#half(), this.#half()] as const);
     return { from, type, size, high, low, base };
   }

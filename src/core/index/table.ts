@@ -170,7 +170,8 @@ export class IndexTable {
   countChanges(pairs: readonly { before: string; after: string }[]): (Differences | undefined)[] {
     const byId = new Map(this.backups.map((one, position) => [one.id, { ...one, position }]));
     const counted = pairs.map((pair) => {
-      const [before, after] = [byId.get(pair.before), byId.get(pair.after)];
+      const before = byId.get(pair.before);
+      const after = byId.get(pair.after);
       return before && after && { before, after, counts: { added: 0, removed: 0, changed: 0 } };
     });
     const spanning = this.backups.map((): NonNullable<(typeof counted)[number]>[] => []);

@@ -72,7 +72,8 @@ export function durationText({ number, unit }: Interval): string {
 function rangeText(first: Date, months: number, format: (date: Date) => string): string {
   const last = new Date(first);
   last.setUTCMonth(last.getUTCMonth() + months, 1);
-  const [from, to] = [format(first), format(last)];
+  const from = format(first);
+  const to = format(last);
   return from === to ? from : `${from} to ${to}`;
 }
 

@@ -109,7 +109,8 @@ export function earlierDeletions(
     const before = forecastById(policies.before, backups, time);
     const after = forecastById(policies.after, backups, time);
     return backups.flatMap((backup) => {
-      const [then, now] = [before.get(backup.id)?.until, after.get(backup.id)];
+      const then = before.get(backup.id)?.until;
+      const now = after.get(backup.id);
       if (now?.until === undefined || (then !== undefined && now.until >= then)) return [];
       return [{ backup, before: then, after: now.until, why: now.why ?? '' }];
     });

@@ -59,7 +59,8 @@ export function fromWallTime(wall: number, name?: string): number {
   const guess = wall - (toWallTime(wall, name) - wall);
   if (toWallTime(guess, name) === wall && toWallTime(guess - 1, name) === wall - 1) return guess;
   // No zone is further from UTC than that.
-  let [before, after] = [wall - 2 * DAY, wall + 2 * DAY];
+  let before = wall - 2 * DAY;
+  let after = wall + 2 * DAY;
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2);
     if (toWallTime(middle, name) >= wall) after = middle;
@@ -104,14 +105,16 @@ function dayOf(zone: Zone, day: number): ZoneDay {
 
 /** How the offset changes within a day. */
 function offsetChangeOf(zone: Zone, day: number): OffsetChange | undefined {
-  const [offset, next] = [offsetOfDay(zone, day), offsetOfDay(zone, day + 1)];
+  const offset = offsetOfDay(zone, day);
+  const next = offsetOfDay(zone, day + 1);
   if (next === offset) return undefined;
   return { at: findOffsetChange(zone, day * DAY, offset), offset: next };
 }
 
 /** @returns the first second of the day that has a different offset than its start */
 function findOffsetChange(zone: Zone, start: number, offset: number): number {
-  let [before, after] = [0, DAY / 1000];
+  let before = 0;
+  let after = DAY / 1000;
   while (after - before > 1) {
     const middle = Math.floor((before + after) / 2);
     if (offsetAt(zone, start + middle * 1000) === offset) before = middle;

@@ -47,7 +47,8 @@ export class Timeline {
         for (const one of this.#dated.slice(span.first, from))
           periods.push({ first: one, last: one });
       }
-      const [first, last] = [this.#dated[from], this.#dated[span.last]];
+      const first = this.#dated[from];
+      const last = this.#dated[span.last];
       if (from > span.last || first === undefined || last === undefined) continue;
       const between = this.indexed.slice(next, from);
       if (between.some(({ coverage }) => isCovered(coverage, versions.path))) open = undefined;

@@ -116,7 +116,8 @@ async function sendFile(
   try {
     const { size } = await file.stat();
     const [, from, to] = /^bytes=(\d+)-(\d+)?$/.exec(headers.range ?? '') ?? [];
-    const [start, end] = [Number(from ?? 0), Math.min(Number(to ?? size), size - 1)];
+    const start = Number(from ?? 0);
+    const end = Math.min(Number(to ?? size), size - 1);
     if (start > end) return void response.writeHead(416).end();
     response.writeHead(from === undefined ? 200 : 206, { 'content-length': end - start + 1 });
     if (method === 'HEAD') response.end();

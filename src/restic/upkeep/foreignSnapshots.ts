@@ -19,7 +19,8 @@ export async function findForeignSnapshots(
 ): Promise<Set<string>> {
   if (place.address === place.folder) return new Set();
   const before = await snapshotOwners.read(place);
-  const [wasOwn, wasForeign] = [new Set([...before.own, ...named]), new Set(before.foreign)];
+  const wasOwn = new Set([...before.own, ...named]);
+  const wasForeign = new Set(before.foreign);
   const isOwn = (id: string) => wasOwn.has(id) || (before.isWriting && !wasForeign.has(id));
   const listed = [...(await listSnapshots(place, signal))];
   const foreign = listed.filter((id) => !isOwn(id));

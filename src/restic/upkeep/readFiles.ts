@@ -41,7 +41,8 @@ export async function readFiles(
 ): Promise<void> {
   if (chosen.length === 0) return;
   const total = chosen.reduce((sum, { bytes }) => sum + bytes, 0);
-  let [done, saved] = [0, 0];
+  let done = 0;
+  let saved = 0;
   try {
     for (const file of chosen) {
       const earliestEnd = performance.now() + (file.bytes / rate) * 1000;

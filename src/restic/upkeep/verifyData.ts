@@ -22,7 +22,8 @@ export async function verifyData(
 ): Promise<DataResult> {
   const fresh = new Map<string, Findings>();
   let oldest = context.clock.now().getTime();
-  let [isAll, isChecksumOnly] = [true, false];
+  let isAll = true;
+  let isChecksumOnly = false;
   for (const name of new Set(data.contents.map(({ repository }) => repository))) {
     const { findings, oldestRead, hasAccess } = await examine(name, options, request, context);
     fresh.set(name, findings);

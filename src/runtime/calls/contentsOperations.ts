@@ -120,7 +120,8 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       context: RunContext,
     ) {
       const { before, after, ...query } = p;
-      const [was, is] = [sessionOf(before), sessionOf(after)];
+      const was = sessionOf(before);
+      const is = sessionOf(after);
       if (!was.contents.data && !is.contents.data)
         return compareContents(was.contents, is.contents, query, context.signal);
       // With the index, only the files that have changed are read.

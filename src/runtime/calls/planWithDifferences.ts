@@ -83,7 +83,8 @@ async function compareWithCluster(
   let table = index?.table ?? new IndexTable();
   if (!own && lister) table = table.withTemporary('source', lister.listing());
   if (isLive) table = table.withTemporary('now', await readLiveListing(deps, context));
-  const [before, after] = [newest?.id ?? 'now', own?.id ?? 'source'];
+  const before = newest?.id ?? 'now';
+  const after = own?.id ?? 'source';
   const { differences } = await table.compare(before, after, context.signal);
   const differingPaths: DifferingPaths = { added: [], removed: [], changed: [] };
   for (const { change, path } of differences) {

@@ -67,7 +67,8 @@ async function listSubfolders(folder: string): Promise<string[]> {
 async function moveState(from: string, to: string): Promise<void> {
   const entries = await readdir(from, { withFileTypes: true }).catch(() => []);
   for (const entry of entries.filter(({ name }) => !UNMOVED_STATE.includes(name))) {
-    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    const source = join(from, entry.name);
+    const target = join(to, entry.name);
     if (entry.isDirectory()) await moveState(source, target);
     else {
       await mkdir(to, { recursive: true, mode: FOLDER_MODE });

@@ -33,7 +33,8 @@ export function dataVerifier(
     const { verifyData } = await import('../../restic/upkeep/verifyData');
     const backups = folderOfFile(path);
     const { state } = userFolders(process.env);
-    const [encryptor, cluster] = [await loadEncryptor(), await clusterIn(backups, context)];
+    const encryptor = await loadEncryptor();
+    const cluster = await clusterIn(backups, context);
     return verifyData(data, { backups, state, encryptor, decryption, cluster }, request, context);
   };
 }

@@ -55,11 +55,9 @@ async function addFiles(from: string, to: string, signal: AbortSignal): Promise<
   files.sort((a, b) => Number(a.name === RECORD_FILE) - Number(b.name === RECORD_FILE));
   for (const { name } of files) {
     signal.throwIfAborted();
-    const [source, target, partial] = [
-      join(from, name),
-      join(to, name),
-      join(to, 'moving.partial'),
-    ];
+    const source = join(from, name);
+    const target = join(to, name);
+    const partial = join(to, 'moving.partial');
     await mkdir(dirname(target), { recursive: true, mode: FOLDER_MODE });
     if ((await exists(target)) || (await succeeds(link(source, target)))) continue;
     await rm(partial, { force: true });

@@ -48,7 +48,8 @@ export function repositoryFor(version: string, image: string | undefined): strin
 
 /** Negative where `one` is older. */
 export function compareVersions(one: string, other: string): number {
-  const [a, b] = [parseVersion(one), parseVersion(other)];
+  const a = parseVersion(one);
+  const b = parseVersion(other);
   if (a === undefined || b === undefined) return one < other ? -1 : one > other ? 1 : 0;
   return a.major - b.major || a.minor - b.minor || a.patch - b.patch || (a.rest < b.rest ? -1 : 1);
 }

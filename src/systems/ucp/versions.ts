@@ -47,7 +47,8 @@ export function resolveUcpVersion(text: string, image?: string): UcpVersion {
       message: `"${text.slice(0, 64)}" is not a version of UCP or MKE.`,
     });
   }
-  const [major, minor] = [Number(majorText), Number(minorText)];
+  const major = Number(majorText);
+  const minor = Number(minorText);
   const plain = text.replace(/^v/, '');
   if (major >= 4) {
     throw ucpErrors.otherProduct({

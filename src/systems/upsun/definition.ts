@@ -124,7 +124,8 @@ export const upsun: SystemDefinition = {
   // The auth server gets the API token. The API gets only the access tokens from that server.
   secretBinding: (connection) => {
     const { authAddress, apiAddress } = upsunConnectionSchema.parse(connection);
-    const [auth, api] = [new URL(authAddress).origin, new URL(apiAddress).origin];
+    const auth = new URL(authAddress).origin;
+    const api = new URL(apiAddress).origin;
     return auth === api ? api : `${api} and ${auth}`;
   },
   warnings: (connection) => {

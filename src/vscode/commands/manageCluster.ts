@@ -56,7 +56,8 @@ export async function removeCluster(services: Services, argument?: ClusterArgume
     accept: 'Remove Cluster',
   });
   if (!isConfirmed) return;
-  let [before, after] = ['', ''];
+  let before = '';
+  let after = '';
   await changeConfigText(file, (text) => {
     [before, after] = [text, editConfig(text, ['clusters', name], undefined)];
     return after;

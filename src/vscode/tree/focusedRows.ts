@@ -21,7 +21,8 @@ export class FocusedRows<Node> implements vscode.Disposable {
 
   /** Returns the selection if it contains the focused row, otherwise only the focused row. */
   get(): readonly Node[] {
-    const [before, now] = [this.#before, this.#now];
+    const before = this.#before;
+    const now = this.#now;
     const focused =
       before.find((node) => !now.includes(node)) ?? now.find((node) => !before.includes(node));
     return focused === undefined || now.includes(focused) ? now : [focused];

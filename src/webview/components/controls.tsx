@@ -32,7 +32,14 @@ export function Button({ id, on, title, icon, hint, label, primary, busy, ...res
 
 export function IconButton({ icon = 'play', title, disabled, onClick }: ButtonProps) {
   return (
-    <button type="button" class="icon-button" aria-label={title} {...{ title, disabled, onClick }}>
+    <button
+      type="button"
+      class="icon-button"
+      aria-label={title}
+      title={title}
+      disabled={disabled}
+      onClick={onClick}
+    >
       <Icon name={icon} />
     </button>
   );

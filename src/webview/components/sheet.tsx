@@ -51,7 +51,7 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   const tableViews = (isFirst: boolean) =>
     applicableEntries(tables)
       .filter(({ first = false }) => first === isFirst)
-      .map((table) => <TableView key={table.id} {...{ table, onAction }} />);
+      .map((table) => <TableView key={table.id} table={table} onAction={onAction} />);
   const sectionViews = (isFolded: boolean) =>
     applicableEntries(sections)
       .filter(({ folded = false }) => folded === isFolded)
@@ -266,7 +266,7 @@ function QuestionField({ question }: { question: Question }) {
           options={isListed ? options : [{ value, label: value || 'Not answered' }, ...options]}
         />
       ) : (
-        <TextField {...field} {...{ onChange, onKeyDown }} value={typed} />
+        <TextField {...field} onChange={onChange} onKeyDown={onKeyDown} value={typed} />
       )}
       {submit && <Button id="submit" on={key} title={submit} disabled={disabled} onClick={send} />}
     </div>

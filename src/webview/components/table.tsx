@@ -81,7 +81,7 @@ export function TableView({
           <thead>
             <tr>
               {columns.map((column, at) => (
-                <SortHeader {...{ column, at, sort, onSort }} />
+                <SortHeader column={column} at={at} sort={sort} onSort={onSort} />
               ))}
               {share >= 0 && <th class="share">Share</th>}
               {hasActions && <th aria-label="Actions" />}

@@ -50,7 +50,8 @@ export function CurrentEntry({ shown, ...shared }: SharedProps & { shown: ShownH
       </Entry>
     );
   }
-  const [newest, backup] = [versions[0], covering.at(-1)];
+  const newest = versions[0];
+  const backup = covering.at(-1);
   const when = backup ? `since the backup of ${timeText(backup)}` : 'in the cluster';
   if (current.state === 'same') {
     const title = newest?.kind === undefined ? 'Now: not in the cluster' : frame.title;
@@ -67,7 +68,7 @@ export function CurrentEntry({ shown, ...shared }: SharedProps & { shown: ShownH
       onClick={() => send({ type: 'openDiff', on: NOW })}
     />,
     canRestore && current.state === 'removed' && newest && (
-      <RestoreDeleted {...{ send }} from={newest} primary />
+      <RestoreDeleted send={send} from={newest} primary />
     ),
   ];
   return (
@@ -103,10 +104,18 @@ export function VersionEntry(
         ? button('Open Diff', 'openDiff')
         : exists && button('Open Value', 'openValue')),
     canRestore && exists && button('Restore This Version…', 'restore'),
-    canRestore && !exists && before && <RestoreDeleted {...{ send }} from={before} />,
+    canRestore && !exists && before && <RestoreDeleted send={send} from={before} />,
   ];
   return (
-    <Entry {...{ id, title, change, selected, actions }} icon={CHANGE_ICONS[change]} when={when}>
+    <Entry
+      id={id}
+      title={title}
+      change={change}
+      selected={selected}
+      actions={actions}
+      icon={CHANGE_ICONS[change]}
+      when={when}
+    >
       <Value {...props} exists={exists} />
     </Entry>
   );

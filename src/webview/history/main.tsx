@@ -36,7 +36,7 @@ function HistoryPage() {
       {versions === undefined ? (
         progress !== undefined && <progress class="waiting" aria-label={progress} />
       ) : (
-        <Versions key={`${cluster} ${path}`} {...{ shown, versions }} />
+        <Versions key={`${cluster} ${path}`} shown={shown} versions={versions} />
       )}
     </SheetView>
   );
@@ -92,7 +92,9 @@ function Versions({ shown, versions }: { shown: ShownHistory; versions: ListedVe
   const shared = { view, selected, send, isReading: progress !== undefined };
   return (
     <>
-      {versions.length > 0 && <VersionTimeline {...{ shown, selected }} onChoose={select} />}
+      {versions.length > 0 && (
+        <VersionTimeline shown={shown} selected={selected} onChoose={select} />
+      )}
       <section aria-labelledby="versions-title">
         <div class="section-head versions-head">
           <h2 id="versions-title">Versions</h2>

@@ -87,7 +87,9 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
       )}
       {groupChanges.map(
         (change) =>
-          drawn.has(change) && <CachedRow key={change.id} {...{ state, change }} by={view.by} />,
+          drawn.has(change) && (
+            <CachedRow key={change.id} state={state} change={change} by={view.by} />
+          ),
       )}
     </tbody>
   );
@@ -236,7 +238,7 @@ function ChangeRow({ state, change, by }: RowProps) {
     <tr class={status === 'notChosen' ? 'muted' : ''} data-key={`row:${id}`}>
       <th scope="row" title={id}>
         <div class="chosen-object">
-          <SelectionCheckbox {...{ state, name }} changes={[change]} hideLabel />
+          <SelectionCheckbox state={state} name={name} changes={[change]} hideLabel />
           <div>
             <ObjectName
               state={state}
@@ -268,7 +270,7 @@ function ChangeRow({ state, change, by }: RowProps) {
         {isEditable && asks && change.chosen && questionField(secretQuestion(id, asks))}
         {isEditable && objects.canChooseConflictPolicy(change, choices) && questionField(policy)}
         {isEditable && objects.canChooseNewName(change, choices) && (
-          <RenameField {...{ state, change }} />
+          <RenameField state={state} change={change} />
         )}
       </td>
       <td class="number">

@@ -15,7 +15,7 @@ export function Differences({ state, plan }: { state: PlanState; plan: RestorePl
     <ul class="paths">
       {paths.map((path) => (
         <li key={path}>
-          <ObjectName {...{ state, path }} />
+          <ObjectName state={state} path={path} />
         </li>
       ))}
     </ul>

@@ -89,9 +89,9 @@ function Plan({ state }: { state: PlanState }) {
       {isHostedPlan(plan) ? (
         <SectionView {...sections.replaced} />
       ) : changes ? (
-        <Changes {...{ state, changes, isOver }} />
+        <Changes state={state} changes={changes} isOver={isOver} />
       ) : (
-        <Differences {...{ state, plan }} />
+        <Differences state={state} plan={plan} />
       )}
       {!wasBlocked.current && attention}
       {isEditable && <SectionView {...sections.choices} />}

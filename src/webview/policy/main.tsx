@@ -172,7 +172,15 @@ function Form(props: {
         <Review {...review} title={subject.title} busy={!!busy} />
       ) : (
         <Region id="policy" title={title} subtitle={settings && ['Read ', <Age time={at} />]}>
-          <PolicyFields {...{ shown, subject, draft, problems, locked, onChange, effectAt }} />
+          <PolicyFields
+            shown={shown}
+            subject={subject}
+            draft={draft}
+            problems={problems}
+            locked={locked}
+            onChange={onChange}
+            effectAt={effectAt}
+          />
           <div class={input ? 'draft changed' : 'draft'} hidden={locked !== undefined}>
             {input &&
               warnings.map((text) => (
@@ -228,7 +236,16 @@ function buildPreview(
   const policies = new Map<string, EditedPolicy>();
   if (canDraw(current) && !subject.isDefault) policies.set('Current policy', current ?? {});
   if (changed) policies.set('With the change', changed);
-  const forecast = <Forecast {...{ shown, subject, from, spans, policies, isStale }} />;
+  const forecast = (
+    <Forecast
+      shown={shown}
+      subject={subject}
+      from={from}
+      spans={spans}
+      policies={policies}
+      isStale={isStale}
+    />
+  );
   if (subject.storage === 'platform') return { view: forecast };
   const range = spans[0] && { ...timeRangeOf(from, spans[0]), name: spans[0].name };
   const before = forecastPolicy(shown, current, from, canDraw(current) ? range : undefined);

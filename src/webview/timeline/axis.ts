@@ -14,7 +14,8 @@ export interface Scale extends TimeRange {
 }
 
 /** In pixels. The left one has room for the largest size, and the count of older marks. */
-const [LEFT_MARGIN, RIGHT_MARGIN] = [48, 14];
+const LEFT_MARGIN = 48;
+const RIGHT_MARGIN = 14;
 const MIN_TICK_GAP = 64;
 
 export function scaleOf({ from, until }: TimeRange, width: number): Scale {
@@ -62,7 +63,9 @@ export function ticksOf(scale: Scale): Tick[] {
 /** Returns the time that is `index` steps after the round time before `start`. Weeks start on Monday. */
 function roundTime(start: number, [unit, count]: Step, index: number): Date {
   const date = new Date(start);
-  const [year, month, day] = [date.getFullYear(), date.getMonth(), date.getDate()];
+  const year = date.getFullYear();
+  const month = date.getMonth();
+  const day = date.getDate();
   const stepped = (value: number) => value - (value % count) + index * count;
   switch (unit) {
     case 'minute':

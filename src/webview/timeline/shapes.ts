@@ -9,7 +9,8 @@ export const MARK_STYLES = ['minor', 'open', 'info', 'good', 'warning', 'bad'] a
 /** In pixels. */
 export const MARK_RADIUS = 4.5;
 const MIN_RADIUS = 1.5;
-const [MINOR_OFFSET, MINOR_RADIUS] = [7, 3.5];
+const MINOR_OFFSET = 7;
+const MINOR_RADIUS = 3.5;
 /** Marks that are closer than this are drawn as one, so that the drawing does not grow with their number. */
 const RESOLUTION = 2;
 /** A pointer hits the marks within this distance of the nearest one. */
@@ -19,7 +20,8 @@ const HIT_DISTANCE = 14;
 const rounded = (value: number) => Math.round(value * 10) / 10;
 
 export function shapePath(style: MarkStyle, centre: number, y: number, radius: number): string {
-  const [x, r] = [rounded(centre), rounded(radius)];
+  const x = rounded(centre);
+  const r = rounded(radius);
   switch (style) {
     case 'minor':
       return `M${x - r} ${y}L${x} ${y - r}L${x + r} ${y}L${x} ${y + r}Z`;
@@ -56,7 +58,8 @@ export function barsPath(marks: readonly Mark[], scale: Scale, height: number): 
   const changed = marks.filter(({ amount, time }) => amount && time >= scale.from);
   const columns = columnsOf(changed, scale);
   const amounts = columns.map((column) => largest(column.marks.map(({ amount = 0 }) => amount)));
-  const [xs, most] = [columns.map(({ x }) => x), largest(amounts)];
+  const xs = columns.map(({ x }) => x);
+  const most = largest(amounts);
   const bars = xs.map((x, index) => {
     const width = rounded(clamp(gapAt(xs, index) - 1, 1, 5));
     const length = rounded(Math.max(2, height * Math.sqrt((amounts[index] ?? 0) / most)));

@@ -26,7 +26,8 @@ interface Props extends Pick<TrackProps, 'endsNow' | 'selected'> {
 }
 
 /** The pixels that half a label needs at the right edge, and with the label "now". */
-const [LABEL_ROOM, NOW_ROOM] = [22, 56];
+const LABEL_ROOM = 22;
+const NOW_ROOM = 56;
 
 /** Lanes of marks on one time axis. The left and right arrow keys move along a lane, and the others between lanes. */
 export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
@@ -54,7 +55,8 @@ export function Timeline({ lanes, range, onChoose, ...shared }: Props) {
           <div class="lane-body">
             <Track
               {...shared}
-              {...{ scale, ticks }}
+              scale={scale}
+              ticks={ticks}
               label={lane.label}
               marks={lane.marks}
               hasChart={lane.hasChart}

@@ -31,9 +31,11 @@ export interface TrackProps {
 }
 
 /** Heights in pixels. */
-const [CHART_PX, MARKS_PX] = [26, 22];
+const CHART_PX = 26;
+const MARKS_PX = 22;
 /** How many marks a page key skips, and how many more a list shows when it is scrolled to its end. */
-const [PAGE_MARKS, LIST_PAGE_MARKS] = [10, 100];
+const PAGE_MARKS = 10;
+const LIST_PAGE_MARKS = 100;
 
 const markText = ({ time, text }: Mark) => [timeText(time), text].filter(Boolean).join(' · ');
 
@@ -49,9 +51,10 @@ export function Track(props: TrackProps) {
   const index = found < 0 ? marks.length - 1 : found;
   const active = marks[index];
   const chartHeight = hasChart ? CHART_PX : 0;
-  const [y, height] = [chartHeight + MARKS_PX / 2, chartHeight + MARKS_PX];
+  const y = chartHeight + MARKS_PX / 2;
+  const height = chartHeight + MARKS_PX;
   const drawing = useMemo(
-    () => <Drawing {...{ marks, scale, chartHeight, y }} />,
+    () => <Drawing marks={marks} scale={scale} chartHeight={chartHeight} y={y} />,
     [marks, scale, chartHeight],
   );
 

@@ -128,7 +128,8 @@ async function backUp(kubeconfig: string, objects: number): Promise<Measured> {
 /** Compares the restore of an encrypted backup, with its plan and its check, with kubectl. Each run gets a new cluster. */
 async function restoreRows(objects = 5000, turns = 2): Promise<BenchRow[]> {
   const home = await temporaryFolder('bench');
-  const [kubeconfig, file] = [join(home.path, 'kubeconfig'), join(home.path, 'objects.json')];
+  const kubeconfig = join(home.path, 'kubeconfig');
+  const file = join(home.path, 'objects.json');
   const env = {
     CLUSTER_BACKUP_HOME: home.path,
     HOME: home.path,

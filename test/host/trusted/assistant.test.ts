@@ -192,7 +192,8 @@ describe('The assistant’s tools @repeatable', function () {
   it('search values, and answer a right guess of a secret like a wrong one', async () => {
     const search = (text: string) => ask(tools.search, { cluster: 'prod', in: 'values', text });
     assert.deepEqual((await search('db1.internal'))('matches.items.*.path'), ['kv/app/host']);
-    const [right, wrong] = [await search('hunter2'), await search('hunter9')];
+    const right = await search('hunter2');
+    const wrong = await search('hunter9');
     assert.equal(right('matches.total'), 0);
     assert.deepEqual(right('notSearched'), wrong('notSearched'));
     assert.match(JSON.stringify(right('notSearched')), /may contain a secret/);

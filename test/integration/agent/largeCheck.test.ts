@@ -42,7 +42,8 @@ describe('The agent while it verifies a large backup', function () {
       folder: at.backupFolder,
       clock: { now: () => new Date() },
     });
-    const [id, created] = [ulid(), new Date()];
+    const id = ulid();
+    const created = new Date();
     const ending = isEncrypted ? '.snap.gpg' : '.snap';
     const writer = await backupFolder.create({ id, cluster: 'prod', created, ending });
     let stream: Readable = createReadStream(snapshot);

@@ -182,7 +182,8 @@ describe('The agent as a service of systemd', function () {
     await waitFor(
       'it to be started again',
       async () => {
-        const [pid, active] = [await property('MainPID'), await property('ActiveState')];
+        const pid = await property('MainPID');
+        const active = await property('ActiveState');
         return (active === 'active' && pid !== '0' && pid !== killed) || undefined;
       },
       AGENT_WAIT,
@@ -220,7 +221,8 @@ describe('The agent as a service of systemd', function () {
   });
 
   it("has the shell's variables, lets rclone update its configuration, and copies to a disk that is mounted later", async () => {
-    const [disk, remote] = ['/run/usb', '/run/remote'];
+    const disk = '/run/usb';
+    const remote = '/run/remote';
     const rcloneConfig = '/etc/rclone/rclone.conf';
     const renew = ['rclone', 'config', 'update', 'far', 'description', 'renewed'];
     await at.configure({

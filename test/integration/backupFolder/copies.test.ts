@@ -344,7 +344,8 @@ describe('a copy location', function () {
     const left = join(at, 'prod', 'old.snap.partial');
     await mkdir(join(at, 'prod'), { recursive: true });
     await writeFile(left, 'half');
-    const [one, other] = [await openCopies(at), await openCopies(at)];
+    const one = await openCopies(at);
+    const other = await openCopies(at);
     const lock = await one.lock?.('prod');
     assert.ok(lock);
     assert.deepEqual(await plainFiles(at), []);

@@ -56,7 +56,8 @@ for (const [title, start] of [
       return store;
     };
     const put = async (store: CopyStore, name: string, bytes = 100) => {
-      const [path, data] = [join(folder.path, 'file'), randomBytes(bytes)];
+      const path = join(folder.path, 'file');
+      const data = randomBytes(bytes);
       await writeFile(path, data);
       const sha256 = createHash('sha256').update(data).digest('hex');
       await store.put(name, { path, bytes, sha256 }, { signal, progress: () => undefined });

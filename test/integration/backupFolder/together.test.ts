@@ -17,7 +17,8 @@ describe('two writers, a reader and a watcher on one backup folder', function ()
     const start = async (role: string) => {
       const script = join(__dirname, '..', '..', 'support', 'machines', 'backupFolderUser.js');
       const child = spawn(process.execPath, [script, folder, role, String(ROUNDS)]);
-      let [out, err] = ['', ''];
+      let out = '';
+      let err = '';
       child.stdout.on('data', (text) => (out += String(text)));
       child.stderr.on('data', (text) => (err += String(text)));
       const [code] = (await once(child, 'close')) as [number | null];

@@ -217,7 +217,8 @@ for port in ${ssh.port} ${portOf(s3.endpoint)}; do if (: </dev/tcp/127.0.0.1/$po
   const rcloneOf = async (suite: 'bullseye' | 'sid') => join(await ensureRcloneOf(suite), 'rclone');
 
   it('takes any password of rclone, and tells a wrong one from an empty location', async () => {
-    const [disk, empty] = [join(folder.path, 'crypt'), await mkdtemp(join(folder.path, 'empty'))];
+    const disk = join(folder.path, 'crypt');
+    const empty = await mkdtemp(join(folder.path, 'empty'));
     const answers = ['Zq3vN8xKp2LwT7bYc5RdHg', ODD_SECRET];
     const [password, salt] = await Promise.all(
       answers.map((input) => run('rclone', ['obscure', '-'], { input })),

@@ -23,7 +23,8 @@ async function runAdapter(env: Environment): Promise<void> {
 
 /** Returns the first request that a proxy got, without its path. */
 async function observe(work: (env: Environment) => Promise<unknown>, template: Environment) {
-  const [a, b] = [await startProxy(), await startProxy()];
+  const a = await startProxy();
+  const b = await startProxy();
   a.refusal = b.refusal = 403;
   const env = JSON.stringify(template).replaceAll('{a}', a.host).replaceAll('{b}', b.host);
   await work(JSON.parse(env) as Environment);

@@ -484,7 +484,8 @@ describe('Consul: undo', function () {
     await at.configure({
       prod: { ...prod, encryption: { publicKeys: ['./public.asc'] }, copies: [copies] },
     });
-    const [early, late] = [await backUpValue('db.old'), await backUpValue('db.new')];
+    const early = await backUpValue('db.old');
+    const late = await backUpValue('db.new');
     const undo = ['undo', 'prod', ...early, ...late, '--only', 'kv/locked/', '--yes'];
     const find = ['find', '--all', 'db.old'];
     const history = ['history', 'prod', 'kv/locked/url'];

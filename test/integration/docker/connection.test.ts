@@ -243,11 +243,9 @@ describe('The connection with a Docker engine', function () {
   it('ends a download, a request and an upload when they are cancelled', async () => {
     const docker = await connect({ host: engine.host });
     const pipes = openPipes();
-    const [reading, asking, sending] = [
-      new AbortController(),
-      new AbortController(),
-      new AbortController(),
-    ];
+    const reading = new AbortController();
+    const asking = new AbortController();
+    const sending = new AbortController();
     const { body } = await archive(docker, reading.signal);
     const rest = bytesOf(body);
     body.once('data', () => reading.abort());

@@ -50,7 +50,8 @@ describe('An etcd with a password', () => {
 
   it('has files that open by their content', async () => {
     const bytes = await etcd.snapshot();
-    const [zip, db] = [join(site.folder, 'a.zip'), join(site.folder, 'db')];
+    const zip = join(site.folder, 'a.zip');
+    const db = join(site.folder, 'db');
     await writeFile(zip, zipped(bytes));
     await writeFile(db, bytes.subarray(0, -32));
     assert.match(await site.run(['inspect', zip]), /etcd snapshot.*Free space.*\/app\/a/);

@@ -71,7 +71,9 @@ describe('An etcd with a separate WAL and the v2 API', () => {
   });
 
   it('is restored by the printed steps only if they replace its WAL', async () => {
-    const [backup, saved, cwd] = [await site.backUp(), await etcd.listing(), etcd.homeOf(0)];
+    const backup = await site.backUp();
+    const saved = await etcd.listing();
+    const cwd = etcd.homeOf(0);
     await etcd.etcdctl(['put', 'a', 'mistake']);
     await etcd.stopMembers();
     await copyFile(backup.path, join(cwd, 'snapshot.db'));

@@ -48,7 +48,8 @@ describe('looking into incremental backups', () => {
   const cat = async (session: number, path: string) =>
     String((await operations.contentsRead({ session, path, secrets: false }, context)).bytes);
   const countChanges = () => {
-    const [before, after] = [first.ref.id, second.ref.id];
+    const before = first.ref.id;
+    const after = second.ref.id;
     return operations.contentsChanges(
       { ...location(), pairs: [{ before, after }], read: [before, after] },
       context,
@@ -125,7 +126,8 @@ describe('looking into incremental backups', () => {
   });
 
   it('has the same objects, facts, bytes and matches as a backup in one file', async () => {
-    const [before, after] = [await open(oneFile), await open(first.ref)];
+    const before = await open(oneFile);
+    const after = await open(first.ref);
     const inBoth = async <T>(ask: (session: number) => Promise<T>) => {
       const result = await ask(after);
       assert.deepEqual(result, await ask(before));

@@ -10,7 +10,8 @@ import { onTerminal } from '../cli/support/onTerminal';
 import { IncrementalSite, NEVER } from './support/incrementalSite';
 import { previousValuesVariable } from '../../../src/core/config/secrets';
 
-const [OLD, NEW] = ['the first passphrase', 'the second passphrase'];
+const OLD = 'the first passphrase';
+const NEW = 'the second passphrase';
 
 describe('An incremental cluster on the command line', () => {
   let site: IncrementalSite;

@@ -41,7 +41,9 @@ describe('the files of a repository at a location', function () {
   }
 
   async function backUp() {
-    const [pack, index, snapshot] = [add('data'), add('index'), add('snapshots')];
+    const pack = add('data');
+    const index = add('index');
+    const snapshot = add('snapshots');
     const created = new Date((made += 1000));
     const { id, file } = (await writeBackup(commands.folder, randomBytes(9), { created })).manifest;
     const counts = { files: 1, directories: 0, links: 0, special: 0, bytes: 1 };
@@ -122,7 +124,8 @@ describe('the files of a repository at a location', function () {
   });
 
   it('reports and repairs missing and cut files, also for a pruned backup', async () => {
-    const [old, recent] = [await copiedBackup(), await copiedBackup()];
+    const old = await copiedBackup();
+    const recent = await copiedBackup();
     await commands.folder.remove(old.id);
     for (const file of [old.pack, old.index, 'config', password]) {
       if (file === old.pack) writeFileSync(copied(file), 'cut');
@@ -190,7 +193,8 @@ describe('the files of a repository at a location', function () {
   });
 
   it('sends a new password, and deletes the old one with the last copy that may need it', async () => {
-    const [old, recent] = [await copiedBackup(), await copiedBackup()];
+    const old = await copiedBackup();
+    const recent = await copiedBackup();
     await commands.folder.remove(old.id);
     await change(recent.id, { previousIds: [ulid()] });
     const next = add('passwords');

@@ -24,7 +24,8 @@ const DESCRIBE = `export LC_ALL=C
   find . -exec stat -c '%N %F %a %u:%g %h %t:%T %Y' {} + | sort
   find . -type f -exec sha256sum {} + | sort
   getfattr -n security.capability tool`;
-const [ODD, DATA] = ['volume/node1/odd', 'volume/node1/data'];
+const ODD = 'volume/node1/odd';
+const DATA = 'volume/node1/data';
 
 const only = (...ids: string[]): RestoreChoices => ({
   only: ids.map((id) => ({ kind: id.split('/')[0] ?? '', name: id.replace(/^\w+\//, '') })),

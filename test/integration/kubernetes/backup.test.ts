@@ -100,7 +100,8 @@ describe('A backup of the newest Kubernetes', function () {
     const lists = ['configmaps', 'secrets'].map((name) => `/api/v1/namespaces/stored-a/${name}`);
     lists.push(`/apis/${GROUP}/v1/namespaces/stored-a/tallys`);
     const stop = new AbortController();
-    let [count, isPlain] = [0, false];
+    let count = 0;
+    let isPlain = false;
     const write = async () => {
       for (; !stop.signal.aborted; count++) {
         const metadata = { labels: { count: String(count) } };

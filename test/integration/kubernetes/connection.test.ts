@@ -98,7 +98,8 @@ describe('The connection to Kubernetes', function () {
           assert.doesNotMatch(error.message + error.next, /caFile|tlsServerName|clientCert|null/);
           return;
         }
-        const [user, call] = [userIn(await theirs), await takePluginCall()];
+        const user = userIn(await theirs);
+        const call = await takePluginCall();
         assert.equal(user.username, expected);
         assert.deepEqual(await withClient(entry, env, whoAmI), user);
         assert.deepEqual(await takePluginCall(), call);
@@ -201,7 +202,8 @@ describe('The connection to Kubernetes', function () {
   });
 
   it('finds contexts without running their plugins, and names a file that is enough by itself', async () => {
-    const [kubeconfig, second] = [join(lab.folder, 'config'), join(lab.folder, 'second')];
+    const kubeconfig = join(lab.folder, 'config');
+    const second = join(lab.folder, 'second');
     const contexts = [{ name: 'split', context: { cluster: 'one' } }, { name: 'no server' }];
     const env = await prepare({
       user: pluginUser({}),

@@ -35,7 +35,8 @@ import {
 import { faulty } from './reader';
 import type { Reader, Trial } from './reader';
 
-const [STDOUT, STDERR] = [1, 2];
+const STDOUT = 1;
+const STDERR = 2;
 const context = { signal, progress: () => undefined } as unknown as RunContext;
 
 function tarOf(size: number, name = 'file'): Promise<Buffer> {

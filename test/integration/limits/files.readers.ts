@@ -106,7 +106,8 @@ const consulFile = (name: string, field: string, valid: string, truncated: RegEx
 const CERTIFICATE = `${rootCertificates[0] ?? ''}\n`;
 
 function manifestOf(file: string): string {
-  const [created, sum] = [new Date(0).toISOString(), '0'.repeat(64)];
+  const created = new Date(0).toISOString();
+  const sum = '0'.repeat(64);
   return JSON.stringify({
     version: 1,
     id: ulid(),

@@ -97,7 +97,8 @@ async function run({ file, name, faults, scale }: Request, parent: string): Prom
  */
 function speedUpTime(factor: number): () => void {
   const real = { setTimeout, setInterval };
-  const [now, date] = [performance.now.bind(performance), Date.now];
+  const now = performance.now.bind(performance);
+  const date = Date.now;
   const timeout = AbortSignal.timeout.bind(AbortSignal);
   const started = now();
   const gained = () => (now() - started) * (factor - 1);

@@ -18,7 +18,9 @@ const SUBMISSION = {
   Source: '# as submitted\njob "web" {}',
   VariableFlags: { password: 'hush-flag a+b/c' },
 };
-const [WEB, LOGIN, POLICY] = ['job/single/web', 'variable/single/app/login', 'policy/single'];
+const WEB = 'job/single/web';
+const LOGIN = 'variable/single/app/login';
+const POLICY = 'policy/single';
 /** Before Nomad 1.9, a snapshot lacks the keys of its variables. */
 const HAS_KEYS = defaultVersion() === 'newest';
 const RESTORABLE = HAS_KEYS ? [POLICY, LOGIN, WEB] : [POLICY, WEB];

@@ -73,7 +73,8 @@ describe('The clusters of npm start @repeatable', function () {
 
   it('have five weeks of Consul backups that grow, with copies, a pin and a rehearsal', async () => {
     const backups = await manifestsOf('consul');
-    const [oldest, newest] = [backups[0], backups.at(-1)];
+    const oldest = backups[0];
+    const newest = backups.at(-1);
     assert.ok(oldest && newest);
     assert.equal(Math.round((Date.now() - Date.parse(oldest.created)) / 86_400_000), 34);
     assert.ok(newest.bytes > 2 * oldest.bytes);

@@ -90,7 +90,8 @@ line'`,
         contents: { fileBytes: number }[];
       };
       assert.equal(summary.contents[0]?.fileBytes, Number(bytes));
-      const [before, after] = [await listing('tree'), await listing(`${place}.put`)];
+      const before = await listing('tree');
+      const after = await listing(`${place}.put`);
       if (options.includes('xattrs')) assert.equal(after, before);
       else {
         const plain = (text: string) =>

@@ -210,7 +210,8 @@ describe('Docker Swarm: undo', function () {
 
   it('loses no config if it fails or is killed while the config is replaced', async () => {
     const state = (data: string) => ({ configs: { motd: { data, label: 'x' } }, services: {} });
-    const [from, to] = [await backUp(state('hello')), await backUp(state('bye'))];
+    const from = await backUp(state('hello'));
+    const to = await backUp(state('bye'));
     const args = ['undo', from, to, '--yes', '--no-safety-backup'];
     const interruptOnce = (act?: () => void) => {
       proxy.before = async (call) => {
@@ -270,7 +271,8 @@ describe('Docker Swarm: undo', function () {
       configs: { site: { data } },
       services: { a: user, b: user },
     });
-    const [from, to] = [await backUp(state('old')), await backUp(state('new'))];
+    const from = await backUp(state('old'));
+    const to = await backUp(state('new'));
     const { child, result } = at.start(['undo', from, to, '--yes', '--json']);
     proxy.before = async (call) => {
       if (!/^POST \/services\/.*\/update/.test(call)) return;
@@ -383,7 +385,8 @@ describe('Docker Swarm: undo', function () {
       const before = changeRandomly(EMPTY, draw, 0.9);
       const after = changeRandomly(before, draw, 0.7);
       const now = changeRandomly(after, draw, 0.2);
-      const [from, to] = [await backUp(before), await backUp(after)];
+      const from = await backUp(before);
+      const to = await backUp(after);
       await swarm.write(now);
       let writes = 0;
       const write = () => swarm.writeService('busy', { value: String(++writes) });

@@ -219,7 +219,8 @@ describe('UCP and MKE backup files', function () {
 
   it('need little memory even with 100,000 files', async () => {
     const child = join(__dirname, '../../support/snapshots/ucpChild.js');
-    const [files, bytes] = [100_000, 300 << 20];
+    const files = 100_000;
+    const bytes = 300 << 20;
     const { stdout } = await exec(process.execPath, [child, String(files), String(bytes)]);
     const told = JSON.parse(stdout) as {
       counts: Record<string, number>;

@@ -63,10 +63,8 @@ describe('The description of Upsun that is this project’s own', function () {
     }
     it(`has the vendor’s facts: ${method} ${path}`, () => {
       assert.equal(operation['operationId'], vendors.paths[path]?.[method]?.['operationId']);
-      const [ours, theirs] = [
-        operationFacts(own, path, method),
-        operationFacts(vendors, path, method),
-      ];
+      const ours = operationFacts(own, path, method);
+      const theirs = operationFacts(vendors, path, method);
       assert.deepEqual(ours.body, theirs.body);
       assert.deepEqual(ours.reply, theirs.reply);
       // Our description has only the filters that we use, but all path parameters.

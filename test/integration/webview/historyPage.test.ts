@@ -20,7 +20,8 @@ const valueOf = (text: string) => ({
 /** An object that changed every day. */
 function historyOf(count: number, more: Partial<ShownHistory> = {}): ShownHistory {
   const versions = Array.from({ length: count }, (_, at): ListedVersion => {
-    const [day, object] = [count - at, { kind: 'key', size: 3 }];
+    const day = count - at;
+    const object = { kind: 'key', size: 3 };
     const change =
       day === 1
         ? { change: 'added' as const }

@@ -43,7 +43,8 @@ export async function startMinio(): Promise<RunningMinio> {
   };
   const mc = (...args: string[]) => run(client, ['--quiet', ...args], { env });
   const addKeys = async (policy: object): Promise<S3Keys> => {
-    const [id, secret] = [randomBytes(8).toString('hex'), randomBytes(16).toString('hex')];
+    const id = randomBytes(8).toString('hex');
+    const secret = randomBytes(16).toString('hex');
     const file = join(server.folder, `${id}.json`);
     await writeFile(file, JSON.stringify(policy));
     await mc('admin', 'policy', 'create', 'minio', id, file);

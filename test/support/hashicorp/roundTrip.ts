@@ -57,7 +57,8 @@ export function roundTrip({ system, start, snapshotCommand, write, read }: Round
   }
 
   async function decryptWithGpg(file: string): Promise<string> {
-    const [home, plain] = [join(at.folder, 'gpg'), join(at.folder, 'plain.snap')];
+    const home = join(at.folder, 'gpg');
+    const plain = join(at.folder, 'plain.snap');
     await mkdir(home, { mode: 0o700 });
     const options = ['--homedir', home, '--batch', '--no-autostart', '--passphrase-fd', '0'];
     await run(await ensureGpg(), [...options, '--output', plain, '--decrypt', file], {

@@ -120,7 +120,8 @@ async function redateSnapshot(source: BackupSource, time: Date): Promise<BackupS
   archive.end(gunzipSync(await buffer(source.stream)));
   const members = new Map<string, Buffer>();
   for await (const member of archive) members.set(member.header.name, await buffer(member));
-  const [meta, state] = [members.get('meta.json'), members.get('state.bin')];
+  const meta = members.get('meta.json');
+  const state = members.get('state.bin');
   if (meta === undefined || state === undefined) throw new Error('This is no Consul snapshot.');
   const dated = meta.toString().replace(/("ID":\s*"\d+-\d+-)\d+/, `$1${time.getTime()}`);
   const snapshot = gzipSync(await tarOf(membersOf(state, Buffer.from(dated))));

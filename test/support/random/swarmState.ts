@@ -145,13 +145,11 @@ const IGNORED_KEYS = ['cluster-backup.restored', 'com.docker.network.driver.over
 /** Reads the whole state of a single-node swarm. IDs differ between swarms, so they are replaced with names. */
 export async function readSwarmState(engine: RunningEngine): Promise<Record<string, unknown>> {
   const get = async (path: string) => (await engineRequest(engine.socket, 'GET', path)) as Value[];
-  const [networks, configs, services] = [
-    (await get('/networks')).filter(
-      ({ Driver, Ingress }) => Driver === 'overlay' && Ingress !== true,
-    ),
-    await get('/configs'),
-    await get('/services'),
-  ];
+  const networks = (await get('/networks')).filter(
+    ({ Driver, Ingress }) => Driver === 'overlay' && Ingress !== true,
+  );
+  const configs = await get('/configs');
+  const services = await get('/services');
   const { Volumes } = (await engineRequest(engine.socket, 'GET', '/volumes')) as {
     Volumes: Value[] | null;
   };

@@ -78,7 +78,9 @@ export async function playHistory(
     const expected: Record<string, string> = {};
     const pending = new Set<string>();
     for (const path of chosen) {
-      const [earlier, later, now] = [from.state[path], to.state[path], state[path]];
+      const earlier = from.state[path];
+      const later = to.state[path];
+      const now = state[path];
       // An object that does not exist has no index that could show a write.
       const isUntouched = now === later && (now === 0 || !wasWritten(path, to));
       if (now === earlier) expected[path] = 'leave';
@@ -115,7 +117,8 @@ export async function playHistory(
       }
     };
     await interfere();
-    let [before, after] = [moment(), moment()];
+    let before = moment();
+    let after = moment();
     const result = await cluster.undo(backups, plan, {
       async beforeWriting() {
         before = moment();

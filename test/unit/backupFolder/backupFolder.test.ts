@@ -196,7 +196,8 @@ describe('a backup folder', () => {
   });
 
   it('shows an interrupted deletion as either not started or finished', async () => {
-    const [whole, fileGone] = [await writeBackup(backupFolder), await writeBackup(backupFolder)];
+    const whole = await writeBackup(backupFolder);
+    const fileGone = await writeBackup(backupFolder);
     for (const { path } of [whole, fileGone]) {
       await writeFile(`${path}.deleting`, '');
       await utimes(`${path}.deleting`, new Date(0), new Date(0));

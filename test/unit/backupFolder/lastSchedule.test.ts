@@ -64,7 +64,8 @@ describe('the record of the last scheduled backup', () => {
 
   it('has its abandoned temporary files cleaned up, but not recent ones', async () => {
     await writeBackup(backupFolder, Buffer.from('x'));
-    const [dead, alive] = [`${NOTE}.aa.tmp`, `${NOTE}.bb.tmp`];
+    const dead = `${NOTE}.aa.tmp`;
+    const alive = `${NOTE}.bb.tmp`;
     for (const name of [dead, alive]) await writeFile(join(folder, 'prod', name), '{"mom');
     const long = new Date(Date.now() - 3_600_000);
     await utimes(join(folder, 'prod', dead), long, long);

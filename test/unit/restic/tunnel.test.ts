@@ -32,7 +32,8 @@ describe('The tunnel from a helper to its repository', () => {
   beforeEach(async () => {
     root = await mkdtemp(join(tmpdir(), 'cluster-backup-tunnel-'));
     failures = [];
-    const [up, down] = [new PassThrough(), new PassThrough()];
+    const up = new PassThrough();
+    const down = new PassThrough();
     const side = (readable: Duplex, writable: Duplex) => Duplex.from({ readable, writable });
     cleanUp = serveRepository(
       root,

@@ -40,7 +40,8 @@ const planText = (of: PrunePlan) => pruneDocument(of, utcTimeText);
 
 describe('The texts of a prune', () => {
   it('name a backup by its label, or else by its time', () => {
-    const [first, last] = [utcTimeText(item(1).created), utcTimeText(item(2).created)];
+    const first = utcTimeText(item(1).created);
+    const last = utcTimeText(item(2).created);
     assert.equal(
       summary(mixed),
       `Pruning "prod" deletes 2 of 4 backups (3.00 kB): Before v2, ${first} to ${last}. It keeps 2 backups.`,

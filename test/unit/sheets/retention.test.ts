@@ -194,7 +194,8 @@ describe('a date on the timeline', () => {
       backupsOnDateTable('', there(now), at, { after: after && there(after) }).rows.map(
         ({ cells: [, , , cell] }) => (typeof cell === 'object' ? cell.text : cell),
       );
-    const [lost, added] = ['only without the change', 'only with the change'];
+    const lost = 'only without the change';
+    const added = 'only with the change';
     assert.deepEqual(changes(three, one), ['no change', lost, lost]);
     assert.deepEqual(changes(one, three), ['no change', added, added]);
     assert.deepEqual(changes(three), [undefined, undefined, undefined]);

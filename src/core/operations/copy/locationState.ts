@@ -131,7 +131,8 @@ async function leftBehindCopies(
   const elsewhere = others.filter((one) => folderOf(one) !== cluster && isVisibleCopy(one));
   if (elsewhere.length === 0) return [];
   // Another cluster may now have the previous name.
-  const [folderId, clusters] = [await backupFolder.id?.(), await backupFolder.clusters()];
+  const folderId = await backupFolder.id?.();
+  const clusters = await backupFolder.clusters();
   return elsewhere.filter(
     (one) => one.backup.manifest.vault === folderId && !clusters.includes(folderOf(one)),
   );

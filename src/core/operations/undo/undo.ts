@@ -208,7 +208,8 @@ async function recordRevert(
     const before = await sources.openBackup(from, context);
     const after = await sources.openBackup(to, context);
     const paths = new Set(written);
-    const [ours, others]: [string[], string[]] = [[], []];
+    const ours: string[] = [];
+    const others: string[] = [];
     for (const { path } of await allDifferences(before, after, context.signal)) {
       const isOurs =
         paths.has(path) &&

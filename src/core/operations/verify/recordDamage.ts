@@ -10,7 +10,8 @@ import { isDataDamage } from '../../incremental/dataDamage';
 
 /** Returns the manifest's entry for damage that a reader found. */
 export function verificationOfDamage(damage: ErrorInfo, now: Date): Verification {
-  const [at, { code, message }] = [now.toISOString(), damage];
+  const at = now.toISOString();
+  const { code, message } = damage;
   return code.startsWith('verify.')
     ? damagedVerification(at, damage)
     : { at, by: VERSION, result: 'damaged', code, message };

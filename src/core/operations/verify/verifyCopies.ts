@@ -167,10 +167,8 @@ class LocationRun {
       schedule: deps.schedule,
       count: (bytes: number) => this.count(bytes, context.clock.now()),
       onDamage: async (path: string, damage: ErrorInfo) => {
-        const [known, copy] = [
-          checks.copies.find((one) => one.path === path),
-          listed.copies.get(path),
-        ];
+        const known = checks.copies.find((one) => one.path === path);
+        const copy = listed.copies.get(path);
         if (known && copy && !(this.concluded.has(known) && known.damage))
           await this.conclude(known, copy, damage);
       },

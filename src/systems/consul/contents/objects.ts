@@ -138,7 +138,8 @@ function toApiJson(value: RecordValue, options: JsonOptions, field = ''): unknow
 function formatGoDuration(nanoseconds: number): string {
   const seconds = nanoseconds / 1e9;
   if (seconds < 1) return seconds < 1e-3 ? `${nanoseconds / 1e3}µs` : `${nanoseconds / 1e6}ms`;
-  const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor((seconds % 3600) / 60)];
+  const hours = Math.floor(seconds / 3600);
+  const minutes = Math.floor((seconds % 3600) / 60);
   const rest = `${Number((seconds % 60).toFixed(9))}s`;
   return `${hours > 0 ? `${hours}h` : ''}${hours + minutes > 0 ? `${minutes}m` : ''}${rest}`;
 }

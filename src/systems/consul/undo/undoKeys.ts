@@ -51,7 +51,8 @@ export async function undoKeys(
 
 function* batchesOf(writes: readonly UndoWrite[]): Generator<UndoWrite[]> {
   let batch: UndoWrite[] = [];
-  let [steps, bytes] = [0, 0];
+  let steps = 0;
+  let bytes = 0;
   for (const write of writes) {
     const [moreSteps, moreBytes] = write.from === undefined ? [2, 0] : [1, write.from.size];
     if (steps + moreSteps > MAX_STEPS || bytes + moreBytes > MAX_VALUE_BYTES) {

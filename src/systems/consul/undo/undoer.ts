@@ -178,7 +178,8 @@ async function writeRecord(
   { kind, from, now }: UndoWrite,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const [json, index] = [await jsonOf(from ?? now), indexOf(now)];
+  const json = await jsonOf(from ?? now);
+  const index = indexOf(now);
   if (kind === 'intention') {
     const intentions = new IntentionRestore(client);
     return from ? intentions.writeAt(json, index, signal) : intentions.delete(json, index, signal);

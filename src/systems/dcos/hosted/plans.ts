@@ -154,7 +154,8 @@ export function versionLines(backup: string, cluster: string | undefined): PlanL
 
 /** A backup may have a shorter version than the cluster: 1.10 and 1.10.4 are the same release. */
 function isSameRelease(one: string, other: string): boolean {
-  const [a, b] = [one.split('.'), other.split('.')];
+  const a = one.split('.');
+  const b = other.split('.');
   const length = Math.min(a.length, b.length);
   return a.slice(0, length).join('.') === b.slice(0, length).join('.');
 }

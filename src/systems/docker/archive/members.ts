@@ -35,7 +35,8 @@ export function parseMemberName(name: string): Member | undefined {
   if (name === SUMS_MEMBER) return { kind: 'sums' };
   const [, folder, number, ending] = /^(.+)\/(?:tar|data)\.(\d{6,})(\.gz)?$/.exec(name) ?? [];
   if (folder !== undefined && !name.startsWith('definitions/')) {
-    const [piece, isGzip] = [Number(number), ending !== undefined];
+    const piece = Number(number);
+    const isGzip = ending !== undefined;
     if (chunkMember(folder, piece, isGzip) === name)
       return { kind: 'piece', folder, piece, isGzip };
   }

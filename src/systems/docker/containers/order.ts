@@ -79,7 +79,8 @@ export function requiredContainers<D extends Definition>(
 
 /** Returns the condition of `depends_on` under which a container waits for another, if it does. */
 export function conditionBetween(container: Definition, other: Definition): string | undefined {
-  const [own, others] = [containerLabels(container.value), containerLabels(other.value)];
+  const own = containerLabels(container.value);
+  const others = containerLabels(other.value);
   const isSameProject =
     container.node === other.node && own[PROJECT_LABEL] === others[PROJECT_LABEL];
   if (!isSameProject || own[DEPENDS_LABEL] === undefined || isOneOff(other.value)) return undefined;

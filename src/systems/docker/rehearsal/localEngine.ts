@@ -30,7 +30,8 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
     });
   }
   const [node = 'rehearsal'] = nodeNamesIn(contents);
-  const [data, exec] = [join(folder, 'data'), join(folder, 'exec')];
+  const data = join(folder, 'data');
+  const exec = join(folder, 'exec');
   for (const each of [data, exec]) await mkdir(each, { mode: 0o700 });
   const socket = join(folder, 'engine.sock');
   const program = startRehearsalProgram(

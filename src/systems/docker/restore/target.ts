@@ -99,7 +99,8 @@ function standaloneNodes({ all }: ReachedEngines): TargetNode[] {
 
 function ingressOf(networks: readonly Record<string, unknown>[]): Pick<RestoreTarget, 'ingress'> {
   const found = networks.find(({ Ingress }) => Ingress === true);
-  const [id, name] = [textAt(found, 'Id'), textAt(found, 'Name')];
+  const id = textAt(found, 'Id');
+  const name = textAt(found, 'Name');
   return id === undefined || name === undefined ? {} : { ingress: { id, name } };
 }
 

@@ -165,7 +165,9 @@ export class GrpcClient {
   }
 }
 
-const [PERMISSION_DENIED, UNIMPLEMENTED, UNAUTHENTICATED] = [7, 12, 16];
+const PERMISSION_DENIED = 7;
+const UNIMPLEMENTED = 12;
+const UNAUTHENTICATED = 16;
 
 function statusError(where: string, status: number, text: string): Error {
   const message = `${where} responded: ${text.replace(/^etcdserver: /, '')}.`;

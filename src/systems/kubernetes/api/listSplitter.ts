@@ -1,7 +1,12 @@
 import { MAX_OBJECT_BYTES } from '../../shared/kubernetesObjects/object';
 
-const [QUOTE, BACKSLASH, COMMA] = [0x22, 0x5c, 0x2c];
-const [OPEN_LIST, CLOSE_LIST, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
+const QUOTE = 0x22;
+const BACKSLASH = 0x5c;
+const COMMA = 0x2c;
+const OPEN_LIST = 0x5b;
+const CLOSE_LIST = 0x5d;
+const OPEN_OBJECT = 0x7b;
+const CLOSE_OBJECT = 0x7d;
 /** The depth between the items of `{"items":[…]}`. */
 const ITEMS_DEPTH = 2;
 const MAX_ENVELOPE_BYTES = 1 << 20;

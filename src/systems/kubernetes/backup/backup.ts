@@ -148,7 +148,9 @@ async function readInto(
   const wanted = new WantedData(connections, request);
   const client = await connections.client();
   const { header, gaps, objectCount } = plan;
-  let [read, stored, size] = [0, 0, 0];
+  let read = 0;
+  let stored = 0;
+  let size = 0;
   const unsaved = scope?.writes && new Set(scope.writes.overwritten);
   const fill = async (add: AddObject) => {
     const takerOf =

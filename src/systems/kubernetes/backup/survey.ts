@@ -145,7 +145,8 @@ function versionOf(one: Probe): bigint | undefined {
 }
 
 function momentBetween(first: Probe, last: Probe, lists: readonly Probe[]): Header['moment'] {
-  const [from, to] = [versionOf(first), versionOf(last)];
+  const from = versionOf(first);
+  const to = versionOf(last);
   if (from === undefined || to === undefined) return undefined;
   const apart = lists.filter((one) => {
     const version = versionOf(one);

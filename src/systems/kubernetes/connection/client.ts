@@ -148,7 +148,8 @@ class Sender {
     // Node prints a warning if more than 10 parallel requests share a signal.
     setMaxListeners(Infinity, request.signal, this.closed);
     const started = performance.now();
-    let [refusals, isRenewed] = [0, false];
+    let refusals = 0;
+    let isRenewed = false;
     for (;;) {
       await untilCancelled(this.#throttle.wait(this.closed), request.signal);
       const credentials = await this.credentials.get(request.signal);

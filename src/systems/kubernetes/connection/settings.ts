@@ -79,7 +79,8 @@ async function tlsFor({ cluster, user }: Target, where: string): Promise<TlsSett
   const files = new ConnectionFiles(where, kubeconfigErrors.badFile);
   const all = { ...cluster, ...user };
   const read = async (field: 'certificate-authority' | 'client-certificate' | 'client-key') => {
-    const [path, data] = [all[field], all[`${field}-data`]];
+    const path = all[field];
+    const data = all[`${field}-data`];
     if (path !== undefined) return files.bytes(path);
     return data === undefined ? undefined : Buffer.from(data, 'base64');
   };

@@ -100,7 +100,8 @@ async function isReady(client: KubernetesClient, signal: AbortSignal): Promise<b
 
 /** Returns the path of the kubeconfig. */
 async function writeCredentials(folder: string): Promise<string> {
-  const [name, token] = ['rehearsal', randomUUID()];
+  const name = 'rehearsal';
+  const token = randomUUID();
   const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
   // The private socket identifies the server.
   const cluster = { server: 'https://rehearsal.invalid', 'insecure-skip-tls-verify': true };

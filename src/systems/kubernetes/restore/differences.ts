@@ -108,7 +108,8 @@ function differenceText({ path, shown }: Difference): string {
     !(now + then).includes('\n')
   )
     return valuesText(path, shown, isHidden);
-  const [a, b] = [now.split('\n'), then.split('\n')];
+  const a = now.split('\n');
+  const b = then.split('\n');
   const at = commonStart(a, b);
   const last =
     Math.max(a.length, b.length) - commonStart(a.slice(at).reverse(), b.slice(at).reverse());

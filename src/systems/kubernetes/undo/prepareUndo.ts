@@ -102,7 +102,8 @@ export async function prepareUndo(
     },
     isAsWritten(path, after) {
       if (after === undefined) return Promise.resolve(deleted.has(path));
-      const [{ ref, object }, written] = [sourceOf(after), asWritten.get(path)];
+      const { ref, object } = sourceOf(after);
+      const written = asWritten.get(path);
       return Promise.resolve(
         written !== undefined && !(written instanceof Refusal) && isSame(ref, written, object),
       );

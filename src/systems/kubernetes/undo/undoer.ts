@@ -77,7 +77,8 @@ function isSlowDeletion({ from, to, now }: UndoWrite): boolean {
 
 function isInterrupted({ from, to, now }: UndoWrite): boolean {
   if (from === undefined || now === undefined) return false;
-  const [source, { object: live }] = [sourceOf(from), sourceOf(now)];
+  const source = sourceOf(from);
+  const { object: live } = sourceOf(now);
   const step: Step = {
     ...source,
     live,

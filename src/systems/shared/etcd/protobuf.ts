@@ -23,7 +23,8 @@ export function* fieldsOf(bytes: Buffer): Generator<[number, FieldValue]> {
   };
   while (at < bytes.length) {
     const tag = Number(next());
-    const [field, type] = [tag >>> 3, tag & 7];
+    const field = tag >>> 3;
+    const type = tag & 7;
     if (type === 0) {
       yield [field, next()];
       continue;

@@ -75,7 +75,8 @@ export class Unzip {
     await this.#ended;
     if (this.#failure !== undefined) throw this.#failure;
     const directory = this.#directory;
-    const [entry, end] = [directory.indexOf('PK\x01\x02'), directory.lastIndexOf('PK\x05\x06')];
+    const entry = directory.indexOf('PK\x01\x02');
+    const end = directory.lastIndexOf('PK\x05\x06');
     if (entry < 0 || end < entry || end + 22 > directory.length) throw badZipError('is cut off');
     if (directory.readUInt32LE(entry + 16) !== this.#crc)
       throw badZipError('does not match its checksum');

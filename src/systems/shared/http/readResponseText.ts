@@ -24,7 +24,8 @@ export async function readResponseText(body: Readable, limits: ResponseLimits): 
   const blocks: Buffer[] = [];
   let block = Buffer.allocUnsafe(BLOCK_BYTES);
   const begun = performance.now();
-  let [filled, received] = [0, 0];
+  let filled = 0;
+  let received = 0;
   const checkDeadline = (): void => {
     const allowed = limits.time + (received / MIN_BYTES_PER_SECOND) * 1000;
     if (performance.now() - begun > allowed) body.destroy(limits.tooSlow());

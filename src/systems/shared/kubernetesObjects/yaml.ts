@@ -30,7 +30,8 @@ function blockOf(value: Extract<Json, object>, indent: string): string {
       .join(`\n${indent}`);
   }
   const lineOf = (key: string) => {
-    const [name, item] = [quoted(key), value[key] ?? null];
+    const name = quoted(key);
+    const item = value[key] ?? null;
     const start = name.length > MAX_KEY_LENGTH ? `? ${name}\n${indent}` : name;
     if (!isBlock(item)) return `${start}: ${scalarOf(item, inner)}`;
     const below = Array.isArray(item) ? indent : inner;

@@ -164,7 +164,8 @@ function isAfterResumePoint(path: string, from: ResumePoint): boolean {
 function compareWalkOrder(one: string, other: string): number {
   const length = Math.min(one.length, other.length);
   for (let i = 0; i < length; i++) {
-    const [a, b] = [one.charCodeAt(i), other.charCodeAt(i)];
+    const a = one.charCodeAt(i);
+    const b = other.charCodeAt(i);
     if (a !== b) return a === SLASH ? -1 : b === SLASH ? 1 : a - b;
   }
   return one.length - other.length;

@@ -29,7 +29,8 @@ const VERSION_DIFFERS = 'ucp.versionDiffers';
  * too (docker/docs, ee/admin/restore/restore-ucp.md; ee/ucp/admin/backups-and-disaster-recovery.md for 3.0).
  */
 export function canRestore(image: string, backup: string): boolean {
-  const [a, b] = [parseVersion(image), parseVersion(backup)];
+  const a = parseVersion(image);
+  const b = parseVersion(backup);
   if (a === undefined || b === undefined) return false;
   if (image === backup) return true;
   if (!isAtLeast(backup, 3, 2)) return false;

@@ -52,7 +52,8 @@ export class UpsunConnections {
       ),
       connections: parallel,
     });
-    const [api, auth] = [settings(apiAddress), settings(authAddress)];
+    const api = settings(apiAddress);
+    const auth = settings(authAddress);
     return new UpsunApi({ api, auth, token, project, cluster: name, timeouts });
   }
 }

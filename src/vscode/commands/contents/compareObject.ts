@@ -58,7 +58,8 @@ export async function compareObjectWithLive(
       object === undefined
         ? openReadOnlyText(`${path} (not in ${name})`, { of: 'nothing' }, '')
         : openReadOnlyText(object.title, object.query, object.text);
-    const [left, right] = [await open(before, contents), await open(after, now)];
+    const left = await open(before, contents);
+    const right = await open(after, now);
     const title = `${path}: ${contents.name} ↔ ${now.name}`;
     await vscode.commands.executeCommand('vscode.diff', left, right, title);
   } finally {

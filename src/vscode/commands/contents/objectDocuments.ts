@@ -139,7 +139,8 @@ async function readObject(
       client.call('contentsRead', { session, ...query }),
     );
     const value = formatValue(Buffer.from(bytes));
-    const [form, text] = [documentFormOf(value), value.text];
+    const form = documentFormOf(value);
+    const text = value.text;
     return { ...objectDocument(contents, path, form, secrets), text, isMasked: masked === true };
   } catch (error) {
     if (isClusterBackupError(error) && error.code === 'contents.notThere') return undefined;

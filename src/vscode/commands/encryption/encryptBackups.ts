@@ -119,7 +119,8 @@ async function askEncryption(
 
 /** @throws `openpgp.badKey`, `openpgp.keyExpired`, `config.unreadable` */
 async function askPublicKeys({ client, ui }: Services): Promise<EncryptionConfig | undefined> {
-  const [use, addMore] = ['Use These Keys', 'Add Another Key…'];
+  const use = 'Use These Keys';
+  const addMore = 'Add Another Key…';
   const paths = new Set<string>();
   for (;;) {
     const file = await ui.openFile({ title: `${TITLE}: Select a public key`, openLabel: 'Choose' });

@@ -23,7 +23,8 @@ export function pathItems(
       const lower = path.toLowerCase();
       return spellings.every((forms) => forms.some((word) => lower.includes(word)));
     });
-  const [present, gone] = [matching(existing), matching(deleted)];
+  const present = matching(existing);
+  const gone = matching(deleted);
   const presentItem = (path: string): PathItem => ({ icon: 'file', label: path, value: { path } });
   const goneItem = (path: string): PathItem => ({
     icon: 'diff-removed',

@@ -196,7 +196,8 @@ function stateIcon({ isFinal, inNewest }: ShownMatch): string {
 function periodText({ first, last }: Period, isFinal: boolean): string {
   if (first.undated) return 'At an unknown time';
   if (first.id === last.id) return `${isFinal ? 'Only ' : ''}${timeText(first.created)}`;
-  const [from, to] = [dayText(first.created), dayText(last.created)];
+  const from = dayText(first.created);
+  const to = dayText(last.created);
   return from === to
     ? `${timeText(first.created)} to ${clockText(last.created)}`
     : `${from} to ${to}`;

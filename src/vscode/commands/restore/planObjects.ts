@@ -57,7 +57,8 @@ export async function openPlanObject(
       object === undefined
         ? openReadOnlyText(`${path} (not in ${side.name})`, { of: 'nothing' }, '')
         : openReadOnlyText(object.title, object.query, object.text);
-    const [left, right] = [await open(before, now), await open(after, planned)];
+    const left = await open(before, now);
+    const right = await open(after, planned);
     await showDiff(left, right, `${path}: ${now.name} ↔ ${name}`);
   } finally {
     now.close();

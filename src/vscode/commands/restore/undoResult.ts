@@ -13,7 +13,8 @@ function summaryOf({ changes }: UndoPlan, { outcomes }: UndoResult) {
   const planned = (wanted: UndoAction) =>
     changes.filter(({ chosen, action }) => chosen && action === wanted).length;
   const having = (wanted: string) => outcomes.filter(({ result }) => result === wanted).length;
-  const [conflicts, cannot] = [planned('conflict') + having('conflict'), planned('cannot')];
+  const conflicts = planned('conflict') + having('conflict');
+  const cannot = planned('cannot');
   return {
     done: having('done'),
     left: conflicts + cannot,

@@ -114,7 +114,8 @@ export class HistoryReader {
   changeOf(id: string) {
     const versions = this.#listed?.versions ?? [];
     const at = id === NOW ? versions.length : versions.findIndex((one) => one.id === id);
-    const [version, before] = [versions[at], versionBefore(versions, at)];
+    const version = versions[at];
+    const before = versionBefore(versions, at);
     const shownOf = (key = '') => this.#readings.get(key)?.version?.shown;
     return { version, before, shown: shownOf(id), shownBefore: shownOf(before?.id) };
   }
@@ -276,7 +277,8 @@ export class HistoryReader {
         'The newest version could not be read, so the cluster is not compared with it.';
       return { state: 'unknown', reason, canRead: false };
     }
-    const [was, is] = [newest.version, live.version];
+    const was = newest.version;
+    const is = live.version;
     if (was && is ? isSameVersion(was, is) : was === is) {
       const isPartial = [was, is].some((one) => one && lacksValue(one));
       return { state: 'same', note: isPartial ? 'Its secret value was not compared.' : undefined };

@@ -19,7 +19,8 @@ import {
 } from '../../../support/editor/hostServices';
 import { keysContent, writeBackupOfDay } from '../../../support/snapshots/inBackupFolder';
 
-const [OLD, NEW] = ['the old passphrase', 'the new passphrase'];
+const OLD = 'the old passphrase';
+const NEW = 'the new passphrase';
 
 describe('A search in all backups @repeatable', function () {
   this.timeout(120_000);

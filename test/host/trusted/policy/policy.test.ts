@@ -156,11 +156,9 @@ describe('A policy in the editor @repeatable', () => {
     const ids = () => entry().backups.map(({ id }) => id);
 
     it('shows the backups to delete with reasons, and deletes only those after a confirmation', async () => {
-      const [a, b, c] = [
-        await lay({ hours: 50, label: 'first' }),
-        await lay({ hours: 40 }),
-        await lay({ hours: 1 }),
-      ];
+      const a = await lay({ hours: 50, label: 'first' });
+      const b = await lay({ hours: 40 });
+      const c = await lay({ hours: 1 });
       await configure(services, { clusters: { prod: cluster({ manualCount: 1 }) } });
       // Nothing is deleted without confirmation.
       let ui = scriptedUi({ ticks: [undefined], decisions: [undefined] });

@@ -22,7 +22,8 @@ describe('Schedules that the editor runs itself @repeatable', function () {
   let services: Services;
   let consul: RunningConsul;
   const turn = async (on: boolean | undefined) => {
-    const [section, key] = ['clusterBackup.schedules', 'run'];
+    const section = 'clusterBackup.schedules';
+    const key = 'run';
     assert.equal(`${section}.${key}`, settings.runSchedules);
     await vscode.workspace
       .getConfiguration(section)

@@ -191,7 +191,8 @@ describe('Copies on the command line', function () {
     const at = await place('verified', { copies: [to], policy });
     const { path, manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
     const object = `minio/${s3.bucket}/verified/prod/${manifest.file}`;
-    const [whole, flipped] = [await readFile(path), join(at.folder, 'flipped')];
+    const whole = await readFile(path);
+    const flipped = join(at.folder, 'flipped');
     await writeFile(flipped, whole.toReversed());
     await s3.mc('cp', flipped, object);
     // A copy that was never verified is due at once.
@@ -275,7 +276,8 @@ describe('Copies on the command line', function () {
   it('from two backup folders can share a location, and each folder prunes only its own', async () => {
     const there = join(folder.path, 'shared');
     const fields = { copies: [there], policy: { manualCount: 1 } };
-    const [one, two] = [await place('mine', fields), await place('theirs', fields)];
+    const one = await place('mine', fields);
+    const two = await place('theirs', fields);
     await create(one);
     await create(two);
     const newest = [await create(one), await create(two)];

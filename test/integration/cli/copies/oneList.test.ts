@@ -44,10 +44,8 @@ describe('The backups of a cluster with copies', function () {
       const { manifest } = await writeBackup(backupFolder, await contentOf(created));
       return backupFolder.update(manifest.id, (one) => ({ ...one, created, verification }));
     };
-    const [older, newer] = [
-      await make('2026-01-01T12:00:00.000Z'),
-      await make('2026-01-03T12:00:00.000Z'),
-    ];
+    const older = await make('2026-01-01T12:00:00.000Z');
+    const newer = await make('2026-01-03T12:00:00.000Z');
     await at.json(['copy']);
     const list = async (env = {}) =>
       listed.parse(JSON.parse((await at.run(['list', '--json'], env)).out));

@@ -147,11 +147,9 @@ describe('The page "Protect backups from ransomware"', function () {
 
   it('has a put-and-list key that uploads each backup once, and names the key for a restore', async () => {
     const { at, backupFolder, backUp, recordOf, copy } = await machine('blind', locked.keys.upload);
-    const [pruned, small, large] = [
-      await backUp(),
-      await backUp(),
-      await backUp(randomBytes(9 << 20)),
-    ];
+    const pruned = await backUp();
+    const small = await backUp();
+    const large = await backUp(randomBytes(9 << 20));
     assert.doesNotMatch(await copy(), /cost money/);
     await backupFolder.remove(pruned.id);
     await backupFolder.update(large.id, (manifest) => ({ ...manifest, pin: true }));

@@ -94,7 +94,8 @@ describe('Re-encrypting on the command line', function () {
       const copies = [disk, `s3://${s3.bucket}/crash?endpoint=${proxy.address}`];
       await configure({ copies });
       await mkdir(disk);
-      const [older, newer] = [await create(), await create()];
+      const older = await create();
+      const newer = await create();
       const contents = [await readFile(newer.path), await readFile(older.path)];
       assert.equal((await at.run(['delete', older.manifest.id, '--yes'])).code, 0);
       const prod = join(at.backupFolder, 'prod');
@@ -150,7 +151,8 @@ describe('Re-encrypting on the command line', function () {
       await programs.gpg('--output', `${name}.key`, '--export-secret-keys', name);
       return programs.path(`${name}.asc`);
     };
-    const [stays, leaves] = [await keyOf('stays'), await keyOf('leaves')];
+    const stays = await keyOf('stays');
+    const leaves = await keyOf('leaves');
     const copies = [join(at.folder, 'disk')] as const;
     await configure({ copies, encryption: WITH_PASSPHRASE });
     await mkdir(copies[0]);

@@ -34,7 +34,8 @@ describe('Five projects shaped like well-known ones', function () {
   before(async () => {
     registry = await startRegistry();
     const engine = await start('old');
-    const [app, database] = [`${registry.address}/app:1`, `${registry.address}/database:15`];
+    const app = `${registry.address}/app:1`;
+    const database = `${registry.address}/database:15`;
     await Promise.all([engine.importBusybox(app), importDatabases(engine, database)]);
     await Promise.all([app, database].map((name) => engine.docker('push', '-q', name)));
     machine = await ComposeMachine.make(engine);

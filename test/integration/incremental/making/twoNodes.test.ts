@@ -91,7 +91,8 @@ describe('Incremental backups of a swarm of two nodes', function () {
       importDatabases(worker, 'db:1'),
     ]);
     Object.assign(process.env, minio.env);
-    const [host, port] = ['127.0.0.1', await freePort()];
+    const host = '127.0.0.1';
+    const port = await freePort();
     relay = await startRequestRelay(
       { host, port },
       { host, port: Number(new URL(minio.endpoint).port) },

@@ -48,7 +48,8 @@ export async function twoBackups(site: IncrementalSite) {
     };
   };
   const { folder: work, state } = site.fixture;
-  const [root, saved] = [dirname(site.backups), join(work, 'saved')];
+  const root = dirname(site.backups);
+  const saved = join(work, 'saved');
   await cp(root, saved, { recursive: true });
   const context = site.fixture.context({});
   const folder = openBackupFolder({ folder: root, clock: context.clock });

@@ -64,7 +64,8 @@ describe('A restore of Kubernetes volumes that is killed', function () {
   }>(SCENARIOS)) {
     it(`while it ${title} is completed by the next`, async () => {
       const url = urlsIn(name);
-      const [web, claim] = [url('deployments.apps/web'), url('persistentvolumeclaims/web')];
+      const web = url('deployments.apps/web');
+      const claim = url('persistentvolumeclaims/web');
       const relay = await startApiRelay(cluster);
       const site = await KubernetesSite.make(relay, {
         ...ENCRYPTED,

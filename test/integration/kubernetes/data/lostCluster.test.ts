@@ -159,7 +159,8 @@ describe('A Kubernetes cluster that is lost with its disks', function () {
     await waitFor('new rows', async () => (await countRows()) > FIRST_ROWS || undefined, {
       timeoutMs: 300_000,
     });
-    const [files, committed] = [await filesIn(oldDisk), await countRows()];
+    const files = await filesIn(oldDisk);
+    const committed = await countRows();
 
     await cli('create', 'prod');
     const dumped = (await cli('cat', 'prod', 'dump/shop/db-0/dump')).match(/^\d+\t\w{32}$/gm) ?? [];

@@ -24,7 +24,10 @@ describe('What is shown and printed for a Kubernetes backup with data', function
   useQuickResticKeys();
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
-  let [disk, saved, earlier, later] = ['', '', '', ''];
+  let disk = '';
+  let saved = '';
+  let earlier = '';
+  let later = '';
   const output = async (...args: string[]) => {
     const PATH = [await ensureKubernetes(), dirname(await ensureEtcd()), process.env['PATH']].join(
       ':',

@@ -16,7 +16,9 @@ describe('Restoring a Helm release that has changed since the backup', function 
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
   let backup: SiteBackup;
-  let [namespace, chart, count] = ['', '', 0];
+  let namespace = '';
+  let chart = '';
+  let count = 0;
 
   const helm = (...args: string[]) => cluster.helm([...args, '-n', namespace]);
   const upgrade = (value: string, ...rest: string[]) =>

@@ -125,7 +125,8 @@ describe('A Kubernetes restore that is killed', function () {
     }
     for (const uid of [...found.values()].flatMap(ownerUidsOf))
       assert.equal(uid, found.get(QUEUE)?.metadata.uid);
-    const [job, volume] = [found.get(JOB), found.get(VOLUME)];
+    const job = found.get(JOB);
+    const volume = found.get(VOLUME);
     assert.ok(!job || valueAt(job, 'spec', 'suspend') === true || hasCondition('Complete')(job));
     if (textAt(volume, 'spec', POLICY) === 'Delete')
       assert.equal(

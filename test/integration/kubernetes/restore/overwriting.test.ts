@@ -97,7 +97,8 @@ describe('Restoring among existing Kubernetes objects', () => {
   it('resumes a CronJob without the missed run that resuming it by hand starts', async () => {
     const { cluster, site, replacing } = test;
     const lastScheduleTime = new Date(Date.now() - 3 * 86_400_000).toISOString();
-    const [restored, resumed] = ['cronjobs.batch/restored', 'cronjobs.batch/resumed'];
+    const restored = 'cronjobs.batch/restored';
+    const resumed = 'cronjobs.batch/resumed';
     for (const path of [restored, resumed]) {
       await change(path, { spec: { suspend: true } });
       await change(`${path}/status`, { status: { lastScheduleTime } });

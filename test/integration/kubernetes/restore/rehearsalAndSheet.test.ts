@@ -31,7 +31,8 @@ describe('Being ready to restore a whole Kubernetes cluster', function () {
   let site: KubernetesSite;
   let backups: Record<'whole' | 'narrow' | 'invalid', SiteBackup>;
   let kubeconfig: string;
-  let [temp, volume] = ['', ''];
+  let temp = '';
+  let volume = '';
 
   before(async () => {
     temp = await mkdtemp('/tmp/cluster-backup-temp-');

@@ -36,7 +36,8 @@ export async function createAwkwardObjects(
       controller: true,
     },
   ];
-  const [size, accessModes] = [{ storage: '1Mi' }, ['ReadWriteOnce']];
+  const size = { storage: '1Mi' };
+  const accessModes = ['ReadWriteOnce'];
   await cluster.create(
     objectOf('Secret', 'shop/owned', {
       metadata: { ownerReferences },

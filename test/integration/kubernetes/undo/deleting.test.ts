@@ -128,10 +128,8 @@ describe('An undo that deletes Kubernetes objects', () => {
         spec: { ...common, resources: { requests: size } },
       }),
     );
-    const [volume, url] = [
-      `cluster/persistentvolumes/${namespace}`,
-      `/api/v1/persistentvolumes/${namespace}`,
-    ];
+    const volume = `cluster/persistentvolumes/${namespace}`;
+    const url = `/api/v1/persistentvolumes/${namespace}`;
     const claimUrl = `/api/v1/namespaces/${namespace}/persistentvolumeclaims/data`;
     await waitForObject(cluster, claimUrl, (one) => textAt(one, 'status', 'phase') === 'Bound');
     const only = [`namespace/${namespace}/`];

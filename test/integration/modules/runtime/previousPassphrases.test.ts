@@ -98,7 +98,8 @@ describe('the passphrases of a cluster', function () {
   };
 
   describe('with incremental backups', () => {
-    const [OLD, NEW] = ['the first one', 'the second one'];
+    const OLD = 'the first one';
+    const NEW = 'the second one';
     const name = `node1-${ulid()}`;
     const repository = () => join(folder, 'prod', 'restic', name);
     const opens = (passphrase: string) =>
@@ -238,7 +239,8 @@ describe('the passphrases of a cluster', function () {
   });
 
   describe('with unencrypted backups', () => {
-    const [JANUARY, FEBRUARY] = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'];
+    const JANUARY = '2026-01-01T00:00:00Z';
+    const FEBRUARY = '2026-02-01T00:00:00Z';
     const encrypt = (target = cluster('the first one'), run = context) => encryptAll(target, run);
     const kinds = async () =>
       (await backupFolder().list('prod')).map(({ manifest }) => manifest.encryption.kind);

@@ -154,7 +154,8 @@ describe('Docker Swarm: a restore', function () {
       readDefinitions(source.socket, 'alpha'),
       readDefinitions(target.socket, 'beta'),
     ]);
-    const [was, is] = [nameMapOf(before), nameMapOf(after)];
+    const was = nameMapOf(before);
+    const is = nameMapOf(after);
     let compared = 0;
     for (const one of before) {
       if (one.kind === 'node' || one.kind === 'volume') continue;

@@ -89,7 +89,8 @@ describe('A complete stack, from one encrypted file and a registry', function ()
     folder = await temporaryFolder('whole-stack');
     registry = await startRegistry();
     first = await start('first');
-    const [database, web] = [`${registry.address}/database:1`, `${registry.address}/web:1`];
+    const database = `${registry.address}/database:1`;
+    const web = `${registry.address}/web:1`;
     await Promise.all([importDatabases(first, database), first.importBusybox(web)]);
     await Promise.all([first.docker('push', database), first.docker('push', web)]);
   });

@@ -71,7 +71,8 @@ export function modelUndo(
   const state = merged();
   const renamed: string[] = [];
   for (const [name, config] of Object.entries(state.configs)) {
-    const [live, users] = [now.configs[name], usersOf(state, name)];
+    const live = now.configs[name];
+    const users = usersOf(state, name);
     const isInUse = usersOf(now, name).some((user) => user in state.services) && users.length > 0;
     if (live === undefined || live.data === config.data || !isInUse) continue;
     const newName = newNames[name] ?? '(not reported)';

@@ -27,7 +27,8 @@ export class Product {
   constructor(private readonly at: CliWorkspace) {}
 
   async run(...args: string[]): Promise<{ code: number; out: string; err: string }> {
-    const [stdout, stderr] = [new PassThrough(), new PassThrough()];
+    const stdout = new PassThrough();
+    const stderr = new PassThrough();
     const texts = Promise.all([text(stdout), text(stderr)]);
     const terminal = this.terminal(stdout, stderr);
     const code = await runCli(

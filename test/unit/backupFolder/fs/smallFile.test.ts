@@ -35,7 +35,8 @@ describe('a small file', () => {
   });
 
   it('that does not respond times out, and occupies only one thread', async () => {
-    let [begun, respond] = [0, (): void => undefined];
+    let begun = 0;
+    let respond = (): void => undefined;
     const work = () => {
       begun++;
       return new Promise<string>((resolve) => (respond = () => resolve('content')));

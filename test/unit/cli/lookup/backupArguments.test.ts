@@ -77,7 +77,8 @@ describe('--at', () => {
   });
 
   it('pairs clusters and times in order', async () => {
-    const [early, late] = ['--at 2026-11-18', '--at 2026-11-20'];
+    const early = '--at 2026-11-18';
+    const late = '--at 2026-11-20';
     assert.deepEqual(await pinned(`${late} ${early}`), [ID, OTHER_ID]);
     assert.deepEqual(await pinned(`prod ${early} ${late}`, two), [OTHER_ID, ID]);
     assert.deepEqual(await pinned(`staging prod ${late} ${early}`, two), [STAGING, OTHER_ID]);

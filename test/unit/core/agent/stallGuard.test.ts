@@ -148,11 +148,9 @@ describe('a task of the agent', () => {
       kept.push(AbortSignal.any([signal, new AbortController().signal]));
     };
     const { work } = world;
-    const [backUp, prune, check] = [
-      work.backUp.bind(work),
-      work.prune.bind(work),
-      work.check.bind(work),
-    ];
+    const backUp = work.backUp.bind(work);
+    const prune = work.prune.bind(work);
+    const check = work.check.bind(work);
     world.work.backUp = (cluster, options, signal) => {
       note(signal);
       return backUp(cluster, options, signal);

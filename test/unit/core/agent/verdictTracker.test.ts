@@ -4,7 +4,8 @@ import { listOf } from '../../../support/backupList';
 import { HOUR, HOURLY, MockAgentWorld, madeAt } from './mockAgent';
 
 const START = '2026-11-22T09:30:00Z';
-const [EIGHT, NINE] = [madeAt('2026-11-22T08:00:00Z'), madeAt('2026-11-22T09:00:00Z')];
+const EIGHT = madeAt('2026-11-22T08:00:00Z');
+const NINE = madeAt('2026-11-22T09:00:00Z');
 const WITH_COPIES = { ...HOURLY, copies: [{ to: '/nas' }] };
 
 describe('the agent, on the verdict', () => {

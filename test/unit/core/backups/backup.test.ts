@@ -80,7 +80,8 @@ describe('The backups that are stored in a set of files', () => {
 
   it('stay two if an unchanged cluster gave the same bytes twice, also with an import of these bytes', () => {
     const sha256 = { stored: sum('same'), content: sum('same') };
-    const [newer, older] = [made(1, { sha256 }), made(2, { sha256 })];
+    const newer = made(1, { sha256 });
+    const older = made(2, { sha256 });
     const imported = made(0, { sha256, origin: { kind: 'adopted' } });
     const times = backupsOf([imported, newer, older]).map(({ created }) => created);
     assert.deepEqual(times, [hoursAgo(1), hoursAgo(2)].map(Date.parse));

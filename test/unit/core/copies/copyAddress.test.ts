@@ -135,7 +135,8 @@ describe('a copy address', () => {
         const again = split?.address ?? '';
         assert.equal(joinAddress(again, `prod/${file}`), joined);
         assert.equal(isRemote(again), isRemote(to));
-        const [one, other] = [parseCopyAddress(to), parseCopyAddress(again)];
+        const one = parseCopyAddress(to);
+        const other = parseCopyAddress(again);
         if (isRemote(to)) assert.deepEqual(other, one);
         else assert.equal(resolve(again), resolve(to));
       }),

@@ -124,7 +124,8 @@ describe('The backup for a time', () => {
       made('verified', '10:30:00', { origin, snapshot: { time: iso('08:00:00') } }),
       made('encrypted', '10:31:00', { origin, snapshot: undefined }),
     ]);
-    const [late, early] = [choose(backups, '11:00:00'), choose(backups, '09:00:00')];
+    const late = choose(backups, '11:00:00');
+    const early = choose(backups, '09:00:00');
     assert.ok('used' in late && 'used' in early);
     assert.deepEqual([late.used.id, early.used.id], ['A', 'verified']);
     assert.equal(late.warning, 'Skipped 1 backup: encrypted (undated).');

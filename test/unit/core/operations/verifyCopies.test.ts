@@ -122,7 +122,10 @@ describe('the verification of copies', () => {
   });
 
   it('starts with the newest copy that was never verified, then the one that has waited longest', async () => {
-    const [a, b, c, d] = [await make(), await make(), await make(), await make()];
+    const a = await make();
+    const b = await make();
+    const c = await make();
+    const d = await make();
     for (const id of [b, c]) await recordAs(id, {});
     now += 3 * DAY;
     assert.deepEqual(
@@ -132,7 +135,9 @@ describe('the verification of copies', () => {
   });
 
   it('keeps to the limit for 30 days, also if the verified copies are deleted', async () => {
-    const [a, b, c] = [await make(), await make(), await make()];
+    const a = await make();
+    const b = await make();
+    const c = await make();
     now += 3 * DAY;
     const first = await verify('250B');
     assert.deepEqual([downloads, remarks(first)], [2, ['waiting']]);
@@ -151,7 +156,8 @@ describe('the verification of copies', () => {
   });
 
   it('names a copy that is larger than the limit, and verifies it only by hand', async () => {
-    const [large, small] = [await make(500), await make()];
+    const large = await make(500);
+    const small = await make();
     now += 3 * DAY;
     const report = await verify('250B');
     assert.deepEqual([results(report), remarks(report)], [[[small, 'ok']], ['tooLarge']]);
@@ -205,7 +211,8 @@ describe('the verification of copies', () => {
   });
 
   it('finds a missing copy and a wrong size without a download', async () => {
-    const [gone, short] = [await make(), await make()];
+    const gone = await make();
+    const short = await make();
     store.files.delete(nameOf(gone));
     store.files.set(nameOf(short), Buffer.alloc(1));
     assert.deepEqual(results(await verify()), [

@@ -87,7 +87,8 @@ describe('the policy status of a cluster', () => {
   });
 
   it('is bad if the newest backup is damaged or missing, and a warning for an older one', () => {
-    const [eight, nine] = [madeAt(EIGHT), madeAt(NINE)];
+    const eight = madeAt(EIGHT);
+    const nine = madeAt(NINE);
     assert.deepEqual(standing([eight, { ...nine, check: 'damaged' }]), ['bad', 'bad damaged']);
     assert.deepEqual(standing([{ ...eight, missing: true }, nine]), ['warning', 'warning missing']);
     assert.deepEqual(

@@ -57,10 +57,8 @@ describe('The recovery sheet', () => {
     );
 
   it('starts with the location that has the only intact file of the verdict’s backup', () => {
-    const [older, newer] = [
-      'prod-20261220T090000Z-abc123.snap',
-      'prod-20261221T090000Z-abc124.snap',
-    ];
+    const older = 'prod-20261220T090000Z-abc123.snap';
+    const newer = 'prod-20261221T090000Z-abc124.snap';
     const { steps, verdict } = sheetCluster([
       backup(older),
       backup(newer, damaged),

@@ -112,7 +112,8 @@ const writers = new Map<string, Intl.DateTimeFormat>();
 
 /** Returns a name for the calendar interval that contains the time. */
 function label(time: number, interval: string, zone: string): string {
-  const [number, unit] = [parseInt(interval, 10), interval.slice(-1)];
+  const number = parseInt(interval, 10);
+  const unit = interval.slice(-1);
   const seconds = { s: 1, m: 60, h: 3600 }[unit];
   if (seconds !== undefined) return `${unit}${Math.floor(time / 1000 / seconds / number)}`;
   const writer =

@@ -90,7 +90,8 @@ function step(start: number, interval: string, times: number): number {
   if (unit !== 'M' && unit !== 'y') return start + n * (HOURS[unit] ?? NaN) * 3_600_000;
   const [year = 0, month = 0, day = 0] = parts(start);
   const months = year * 12 + month + (unit === 'y' ? 12 * n : n);
-  const [y, m] = [Math.floor(months / 12), months % 12];
+  const y = Math.floor(months / 12);
+  const m = months % 12;
   const isLeap = (y % 4 === 0 && y % 100 !== 0) || y % 400 === 0;
   const last = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31][m] ?? NaN;
   return Date.UTC(y, m, Math.min(day, last)) + (((start % 86_400_000) + 86_400_000) % 86_400_000);

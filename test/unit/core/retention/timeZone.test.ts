@@ -82,7 +82,8 @@ describe('the calendar of a time zone', () => {
       .tuple(fc.integer({ min: 1, max: 5 }), fc.constantFrom('s', 'm', 'h', 'd', 'w', 'M', 'y'))
       .map(([number, unit]) => interval(`${number}${unit}`));
     const run = (time: number, rhythm: Interval, zone: string) => {
-      const [from, to] = [startOfBucket(time, rhythm, zone), nextBucket(time, rhythm, zone)];
+      const from = startOfBucket(time, rhythm, zone);
+      const to = nextBucket(time, rhythm, zone);
       assert.ok(from <= time && time < to);
       assert.equal(bucketOf(from, rhythm, zone), bucketOf(time, rhythm, zone));
       assert.equal(bucketOf(to - 1, rhythm, zone), bucketOf(time, rhythm, zone));

@@ -24,7 +24,8 @@ describe('the defects that a run by hand leaves for the agent', () => {
   });
 
   it('come from verifying and copying, unless these are scheduled', async () => {
-    const [backupFolder, to] = [join(folder, 'backups'), join(folder, 'nas')];
+    const backupFolder = join(folder, 'backups');
+    const to = join(folder, 'nas');
     const { manifest } = await writeBackup(openBackupFolder({ folder: backupFolder, clock }));
     const state = join(folder, 'state');
     const operations = createOperations({ activities: state, state, by: 'a test', env: {} });

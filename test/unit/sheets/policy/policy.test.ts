@@ -87,7 +87,8 @@ describe('the forecast of a cluster’s policy', () => {
   it('names the backups that are deleted at once, and those deleted only by the change', () => {
     const edited = { ...inherited, ...own, schedules: [{ interval: '1h', count: 10 }] };
     const now = { ...inherited, ...own };
-    const [before, after] = [forecastPolicy(shown, now, from), forecastPolicy(shown, edited, from)];
+    const before = forecastPolicy(shown, now, from);
+    const after = forecastPolicy(shown, edited, from);
     assert.deepEqual(prunedTable(shown, before).rows, []);
     const { rows } = prunedTable(shown, before, after);
     assert.equal(rows.length, 14);

@@ -28,7 +28,8 @@ describe('a volume on a share with a password', () => {
     assert.equal(masked?.masked, true);
     assert.equal(thing?.contains(Buffer.from('s3cret'), false), false);
     const { Options } = JSON.parse(masked.bytes.toString()) as { Options: typeof OPTIONS };
-    const [device, o] = ['//me:********@nas/s', 'username=me,password=********'];
+    const device = '//me:********@nas/s';
+    const o = 'username=me,password=********';
     assert.deepEqual(Options, { device, o, type: 'cifs' });
     assert.equal(whole?.bytes.toString().split('s3cret').length, 3);
   });

@@ -135,7 +135,8 @@ describe('reading the history of an object', () => {
   });
 
   it('keeps what it has read when it is cancelled, and continues from there', async () => {
-    const [older, newer] = [await backUp(1, { a: 'one' }), await backUp(2, { a: 'two' })];
+    const older = await backUp(1, { a: 'one' });
+    const newer = await backUp(2, { a: 'two' });
     const reader = readerOf('kv/a');
     onChange = () => reader.shown.progress === 'Reading version 2 of 2' && reader.cancel();
     await reader.refresh();
@@ -149,7 +150,8 @@ describe('reading the history of an object', () => {
   it('reads a volume only on request, and never runs a dump', async () => {
     await backUp(1, {});
     const liveReads = () => calls.filter((method) => method === 'readLiveVersion').length;
-    const [file, dump] = [readerOf('volume/n/v/a', 'swarm'), readerOf('dump/db/dump', 'swarm')];
+    const file = readerOf('volume/n/v/a', 'swarm');
+    const dump = readerOf('dump/db/dump', 'swarm');
     await file.refresh();
     await dump.readCurrent();
     assert.equal(liveReads(), 0);

@@ -5,7 +5,8 @@ import { defaultRange, timeRangeOf } from '../../../../src/webview/overview/rang
 import { scaleOf, ticksOf } from '../../../../src/webview/timeline/axis';
 import { barsPath, marksAt, marksPath, sizePaths } from '../../../../src/webview/timeline/shapes';
 
-const [HOUR, DAY] = [3_600_000, 86_400_000];
+const HOUR = 3_600_000;
+const DAY = 86_400_000;
 const now = new Date(2026, 11, 26, 14, 10).getTime();
 const lastDays = (days: number, width = 700) =>
   scaleOf({ from: now - days * DAY, until: now }, width);

@@ -62,7 +62,8 @@ export async function compareFolders(
       const isOpen = facts.state === 'empty' ? bytes <= MAX_EMPTY_BYTES : facts.state !== 'missing';
       if (!chosen || !isOpen || facts.otherKind !== undefined) continue;
       const key = [engineId(target.machine.on), target.realPath, sha256].join(' ');
-      const [known, found] = [previous[key], recentComparisonResult(previous[key], context)];
+      const known = previous[key];
+      const found = recentComparisonResult(previous[key], context);
       if (known !== undefined && found !== undefined) {
         cachedReads[key] = known;
         noteComparison(facts, found === 'same');

@@ -122,7 +122,8 @@ class FilePlan {
     if (first !== undefined && !this.isLinked(first, liveFile)) differences.push('hard link');
     if (differences.length === 0) return { action: 'leave' };
     const policy = conflicts?.[id] ?? conflict;
-    const [wasFolder, isFolderNow] = [state.type === 'directory', liveFile.type === 'directory'];
+    const wasFolder = state.type === 'directory';
+    const isFolderNow = liveFile.type === 'directory';
     if (wasFolder !== isFolderNow) {
       const lost = this.deletionText(path, liveFile);
       return policy === 'replace'

@@ -169,7 +169,8 @@ function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
 }
 
 function* versionNotices({ source, target }: PlanInput): Iterable<RestorePlanItem> {
-  const [backupVersion, targetVersion] = [source.manifest.engine.version, target.engine.version];
+  const backupVersion = source.manifest.engine.version;
+  const targetVersion = target.engine.version;
   const major = (version: string) => version.split('.').slice(0, 2).join('.');
   if (major(backupVersion) === major(targetVersion)) return;
   const isOlder = targetVersion.localeCompare(backupVersion, 'en', { numeric: true }) < 0;

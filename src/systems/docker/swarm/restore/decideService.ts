@@ -110,7 +110,8 @@ function serviceBlockers(
   const port = takenPort(expected.body, target, planning);
   if (port !== undefined) found.push({ code: BLOCKER_CODES.portTaken, reason: port });
   for (const mount of serviceMounts(definition)) {
-    const [source, type] = [textAt(mount, 'Source'), textAt(mount, 'Type')];
+    const source = textAt(mount, 'Source');
+    const type = textAt(mount, 'Type');
     if ((type !== 'volume' && type !== 'cluster') || source === undefined) continue;
     const problem = mountBlocker(source, planning);
     if (problem !== undefined) found.push(problem);

@@ -140,7 +140,8 @@ export function decideNode(definition: Definition, planning: Planning): Decision
 }
 
 function nodeDifferences(backupSpec: JsonObject, live: JsonObject) {
-  const [before, after] = [specLabels(live), specLabels(backupSpec)];
+  const before = specLabels(live);
+  const after = specLabels(backupSpec);
   const found: { path: string; change: 'adds' | 'changes' }[] = [];
   for (const [key, value] of Object.entries(after)) {
     if (before[key] === value) continue;
@@ -157,7 +158,8 @@ function nodeDifferences(backupSpec: JsonObject, live: JsonObject) {
 }
 
 function roleNote(backupSpec: JsonObject, live: JsonObject): string | undefined {
-  const [backupRole, liveRole] = [textAt(backupSpec, 'Role'), textAt(live, 'Role')];
+  const backupRole = textAt(backupSpec, 'Role');
+  const liveRole = textAt(live, 'Role');
   if (backupRole === undefined || liveRole === undefined || backupRole === liveRole)
     return undefined;
   return `It was a ${backupRole} and is a ${liveRole}; roles are not changed.`;

@@ -69,7 +69,8 @@ class Attempt {
     const usedLater = new Set(future.flatMap(({ configs }) => [...configs.values()]));
     const added: (ChangedConfig & { target: string })[] = [];
     for (const path of paths) {
-      const [before, live] = [from.at(path), now.at(path)];
+      const before = from.at(path);
+      const live = now.at(path);
       const { kind, name = '' } = before ?? live ?? {};
       if (kind !== 'config') continue;
       if (before === undefined) {

@@ -50,7 +50,8 @@ export async function readPlanInput(
   { writes, choices: given, ...trees }: UndoRequest,
   context: RunContext,
 ): Promise<PlanInput> {
-  const [from, now] = [stateOf(trees.from), stateOf(trees.now)];
+  const from = stateOf(trees.from);
+  const now = stateOf(trees.now);
   const { definitions, names, manifest } = from;
   if (manifest === undefined) throw new Error('This is not a swarm backup.');
   // An undo neither creates a swarm nor moves anything to another node.

@@ -56,11 +56,13 @@ export function versionOf(definition: Definition, { names }: SwarmState): string
  * nodes, and an undo may have moved the service in `one` to a new config with the value in `other`.
  */
 export function isSameAt(path: string, one: SwarmState, other: SwarmState): boolean {
-  const [first, second] = [one.at(path), other.at(path)];
+  const first = one.at(path);
+  const second = other.at(path);
   if (first?.kind !== 'service' || second === undefined) return false;
   const oldNames = new Map<string, string>();
   for (const name of other.configsOf(second)) {
-    const [config, kept] = [other.config(name), one.config(name)];
+    const config = other.config(name);
+    const kept = one.config(name);
     if (config && !(kept && haveSameData(kept, config))) oldNames.set(newNameOf(config), name);
   }
   const node = new Map([...one.names.node, ...other.names.node]);
@@ -105,7 +107,8 @@ async function prepare(
     isAsWritten(path, after) {
       const spec = run?.written.get(path);
       if (spec === undefined || after === undefined) return Promise.resolve(spec === after);
-      const [definition, { names }] = [definitionOf(after), stateOf(after)];
+      const definition = definitionOf(after);
+      const { names } = stateOf(after);
       const sent = comparableText(withSpec(definition, spec), names);
       return Promise.resolve(sent === comparableText(definition, names));
     },

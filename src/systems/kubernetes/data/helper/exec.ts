@@ -12,7 +12,10 @@ import { kubernetesErrors } from '../../errors';
 import { PODS } from '../pods';
 import { EndMark } from './endMark';
 
-const [STDIN, STDOUT, STDERR, STATUS] = [0, 1, 2, 3];
+const STDIN = 0;
+const STDOUT = 1;
+const STDERR = 2;
+const STATUS = 3;
 const KEPT_ERROR_LENGTH = 1000;
 /** Load balancers close a connection on which nothing is sent. */
 const PING_MS = 20_000;
@@ -57,7 +60,8 @@ export function shellIn(
     let reason = 'the connection was closed';
     socket.on('message', (message: Buffer) => {
       if (isComplete()) return;
-      const [channel, bytes] = [message[0], message.subarray(1)];
+      const channel = message[0];
+      const bytes = message.subarray(1);
       if (channel === STATUS && bytes.length > 0)
         reason = reasonOf({ status: 500, text: bytes.toString() });
       if (channel === STDOUT && !output.push(outputMark?.push(bytes) ?? bytes)) socket.pause();

@@ -54,7 +54,8 @@ export async function planData(
   const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
   const changeOf = (id: string): PlannedChange => {
     const [kind = '', group = '', ...rest] = id.split('/');
-    const [name, target] = [rest.join('/'), [targetOf(group), ...rest].join('/')];
+    const name = rest.join('/');
+    const target = [targetOf(group), ...rest].join('/');
     const path = `${kind}/${target}`;
     return {
       id,
@@ -71,10 +72,8 @@ export async function planData(
   };
   const fills: Fill[] = [];
   for (const volume of stored.volumes) {
-    const [content, step] = [
-      contents.get(volumeId(volume)),
-      steps.find(({ id }) => id === claimPathOf(volume)),
-    ];
+    const content = contents.get(volumeId(volume));
+    const step = steps.find(({ id }) => id === claimPathOf(volume));
     if (content === undefined || step === undefined) continue;
     fills.push({
       claim: volume.claim,

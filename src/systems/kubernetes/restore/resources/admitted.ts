@@ -7,7 +7,8 @@ const LIMIT_RANGER = 'kubernetes.io/limit-ranger';
 /** Takes over what a pod got from its account or a LimitRange when it was created again. */
 export function keepAdmitted(wanted: KubernetesObject, live: KubernetesObject): void {
   if (uidOf(wanted) === uidOf(live)) return;
-  const [spec, liveSpec] = [objectAt(wanted, 'spec'), objectAt(live, 'spec')];
+  const spec = objectAt(wanted, 'spec');
+  const liveSpec = objectAt(live, 'spec');
   if (spec['imagePullSecrets'] === undefined)
     Object.assign(spec, pickKeys(liveSpec, 'imagePullSecrets'));
   const annotation = pickKeys(objectAt(live.metadata, 'annotations'), LIMIT_RANGER);

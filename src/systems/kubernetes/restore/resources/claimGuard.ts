@@ -31,7 +31,8 @@ async function scalingProblem(
 ): Promise<string | undefined> {
   if (textAt(wanted, 'spec', 'persistentVolumeClaimRetentionPolicy', 'whenScaled') !== 'Delete')
     return undefined;
-  const [now, then] = [ordinalsOf(live ?? wanted), ordinalsOf(wanted)];
+  const now = ordinalsOf(live ?? wanted);
+  const then = ordinalsOf(wanted);
   if (now.end > then.end || now.start < then.start)
     return 'It has fewer replicas in the backup, and deletes the claims of the others. Scale it down yourself first.';
   // It also adopts the pods that an earlier StatefulSet has left behind.

@@ -106,7 +106,8 @@ export async function adaptServices(steps: readonly Step[], planning: Planning):
 /** The API does not show the range of node ports. It is taken for the default until a port in use is outside of that. */
 function usualPorts(used: readonly number[]): (port: number) => boolean {
   const within = (ports: readonly number[]) => {
-    const [first, last] = [Math.min(...ports), Math.max(...ports)];
+    const first = Math.min(...ports);
+    const last = Math.max(...ports);
     return (port: number) => port >= first && port <= last;
   };
   return within(used.every(within(DEFAULT_PORT_RANGE)) ? DEFAULT_PORT_RANGE : used);

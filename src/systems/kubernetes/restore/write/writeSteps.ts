@@ -48,7 +48,8 @@ export async function writeSteps(
   const missing = new Set<Step>();
   const marked = new Set<Step>();
   let isDisconnected = false;
-  let [started, finished] = [0, 0];
+  let started = 0;
+  let finished = 0;
 
   const fail = (step: Step, error: unknown) => {
     throwIfCancelled(signal);

@@ -3,7 +3,9 @@ import { ByteWindow } from '../byteWindow';
 import { META_BYTES, PAGE_HEADER_BYTES, parseMeta, readUint64 } from './meta';
 import type { Meta } from './meta';
 
-const [BRANCH, LEAF, FREELIST] = [1, 2, 16];
+const BRANCH = 1;
+const LEAF = 2;
+const FREELIST = 16;
 const ELEMENT_BYTES = 16;
 const BUCKET_HEADER_BYTES = 16;
 const MAX_KEY_BYTES = 32_768;
@@ -58,7 +60,8 @@ export class PageScanner<Entry> {
 
   /** Returns false if it needs more bytes. */
   #scanNext(): boolean {
-    const [id, window] = [this.#next, this.#window];
+    const id = this.#next;
+    const window = this.#window;
     const { pageSize = 0, pageCount = Infinity, transaction = -1 } = this.meta ?? {};
     const at = id * pageSize;
     if (id >= pageCount || at + META_BYTES > window.end) return false;
@@ -84,7 +87,8 @@ export class PageScanner<Entry> {
     const first = start + PAGE_HEADER_BYTES;
     if (first > end) return undefined;
     const header = this.#window.read(start, PAGE_HEADER_BYTES);
-    const [type, count] = [header.readUInt16LE(8), header.readUInt16LE(10)];
+    const type = header.readUInt16LE(8);
+    const count = header.readUInt16LE(10);
     let free = first + count * ELEMENT_BYTES;
     const isLeaf = type === LEAF;
     if (free > end || !(isLeaf || (type === BRANCH && count > 0 && span > 0))) return undefined;
@@ -95,7 +99,8 @@ export class PageScanner<Entry> {
       const element = this.#window.read(position, ELEMENT_BYTES);
       const keyAt = position + element.readUInt32LE(isLeaf ? 4 : 0);
       const keySize = element.readUInt32LE(isLeaf ? 8 : 4);
-      const [at, size] = [keyAt + keySize, isLeaf ? element.readUInt32LE(12) : 0];
+      const at = keyAt + keySize;
+      const size = isLeaf ? element.readUInt32LE(12) : 0;
       if (keyAt < free || keySize === 0 || keySize > MAX_KEY_BYTES || at + size > end)
         return undefined;
       free = at + size;

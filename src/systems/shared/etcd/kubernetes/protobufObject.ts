@@ -64,7 +64,8 @@ function fieldsOfMessage(message: string): Map<number, Field> {
 export function decodeProtobufObject(value: Buffer, unknown: string[]): JsonObject {
   const envelope = new Message(value.subarray(PROTOBUF_MAGIC.length));
   const type = envelope.message(1);
-  const [apiVersion, kind] = [type.text(1), type.text(2)];
+  const apiVersion = type.text(1);
+  const kind = type.text(2);
   const message = KINDS[`${apiVersion}/${kind}`];
   if (message === undefined) throw new UnknownKindError(`${kind} of ${apiVersion}`);
   return { apiVersion, kind, ...decodeMessage(message, envelope.bytes(2), '', unknown) };

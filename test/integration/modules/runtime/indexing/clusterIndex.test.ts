@@ -36,12 +36,15 @@ import { encryptor } from '../../../../unit/openpgp/fixtures';
 
 const PLAIN = { kind: 'none' } as const;
 const passphraseOf = (passphrase: string) => ({ kind: 'passphrase', passphrase }) as const;
-const [OLD, NEW] = ['the previous passphrase', 'the current passphrase'];
+const OLD = 'the previous passphrase';
+const NEW = 'the current passphrase';
 
 describe('the index of a cluster', () => {
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;
   let operations: Operations;
-  let [backupFolder, state, indexFile] = ['', '', ''];
+  let backupFolder = '';
+  let state = '';
+  let indexFile = '';
   let logged: string[] = [];
   let minutes = 0;
   const record = (line: string) => void logged.push(line);
@@ -188,7 +191,8 @@ describe('the index of a cluster', () => {
   });
 
   it('is not used for a backup whose file has been replaced', async () => {
-    const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
+    const first = await backUpValue('a');
+    const second = await backUpValue('bb');
     const manifest = await readFile(first.path + MANIFEST_SUFFIX, 'utf8');
     await writeFile(
       first.path + MANIFEST_SUFFIX,
@@ -216,7 +220,8 @@ describe('the index of a cluster', () => {
   });
 
   it('forgets a deleted backup, outlasts the newest, and is deleted with the last', async () => {
-    const [first, second] = [await backUpValue('a'), await backUpValue('bb')];
+    const first = await backUpValue('a');
+    const second = await backUpValue('bb');
     const remove = (backup: BackupFile) =>
       operations.remove({ backupFolder, plans: [{ backup, items: [] }] }, context);
     await remove(second);

@@ -39,7 +39,8 @@ describe('The plan of a manual deletion', () => {
   });
 
   it('warns about the backup that the cluster was last restored from', () => {
-    const [a, b] = [made(9, { restored: hoursAgo(2) }), made(8, { restored: hoursAgo(1) })];
+    const a = made(9, { restored: hoursAgo(2) });
+    const b = made(8, { restored: hoursAgo(1) });
     assert.deepEqual(codesOf(a, [a, b, made(7)]), []);
     assert.deepEqual(codesOf(b, [a, b, made(7)]), ['vault.lastRestored']);
   });

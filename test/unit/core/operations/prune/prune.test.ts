@@ -179,7 +179,9 @@ describe('a prune', () => {
   });
 
   it('keeps a backup that is pinned or found damaged just before its deletion', async () => {
-    const [pinned, damaged, gone] = [await make(9), await make(8), await make(7)];
+    const pinned = await make(9);
+    const damaged = await make(8);
+    const gone = await make(7);
     await make(1);
     await make(2);
     const bad = { at: NOW.toISOString(), by: '0', result: 'damaged' as const };
@@ -264,7 +266,8 @@ describe('a prune', () => {
       [good, before],
       'the damaged one is set aside, the one before it is the last good one',
     );
-    const [found, read] = [await backupFolder.get(good), await backupFolder.get(before)];
+    const found = await backupFolder.get(good);
+    const read = await backupFolder.get(before);
     assert.equal(found?.manifest.verification?.code, 'verify.storedHash');
     assert.deepEqual(read?.manifest.verification?.result, 'ok');
   });

@@ -14,7 +14,8 @@ import { restoreRecordSchema, type User } from '../../../../../src/core/restoreR
 import { assertFails, coreContext } from '../../mocks';
 import { MemoryCluster } from './memoryCluster';
 
-const [A, B] = ['volume/a', 'volume/b'];
+const A = 'volume/a';
+const B = 'volume/b';
 const IDLE: PlaceAccess = {
   look: () => Promise.resolve('empty'),
   runningUsers: () => Promise.resolve([]),

@@ -150,7 +150,8 @@ describe('a restore of selected objects', () => {
   }
 
   it('encrypts the safety backup with the passphrase that opened the backup, and blocks no later one', async () => {
-    const [previous, passphrase] = ['the previous passphrase', 'the current passphrase'];
+    const previous = 'the previous passphrase';
+    const passphrase = 'the current passphrase';
     const safety = await restoreEncrypted(
       { kind: 'passphrase', passphrase: previous },
       { passphrase, previousPassphrases: [previous] },

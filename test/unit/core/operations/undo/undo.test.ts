@@ -154,7 +154,8 @@ describe('an undo', () => {
 
   it('says what intentions lose since Consul 1.9, and that their metadata alone is not undone', async () => {
     const cluster = new MockConsul('1.9');
-    const [a, b] = ['config/service-intentions/a', 'config/service-intentions/b'];
+    const a = 'config/service-intentions/a';
+    const b = 'config/service-intentions/b';
     for (const path of [a, b]) await cluster.write(path, 1);
     const from = await cluster.backUp();
     cluster.legacyMeta = { owner: 'me' };

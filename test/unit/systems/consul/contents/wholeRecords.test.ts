@@ -12,7 +12,8 @@ async function assertReadsKeys(keys: Key[], dialect?: 'old' | 'new'): Promise<vo
   const records = keys.map((key) => kv(...key));
   const contents = await contentsOf(await snapOf(stateBin(records, dialect)));
   const expected = keys.map(([name, value, flags]) => {
-    const [key, bytes] = [Buffer.from(name), Buffer.from(value)];
+    const key = Buffer.from(name);
+    const bytes = Buffer.from(value);
     const exported = { key: key.toString(), flags: Number(flags), value: bytes.toString('base64') };
     return [`kv/${pathName(key)}`, exported] as const;
   });

@@ -52,7 +52,8 @@ describe('a portable definition', () => {
       const value = { CreatedAt, Spec: { Name: 'db' } };
       return portable({ id: 'secret/db', kind: 'secret', name: 'db', value }, names);
     };
-    const [old, replaced] = [secret('2026-01-01T00:00:00Z'), secret('2026-02-01T00:00:00Z')];
+    const old = secret('2026-01-01T00:00:00Z');
+    const replaced = secret('2026-02-01T00:00:00Z');
     assert.notEqual(portableText(old), portableText(replaced));
     assert.deepEqual(differingPaths(old, replaced), []);
   });

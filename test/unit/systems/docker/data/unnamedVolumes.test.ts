@@ -14,7 +14,8 @@ import { serviceMounts } from '../../../../../src/systems/docker/restore/volumes
 import { taskSlotOf, type MountedBy } from '../../../../../src/systems/docker/data/unnamedVolumes';
 import { node, service, sourceWith, targetWith, volume } from '../../../../support/swarm/restoring';
 
-const [A, B] = ['a'.repeat(64), 'b'.repeat(64)];
+const A = 'a'.repeat(64);
+const B = 'b'.repeat(64);
 
 /** A backup of the service `store`, whose tasks had unnamed volumes at /data/db. */
 function backupOf(users: Record<string, MountedBy>, replicas = 1): RestoreSource {

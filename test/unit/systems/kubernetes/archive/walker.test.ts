@@ -27,7 +27,8 @@ describe('The objects of a Kubernetes backup', () => {
   it('show their API version, which alone is no change', async () => {
     const at = (version: string, target = 'v1') =>
       open([objectOf(`a.io/${version}/Widget`, 'shop/a', { about: { apiVersion: target } })]);
-    const [old, now] = [await at('v1beta1'), await at('v1')];
+    const old = await at('v1beta1');
+    const now = await at('v1');
     assert.deepEqual(await changes(old, now), []);
     assert.deepEqual(await changes(now, await at('v1', 'v2')), ['changed Widget']);
     const shown = await old.find('namespace/shop/widgets.a.io/a')?.content(false);

@@ -63,7 +63,8 @@ describe('a tar that is joined from several attempts', () => {
   });
 
   it('contains every file once and complete, wherever it was interrupted', async () => {
-    const [before, after] = [await tarWith(files('x')), await tarWith(files('y'))];
+    const before = await tarWith(files('x'));
+    const after = await tarWith(files('y'));
     fc.assert(
       fc.property(
         fc.nat(before.length - 1025),
@@ -78,7 +79,8 @@ describe('a tar that is joined from several attempts', () => {
               feedAttempt(tar, after, chunk, false),
             ]),
           );
-          const [old, now] = [unpacked(before), unpacked(after)];
+          const old = unpacked(before);
+          const now = unpacked(after);
           assert.deepEqual([...joined.keys()], [...now.keys()]);
           for (const [name, content] of joined) {
             assert.ok(content === old.get(name) || content === now.get(name), name);

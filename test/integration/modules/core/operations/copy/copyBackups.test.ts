@@ -126,7 +126,8 @@ describe('copies of backups', () => {
   });
 
   it('are no problem for a key that may read none, and are not deleted by it', async () => {
-    const [id, pruned] = [await make(1), await make(2)];
+    const id = await make(1);
+    const pruned = await make(2);
     await copy();
     await backupFolder.remove(pruned);
     refuse('read');
@@ -201,9 +202,11 @@ describe('copies of backups', () => {
   });
 
   it('are made and deleted although the requests for one of them fail', async () => {
-    const [oldest, old] = [await make(5), await make(4)];
+    const oldest = await make(5);
+    const old = await make(4);
     await copy();
-    const [failing, fine] = [await make(1), await make(2)];
+    const failing = await make(1);
+    const fine = await make(2);
     const isOf = (name: string, id: string) => name.includes(id.slice(-6).toLowerCase());
     stores.a.answer = (method, name) => {
       if ((method === 'put' && isOf(name, failing)) || (method === 'remove' && isOf(name, oldest)))
@@ -231,7 +234,9 @@ describe('copies of backups', () => {
   });
 
   it('make room at a full location, but never with the last intact or a pinned one', async () => {
-    const [pinned, old, last] = [await make(4), await make(3), await make(2)];
+    const pinned = await make(4);
+    const old = await make(3);
+    const last = await make(2);
     await backupFolder.update(pinned, (manifest) => ({ ...manifest, pin: true }));
     await copy();
     const young = await make(1);
@@ -248,7 +253,8 @@ describe('copies of backups', () => {
     fullAt(3);
     const second = await copyToOne({ policy });
     assert.deepEqual([second.copied, second.removed, second.error], [[young], [last], undefined]);
-    const [extra, newest] = [await make(0.5), await make(0)];
+    const extra = await make(0.5);
+    const newest = await make(0);
     const twoDays = { schedules: [{ interval: '1h', count: 2 }] };
     await backupFolder.update(pinned, ({ pin: _, ...manifest }) => manifest);
     fullAt(2);
@@ -258,7 +264,8 @@ describe('copies of backups', () => {
   });
 
   it('leave a full location with an intact one, also if the newest one there is damaged', async () => {
-    const [intact, damaged] = [await make(3), await make(2)];
+    const intact = await make(3);
+    const damaged = await make(2);
     await copy();
     const nameOf = (id: string) =>
       files().find((name) => name.includes(id.slice(-6).toLowerCase())) ?? '';
@@ -495,7 +502,8 @@ describe('copies of backups', () => {
     ] as const) {
       it(`by ${version} are replaced, count once, and keep their old IDs`, async () => {
         const targets = [{ to: 'a', keep: { maxBackups: 2 } }];
-        const [older, first] = [await make(2), await make(1)];
+        const older = await make(2);
+        const first = await make(1);
         await copy({ targets });
         await backupFolder.remove(older);
         const second = await reencrypt(first, changes);

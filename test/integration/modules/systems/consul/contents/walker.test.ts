@@ -66,7 +66,8 @@ describe('the tree of a Consul snapshot', () => {
     const keys = [...secret, ...plain];
     const contents = await holding(...keys.map((key) => kv(key, 'hunter2')), kv('pwd', ''));
     for (const key of keys) {
-      const [path, isSecret] = [`kv/${key}`, secret.includes(key)];
+      const path = `kv/${key}`;
+      const isSecret = secret.includes(key);
       const object = contents.find(path);
       assert.equal(object?.secret, isSecret, key);
       assert.equal(await text(contents, path), isSecret ? '********' : 'hunter2');

@@ -19,7 +19,8 @@ function decide(paths: string[], from: SwarmState, now: SwarmState, more: Partia
   return { steps, notes, refusal, names: Object.fromEntries(names) };
 }
 
-const [oldSite, newSite] = [config('site', 'old'), config('site', 'new')];
+const oldSite = config('site', 'old');
+const newSite = config('site', 'new');
 const COPY = newNameOf(definition(oldSite, 'config/site'));
 const web = service('web', { configs: ['site'] });
 

@@ -36,7 +36,8 @@ describe('swarm undo: versions and plan lines', () => {
   });
 
   it('has the lines of a restore: no swarm, another swarm, ports that change, deleted data', () => {
-    const [from, now] = [state(service('web', { port: 0 })), state(service('shop'))];
+    const from = state(service('web', { port: 0 }));
+    const now = state(service('shop'));
     const plan = (more: Partial<RestoreTarget>) => {
       const usual = inputOf(from, now);
       const swarmId = usual.source.manifest.swarm?.id;

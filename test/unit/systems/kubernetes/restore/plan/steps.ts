@@ -6,7 +6,8 @@ import { objectOf, resourceOf } from '../../../../../support/kubernetes/archives
 /** The step that creates an object. */
 export function stepOf(...args: Parameters<typeof objectOf>): Step {
   const made = objectOf(...args);
-  const [resource, object] = [resourceOf(made), made as KubernetesObject];
+  const resource = resourceOf(made);
+  const object = made as KubernetesObject;
   const ref = {
     resource: resource.id,
     name: made.metadata.name,
