@@ -29,13 +29,6 @@ export function formatTable(
   return `${[columns.map((c) => c.title), ...clean].map(line).join('\n')}\n`;
 }
 
-/** Formats lines of `Name  value`. Undefined values are left out. */
-export function formatFields(pairs: readonly (readonly [string, string | undefined])[]): string {
-  const shown = pairs.filter((p): p is readonly [string, string] => p[1] !== undefined);
-  const width = columnWidthOf(shown.map(([name]) => name));
-  return shown.map(([name, value]) => `${name.padEnd(width)}  ${oneLine(value)}\n`).join('');
-}
-
 /** Indents each line. */
 export function indentLines(text: string, by: number): string {
   return text

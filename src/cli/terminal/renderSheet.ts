@@ -1,23 +1,11 @@
-import { factsWithValues, applicableEntries, sortRows, totalsOf } from '../../core/sheet';
-import type { Cell, Column, Fact, List, Notice, Section, Sheet, Table } from '../../core/sheet';
+import { factsWithValues, applicableEntries } from '../../core/sheet';
+import type { Fact, List, Notice, Section, Sheet } from '../../core/sheet';
 import { resultLine } from '../../sheets/row';
 import { printable } from '../../text/escape';
-import { ageText, bytesText, counted } from '../../text/figures';
-import { maxTextLength, utcTimeText } from '../../text/terminal';
-
-export interface TerminalLayout {
-  /** Columns of the terminal. `Infinity` for a pipe, where each fact stays on one line. */
-  width: number;
-  now: Date;
-}
-
-/** A longer text overflows its column. If 20,000 rows were padded to its length, they would not fit into a string. */
-const MAX_COLUMN_WIDTH = 200;
-/** A narrower column would be harder to read than a list. */
-const MIN_WRAPPED_WIDTH = 12;
-const columnWidth = (texts: string[]) =>
-  maxTextLength(texts.filter(({ length }) => length <= MAX_COLUMN_WIDTH));
-const oneLine = (text: string) => printable(text.includes('\n') ? text.replace(/\s+/g, ' ') : text);
+import { ageText, bytesText } from '../../text/figures';
+import { utcTimeText } from '../../text/terminal';
+import { tableLines } from './renderTable';
+import { columnWidth, oneLine, wrapText, type TerminalLayout } from './textLayout';
 
 /** Renders a sheet, or a part of one, as text for a terminal. */
 export function renderSheet(sheet: Partial<Sheet>, layout: TerminalLayout): string {
@@ -51,30 +39,6 @@ export function renderResult(sheet: Sheet): { lines: string[]; remarks: string[]
   };
 }
 
-/** Wraps at spaces, but not within quotes: they may contain a command to copy. */
-function wrapText(
-  text: string,
-  { width }: TerminalLayout,
-  firstPrefix = '',
-  indent = firstPrefix.length,
-): string[] {
-  const lines: string[] = [];
-  const start = () => (lines.length === 0 ? firstPrefix : ' '.repeat(indent));
-  for (const paragraph of printable(text.trimEnd()).split('\n')) {
-    let line = '';
-    for (const word of paragraph.match(/ +|(?:"[^"]*"|[^ ])+/g) ?? []) {
-      const fits = start().length + line.length + word.length <= width;
-      if (!fits && !word.startsWith(' ') && line.trim() !== '') {
-        lines.push(start() + line.trimEnd());
-        line = '';
-      }
-      line += word;
-    }
-    lines.push((start() + line).trimEnd());
-  }
-  return lines;
-}
-
 function factLines(facts: List<Fact>, layout: TerminalLayout, indent = ''): string[] {
   const known = factsWithValues(facts);
   const width = columnWidth(known.map(([name]) => oneLine(name)));
@@ -89,81 +53,6 @@ function factLines(facts: List<Fact>, layout: TerminalLayout, indent = ''): stri
       ? [head.trimEnd(), `${indent}  ${text}`]
       : head + text;
   });
-}
-
-function cellText(cell: Cell, { figures }: Column, isShort: boolean): string {
-  if (typeof cell === 'number' && figures === 'bytes') return bytesText(cell);
-  if (typeof cell !== 'object') return oneLine(String(cell));
-  if (isShort && cell.short !== undefined) return oneLine(cell.short);
-  const text = cell.as === 'time' ? utcTimeText(cell.text) : cell.text;
-  return oneLine([text, ...(cell.lines ?? [])].filter(Boolean).join('; '));
-}
-
-/**
- * A table that is too wide gets its short cells, loses its less important columns, and wraps its last column. If that is
- * not enough, it becomes a list: the first cell of each row, and the others below it.
- */
-function tableLines(table: Table, layout: TerminalLayout): string[] {
-  const { columns, sortBy = -1 } = table;
-  if (table.rows.length === 0) return [];
-  const sorted = sortRows(table.rows, sortBy, columns[sortBy]?.figures !== undefined);
-  const total = `Total: ${counted(sorted.length, ...table.noun)}`;
-  if (table.total) sorted.push({ cells: [total, ...totalsOf(table).slice(1)] });
-  const textColumns = (isShort: boolean) =>
-    columns.map((column, at): TextColumn => {
-      const texts = sorted.map(({ cells }) => cellText(cells[at] ?? '', column, isShort));
-      texts.unshift(oneLine(column.title).toUpperCase());
-      return { ...column, texts, width: columnWidth(texts) };
-    });
-  const fits = (lines: string[]) => maxTextLength(lines) <= layout.width;
-  const head = [table.title, table.about].flatMap((text) => (text ? wrapText(text, layout) : []));
-  const complete = textColumns(false);
-  const lines = alignedLines(complete);
-  if (fits(lines)) return head.concat(lines);
-  const narrow = narrowLines(textColumns(true), layout);
-  if (fits(narrow)) return head.concat(narrow);
-  const [first, ...others] = complete;
-  const entries = (first?.texts ?? []).slice(1).flatMap((name, row) => {
-    const named = others.flatMap(({ title, texts }) =>
-      texts[row + 1] ? [title, texts[row + 1]].filter(Boolean).join(': ') : [],
-    );
-    return [name, ...wrapText(named.join(', '), layout, '  ')];
-  });
-  return head.concat(entries);
-}
-
-/** A column with its title as the first text. */
-interface TextColumn extends Column {
-  texts: string[];
-  width: number;
-}
-
-function paddedLines(columns: readonly TextColumn[]): string[] {
-  return (columns[0]?.texts ?? []).map((_, row) =>
-    columns
-      .map(({ texts, figures, width }) =>
-        (texts[row] ?? '')[figures ? 'padStart' : 'padEnd'](width),
-      )
-      .join('  '),
-  );
-}
-
-const alignedLines = (columns: readonly TextColumn[]) =>
-  paddedLines(columns).map((line) => line.trimEnd());
-
-function narrowLines(columns: readonly TextColumn[], layout: TerminalLayout): string[] {
-  const lines = alignedLines(columns);
-  const last = columns.at(-1);
-  if (last === undefined || maxTextLength(lines) <= layout.width) return lines;
-  const next = Math.min(...columns.map(({ dropOrder = Infinity }) => dropOrder));
-  if (next < Infinity) {
-    const kept = columns.filter(({ dropOrder }) => dropOrder !== next);
-    return narrowLines(kept, layout);
-  }
-  const starts = paddedLines(columns.slice(0, -1));
-  if (starts.length === 0 || last.figures) return lines;
-  if (maxTextLength(starts) + 2 + MIN_WRAPPED_WIDTH > layout.width) return lines;
-  return starts.flatMap((start, row) => wrapText(last.texts[row] ?? '', layout, `${start}  `));
 }
 
 function sectionLines(section: Section, layout: TerminalLayout): string[] {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { formatFields, formatTable } from '../../../src/text/terminal';
+import { formatTable } from '../../../src/text/terminal';
 import { alignColumns } from '../../../src/systems/consul/snapshot/inspectOutput';
 
 /** More than a function call accepts as arguments. */
@@ -29,8 +29,7 @@ describe('tables of any length', () => {
     assert.equal(lines[MANY + 1], `${long}  1`);
   });
 
-  it('also work as field lists and with Consul’s alignment', () => {
-    assert.ok(formatFields(names.map((name) => [name, 'x'])).startsWith('key-0       x\n'));
+  it('also work with Consul’s alignment', () => {
     const aligned = alignColumns(names.map((name) => `${name}\t1`).join('\n'), 8, 6).split('\n');
     assert.equal(aligned[0], 'key-0           1');
   });

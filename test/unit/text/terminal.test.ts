@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { printable } from '../../../src/text/escape';
-import { utcTimeText, formatFields, formatTable } from '../../../src/text/terminal';
+import { utcTimeText, formatTable } from '../../../src/text/terminal';
 
 describe('Text formatting for the command line', () => {
   it('shows times in UTC, to the second', () => {
@@ -14,7 +14,7 @@ describe('Text formatting for the command line', () => {
     );
   });
 
-  it('aligns tables and fields, with one line per entry', () => {
+  it('aligns tables, with one line per entry', () => {
     assert.equal(
       formatTable(
         [{ title: 'A' }, { title: 'N', align: 'right' }, { title: 'B' }],
@@ -24,14 +24,6 @@ describe('Text formatting for the command line', () => {
         ],
       ),
       'A      N  B\none    1\nt wo  22  x\n',
-    );
-    assert.equal(
-      formatFields([
-        ['Name', 'x'],
-        ['No', undefined],
-        ['N', 'y'],
-      ]),
-      'Name  x\nN     y\n',
     );
   });
 });

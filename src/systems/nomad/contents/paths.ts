@@ -1,9 +1,12 @@
 import { pathName, pathPart } from '../../../core/contents/pathName';
 
-/** Such as `job/NAMESPACE/ID`. Only the slashes in the path of a variable make folders. */
+/**
+ * Returns a path such as `job/NAMESPACE/ID`. Nomad treats the name of a variable as a path, so its slashes make
+ * folders. In all other names, as in the ID of a periodic job's run, a slash is escaped.
+ */
 export function objectPath(kind: string, ...names: string[]): string {
-  const parts = names.map((name, at) =>
-    kind === 'variable' && at > 0 ? pathName(Buffer.from(name)) : pathPart(name),
-  );
-  return [kind, ...parts].join('/');
+  if (kind !== 'variable') return [kind, ...names.map((name) => pathPart(name))].join('/');
+  const namespace = names.slice(0, 1).map((name) => pathPart(name));
+  const path = names.slice(1).map((name) => pathName(Buffer.from(name)));
+  return [kind, ...namespace, ...path].join('/');
 }

@@ -8,10 +8,26 @@ import { TarReader } from './tarReader';
 const ZEROS = Buffer.alloc(1 << 20);
 const SLASH = 0x2f;
 
-/** The entry at which the next attempt resumes. With `again`, that entry is included. */
+/** The last entry that an earlier attempt has reached. */
 interface ResumePoint {
   path: string;
-  again: boolean;
+  /** It was output only in part or not at all, so the next attempt outputs it again. */
+  isUnfinished: boolean;
+}
+
+/** The entry that is being read. */
+interface CurrentEntry {
+  path: string;
+  /** The offset of its header in this attempt. */
+  start: number;
+  /**
+   * What happens to its bytes.
+   * - `skipped`: an earlier attempt has output the entry, so they are dropped.
+   * - `heldBack`: only the header has arrived. If the file has disappeared, no content follows, and a header that was
+   *   already output would have to be padded to a file of zeros.
+   * - `passing`: they are output as they arrive.
+   */
+  state: 'skipped' | 'heldBack' | 'passing';
 }
 
 /**
@@ -25,7 +41,7 @@ export class JoinedTar {
   readonly truncatedFiles = new Set<string>();
   private reader: TarReader;
   private resumePoint: ResumePoint | undefined;
-  private entry: (ResumePoint & { start: number; passes: boolean; waits: boolean }) | undefined;
+  private entry: CurrentEntry | undefined;
   /** Bytes of this attempt that are not yet output, and their offset. */
   private pending: Buffer[] = [];
   private pendingOffset = 0;
@@ -41,7 +57,7 @@ export class JoinedTar {
   get resumeKey(): string {
     return this.resumePoint === undefined
       ? ''
-      : `${this.resumePoint.again} ${this.resumePoint.path}`;
+      : `${this.resumePoint.isUnfinished} ${this.resumePoint.path}`;
   }
 
   /**
@@ -60,17 +76,18 @@ export class JoinedTar {
   end(): Buffer[] {
     this.reader.finish();
     // The end marker was skipped together with the last entry.
-    return this.entry?.passes === false ? [Buffer.alloc(2 * TAR_BLOCK_BYTES)] : [];
+    return this.entry?.state === 'skipped' ? [Buffer.alloc(2 * TAR_BLOCK_BYTES)] : [];
   }
 
   /** Ends an aborted attempt, and yields the padding for the current file. The next chunk starts a new attempt. */
   *abortAttempt(): Generator<Buffer> {
     yield* this.takeOutput();
     const { entry, reader } = this;
-    if (entry?.passes === true) {
-      const { path, waits } = entry;
-      this.resumePoint = { path, again: waits || reader.missingBytes > 0 };
-      if (!waits && reader.missingBytes > 0) {
+    if (entry !== undefined && entry.state !== 'skipped') {
+      const { path, state } = entry;
+      const isCut = state === 'passing' && reader.missingBytes > 0;
+      this.resumePoint = { path, isUnfinished: isCut || state === 'heldBack' };
+      if (isCut) {
         this.truncatedFiles.add(path);
         for (let left = reader.missingBytes; left > 0; left -= ZEROS.length) {
           yield ZEROS.subarray(0, left);
@@ -95,7 +112,7 @@ export class JoinedTar {
     const listener = {
       entry: (entry: TarEntry) => this.begin(entry),
       data: () => {
-        if (this.entry !== undefined) this.entry.waits = false;
+        if (this.entry?.state === 'heldBack') this.entry.state = 'passing';
       },
     };
     return new TarReader(listener, { what: this.what, allowTrailingZeros: true });
@@ -107,28 +124,32 @@ export class JoinedTar {
     const path = normalizePath(rawPath);
     if (this.entry !== undefined && compareWalkOrder(path, this.entry.path) <= 0)
       this.isInOrder = false;
-    const passes = this.resumePoint === undefined || isAfterResumePoint(path, this.resumePoint);
+    const isNew = this.resumePoint === undefined || isAfterResumePoint(path, this.resumePoint);
     if (this.resumePoint !== undefined) {
       // It is unknown whether an earlier attempt included the target of this hard link.
       const isLost =
-        passes &&
+        isNew &&
         type === 'hardlink' &&
         !isAfterResumePoint(normalizePath(rawLink), this.resumePoint);
       if (isLost || !this.isInOrder) throw this.cannotResumeError(isLost);
     }
-    if (passes) this.truncatedFiles.delete(path);
-    // The header waits for the first content byte, so that a file that disappears before that leaves no entry.
-    this.entry = { path, again: false, start, passes, waits: stored > 0 };
+    if (!isNew) {
+      this.entry = { path, start, state: 'skipped' };
+      return;
+    }
+    this.truncatedFiles.delete(path);
+    this.entry = { path, start, state: stored > 0 ? 'heldBack' : 'passing' };
   }
 
   private takeOutput(): Buffer[] {
     const { entry, reader } = this;
-    this.release(entry?.waits === true ? entry.start : reader.settledOffset);
+    this.release(entry?.state === 'heldBack' ? entry.start : reader.settledOffset);
     const { out } = this;
     this.out = [];
     return out;
   }
 
+  /** Outputs or drops the pending bytes before an offset. They all belong to the current entry. */
   private release(end: number): void {
     while (this.pendingOffset < end) {
       const [first] = this.pending;
@@ -137,7 +158,7 @@ export class JoinedTar {
       this.pendingOffset += bytes.length;
       if (bytes.length === first.length) this.pending.shift();
       else this.pending[0] = first.subarray(bytes.length);
-      if (this.entry?.passes !== false) this.out.push(bytes);
+      if (this.entry?.state !== 'skipped') this.out.push(bytes);
     }
   }
 
@@ -157,7 +178,7 @@ function normalizePath(path: string): string {
 
 function isAfterResumePoint(path: string, from: ResumePoint): boolean {
   const found = compareWalkOrder(path, from.path);
-  return found > 0 || (found === 0 && from.again);
+  return found > 0 || (found === 0 && from.isUnfinished);
 }
 
 /** Compares paths in the order of a sorted folder walk: the contents of a folder come before longer sibling names. */
@@ -166,7 +187,9 @@ function compareWalkOrder(one: string, other: string): number {
   for (let i = 0; i < length; i++) {
     const a = one.charCodeAt(i);
     const b = other.charCodeAt(i);
-    if (a !== b) return a === SLASH ? -1 : b === SLASH ? 1 : a - b;
+    if (a === b) continue;
+    if (a === SLASH) return -1;
+    return b === SLASH ? 1 : a - b;
   }
   return one.length - other.length;
 }

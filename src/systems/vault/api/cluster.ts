@@ -17,7 +17,6 @@ const TOKEN_MARGIN_MS = 10_000;
 /** The servers of one cluster, which share a login. */
 export class VaultCluster {
   readonly #clients = new Map<string, VaultClient>();
-  readonly #derived: VaultCluster[] = [];
   readonly #closed = new AbortController();
   readonly #tokens = new TokenCache(() => this.#requestToken(), TOKEN_MARGIN_MS);
   #target: VaultTarget | undefined;
@@ -64,14 +63,6 @@ export class VaultCluster {
     return (await findLeader(this, signal)).client;
   }
 
-  /** Returns the same servers with another token. They are closed with these. */
-  withToken(token: string): VaultCluster {
-    const other = new VaultCluster(this.connected, this.env);
-    other.#target = { ...this.target, login: { kind: 'token', token } };
-    this.#derived.push(other);
-    return other;
-  }
-
   /** Makes the next request log in again: a restore voids all tokens that are newer than the snapshot. */
   async forgetLogin(): Promise<void> {
     const session = this.#session;
@@ -83,7 +74,7 @@ export class VaultCluster {
     this.#closed.abort();
     if (this.#session !== undefined) await logOut(this.#session.client);
     this.#session = undefined;
-    await Promise.all([...this.#clients.values(), ...this.#derived].map((one) => one.close()));
+    await Promise.all([...this.#clients.values()].map((one) => one.close()));
   }
 
   async #requestToken(): Promise<Token> {

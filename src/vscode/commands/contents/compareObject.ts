@@ -8,7 +8,7 @@ import type { ClusterEntry, ListedBackup } from '../../store/clusterStore';
 import { backupName } from '../../tree/backupItem';
 import type { BrowsableContents } from './openContents';
 import { readChange } from './objectDocuments';
-import { openSource, openLiveContents, openFileContents } from './openContents';
+import { openSource, openLiveContents } from './openContents';
 
 /** Compares an object in a backup with the object in the cluster. Either may be missing. */
 export async function compareBackupObjectWithLive(
@@ -20,22 +20,6 @@ export async function compareBackupObjectWithLive(
   const source = backupSourceOf(entry, backup.id);
   const details = { file: backup.files[0].path, name: backupName(backup), decryption };
   const contents = await openSource(services, source, details);
-  try {
-    await compareObjectWithLive(services, entry, contents, path);
-  } finally {
-    contents.close();
-  }
-}
-
-/** Compares an object in any backup file with the object in the cluster. Asks for the passphrase if needed. */
-export async function compareFileObjectWithLive(
-  services: Services,
-  entry: ClusterEntry,
-  file: string,
-  path: string,
-  knownSecrets?: DecryptionSecrets,
-): Promise<void> {
-  const contents = await openFileContents(services, file, knownSecrets);
   try {
     await compareObjectWithLive(services, entry, contents, path);
   } finally {
