@@ -110,12 +110,12 @@ function cpuMeter() {
   };
 }
 
-/** Admits up to two more steps, one at a time, while the running ones leave CPU time unused. */
+/** Admits up to twice the usual steps, one at a time, while the running ones leave CPU time unused. */
 function raiseWhileIdle(limit) {
   const usedShare = cpuMeter();
   setInterval(() => {
     const wanted = usedShare() < 0.85 ? limit.activeCount + 1 : 0;
-    limit.concurrency = Math.max(USUAL_STEPS, Math.min(wanted, USUAL_STEPS + 2));
+    limit.concurrency = Math.max(USUAL_STEPS, Math.min(wanted, 2 * USUAL_STEPS));
   }, 20_000).unref();
 }
 

@@ -6,7 +6,7 @@ import process from 'node:process';
 import { npm, root } from './install.mjs';
 import { notSampled } from './longTrials.mjs';
 
-const npmRun = (script, ...args) => npm('run', '--silent', script, '--', ...args);
+const npmRun = (script) => npm('run', '--silent', script);
 /** With more room for new objects, ESLint needs a tenth less CPU time. */
 const withLargeHeap = (command) => ({
   ...command,
@@ -101,7 +101,7 @@ const notUnderWine = slowUnderWine.concat(
   process.env.CLUSTER_BACKUP_TEST_CRASHES === 'all' ? [] : onlyInFullUnderWine,
 );
 
-/** Integration tests and journeys that are quick, and show that the main path works. */
+/** Integration tests and a journey that show that the main path works. */
 const firstOnes = ['integration/consul/roundTrip', 'integration/swarm/roundTrip'];
 const firstJourneys = ['e2e/consulJourney'];
 
@@ -279,13 +279,12 @@ export const all = steps.toSorted((a, b) => rank(a) - rank(b));
 const only = (names) => all.filter(({ name }) => names.includes(name));
 const except = (names) => all.filter(({ name }) => !names.includes(name));
 
-const quickOnes = ['types', 'unit', 'first', 'journeys'];
-/** Most of the time of packaging is vsce's search for secrets, which the longer runs keep. */
-const quickBuild = {
-  ...only(['build'])[0],
-  commands: [npmRun('package', '--allow-package-all-secrets', '--allow-package-env-file')],
-};
-export const quick = [quickBuild, ...only(['editor', ...quickOnes])];
+const quickOnes = ['types', 'unit', 'first'];
+export const quick = [
+  // Packaging takes several times as long as building.
+  { name: 'build', title: 'Build', commands: [node('scripts/build.mjs', '--production')] },
+  ...only(quickOnes),
+];
 export const rest = except(quickOnes);
 
 const stepsOfAreas = {

@@ -8,7 +8,7 @@ import { type Workbench, openWorkbench } from '../support/editor/workbench';
 const VIEW = 'Clusters';
 const CHANGED_KEY = 'app/config/item-0';
 
-/** The shortest path through the whole product. `npm test` runs it. */
+/** The shortest path through the whole product. */
 describe('A person with a Consul cluster @repeatable', function () {
   this.timeout(240_000);
   let consul: RunningConsul;

@@ -3,8 +3,9 @@ import { ensureDebianPackage } from '../debian';
 import { type Log, noLog } from '../log';
 import { findOnPath } from '../processes';
 
+/** Without the browser's own windows and services, it needs a third less CPU time. */
+const HEADLESS_SHELL = 'chromium-headless-shell';
 const PROGRAM_NAMES = [
-  'chromium-headless-shell',
   'chromium',
   'chromium-browser',
   'google-chrome',
@@ -24,8 +25,12 @@ export const chromiumArguments: readonly string[] = [
   '--disable-sync',
 ];
 
-/** Returns the path of Chromium or Chrome. Installs Debian's if there is none. */
+/** Returns the path of Debian's headless shell if it can be installed, or else of any Chromium or Chrome. */
 export async function ensureChromium(log: Log = noLog): Promise<string> {
+  const shell = await ensureDebianPackage(HEADLESS_SHELL, HEADLESS_SHELL, log).catch(
+    () => undefined,
+  );
+  if (shell !== undefined) return shell;
   for (const name of PROGRAM_NAMES) {
     const found = findOnPath(name);
     if (found !== undefined) return found;

@@ -58,8 +58,8 @@ function keyFile(master: Buffer, password: string): string {
 
 const { RESTIC_REPOSITORY = '', RESTIC_PASSWORD = '' } = process.env;
 const repository = RESTIC_REPOSITORY.replace(/^local:/, '');
-const packFolders = Array.from({ length: 256 }, (_, at) => `data/${Buffer.of(at).toString('hex')}`);
-for (const name of ['index', 'keys', 'locks', 'snapshots', ...packFolders]) {
+// The 256 folders below `data` are made on demand. Empty ones would only slow down each listing.
+for (const name of ['index', 'keys', 'locks', 'snapshots', 'data']) {
   mkdirSync(join(repository, name), { recursive: true, mode: 0o700 });
 }
 
