@@ -25,7 +25,7 @@ const FILL = `for top in /db /files; do cd $top
 done`;
 const LIST = `find /db /files | sort | xargs stat -c '%N %F %u:%g %a %h'; cat /db/hard /files/hard`;
 
-describe('Podman’s Docker-compatible socket', () => {
+describe('Podman’s Docker-compatible socket @repeatable', () => {
   let podman: RunningPodman;
   let site: SwarmFixture;
 

@@ -32,7 +32,7 @@ const OVERRIDE = `services: { web: { volumes: ['\${PHOTOS:-./none}:/photos'] } }
 const ORPHAN = `services: { old: { extends: { file: compose.yaml, service: cron } } }`;
 const SHELL = { PHOTOS: './state/photos' };
 
-describe('The recovery sheet of a machine with Compose', () => {
+describe('The recovery sheet of a machine with Compose @repeatable', () => {
   let machine: ComposeMachine;
   before(async () => (machine = await ComposeMachine.make()));
   after(() => machine.remove());

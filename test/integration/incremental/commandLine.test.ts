@@ -13,7 +13,7 @@ import { previousValuesVariable } from '../../../src/core/config/secrets';
 const OLD = 'the first passphrase';
 const NEW = 'the second passphrase';
 
-describe('An incremental cluster on the command line', () => {
+describe('An incremental cluster on the command line @repeatable', () => {
   let site: IncrementalSite;
   let at: CliWorkspace;
   let copies: string;

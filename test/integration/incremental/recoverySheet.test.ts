@@ -24,7 +24,7 @@ services:
 volumes: { data: {} }
 `;
 
-describe('The recovery sheet and incremental backups', () => {
+describe('The recovery sheet and incremental backups @repeatable', () => {
   useQuickResticKeys();
   let machine: ComposeMachine;
   let minio: RunningMinio;

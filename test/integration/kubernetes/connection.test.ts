@@ -28,7 +28,7 @@ const script = (text: string, ...args: string[]) => ({
   user: pluginUser({}, { command: 'sh', args: ['-c', text, ...args] }),
 });
 
-describe('The connection to Kubernetes', function () {
+describe('The connection to Kubernetes @repeatable', function () {
   this.timeout(600_000);
   let cluster: RunningKubernetes;
   let between: Awaited<ReturnType<typeof startIntermediaries>>;
@@ -183,7 +183,7 @@ describe('The connection to Kubernetes', function () {
     assert.match(error.next, / Ask Ann\.$/);
   });
 
-  it('stops a plugin after a cancellation', async () => {
+  it('stops a plugin after a cancellation @once', async () => {
     const env = await prepare(script('cd; echo $$ > new; mv new pid; exec sleep 3600'));
     const patiently = { timeoutMs: 60_000, everyMs: 10 };
     const pid = await withClient({}, env, async (client) => {

@@ -9,7 +9,7 @@ import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
 import { waitFor } from '../../programs/wait';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces } from './support/kubernetesSite';
 
-describe('Gaps and the identity of a Kubernetes cluster', function () {
+describe('Gaps and the identity of a Kubernetes cluster @repeatable', function () {
   this.timeout(600_000);
   const patiently = { timeoutMs: 180_000 };
   const own = onlyNamespaces('gaps');

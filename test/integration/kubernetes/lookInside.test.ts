@@ -13,7 +13,7 @@ const WEB = 'namespace/inside/deployments.apps/web';
 const LIMITS = 'namespace/inside/configmaps/limits';
 const LOGIN = 'namespace/inside/secrets/login';
 
-describe('Looking inside Kubernetes backups', () => {
+describe('Looking inside Kubernetes backups @repeatable', () => {
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
   let first: SiteBackup, idle: SiteBackup, last: SiteBackup;

@@ -9,7 +9,7 @@ import { KubernetesSite } from './support/kubernetesSite';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-describe('The tree of a Kubernetes cluster', function () {
+describe('The tree of a Kubernetes cluster @repeatable', function () {
   this.timeout(300_000);
   let cluster: RunningKubernetes;
   let site: KubernetesSite;

@@ -12,7 +12,7 @@ import { ComposeMachine } from '../support/composeMachine';
 import { assertUpChangesNothing, readMachineState } from './machineState';
 import { PROJECTS } from './wellKnownProjects';
 
-describe('Five projects shaped like well-known ones', function () {
+describe('Five projects shaped like well-known ones @repeatable', function () {
   this.timeout(600_000);
   const engines: RunningEngine[] = [];
   let registry: RunningRegistry;

@@ -3,7 +3,7 @@ import { startPodman, type RunningPodman } from '../../../programs/docker/podman
 import { importResticImage } from '../../../programs/storage/restic';
 import { SwarmFixture } from '../../swarm/support/swarmFixture';
 
-describe('An incremental backup on Podman', () => {
+describe('An incremental backup on Podman @repeatable', () => {
   let podman: RunningPodman;
   let site: SwarmFixture;
 

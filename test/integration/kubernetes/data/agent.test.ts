@@ -39,7 +39,7 @@ async function importAgentImage(cluster: RunningKubernetes, at: CliWorkspace): P
   return Entrypoint;
 }
 
-describe('The agent inside Kubernetes', function () {
+describe('The agent inside Kubernetes @repeatable', function () {
   this.timeout(900_000);
   // Its own, because the agent backs up all claims, and needs a default storage class.
   let cluster: RunningKubernetes;

@@ -9,7 +9,7 @@ import { backUp, planUndo, undo } from '../support/undoing';
 const NAME = 'deleted-claims';
 const MODES = { shared: 'ReadWriteOnce', exclusive: 'ReadWriteOncePod' };
 
-describe('An undo that deletes a namespace with claims', () => {
+describe('An undo that deletes a namespace with claims @repeatable', () => {
   useQuickResticKeys();
   let site: KubernetesSite;
   after(() => site.remove());

@@ -22,7 +22,7 @@ const VOLUME = `volume/${NAME}/data-db-0`;
 const url = urlsIn(NAME);
 const CLAIM = url('persistentvolumeclaims/data-db-0');
 
-describe('A Kubernetes restore keeps the files', () => {
+describe('A Kubernetes restore keeps the files @repeatable', () => {
   useQuickResticKeys();
   let cluster: RunningKubernetes;
   let site: KubernetesSite;

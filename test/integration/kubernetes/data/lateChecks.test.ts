@@ -30,7 +30,7 @@ const EXCLUSIVE = { accessModes: ['ReadWriteOncePod'] };
 const REPLACE = { ...only(`volume:${NAME}`), conflict: 'replace' } as const;
 const FILL_UP = 'mkdir lost+found; head -c 3M /dev/zero > lost+found/rest';
 
-describe('Claims that a plan cannot mount, restored with the roles of the manual,', () => {
+describe('Claims that a plan cannot mount, restored with the roles of the manual, @repeatable', () => {
   useQuickResticKeys();
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
@@ -125,7 +125,7 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
     assert.equal(await on(disk, `ls; cat ${logs}/log`), 'lost+found\ntuesday\n');
   });
 
-  it('are not used by an autoscaler meanwhile', async () => {
+  it('are not used by an autoscaler meanwhile @once', async () => {
     await waitForObject(cluster, AUTOSCALER, (one) =>
       JSON.stringify(one).includes('ScalingDisabled'),
     );

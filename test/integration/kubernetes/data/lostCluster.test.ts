@@ -64,7 +64,7 @@ const databaseOf = (annotations: object) =>
     },
   });
 
-describe('A Kubernetes cluster that is lost with its disks', function () {
+describe('A Kubernetes cluster that is lost with its disks @repeatable', function () {
   this.timeout(1_800_000);
   let minio: RunningMinio;
   let cluster: RunningKubernetes;

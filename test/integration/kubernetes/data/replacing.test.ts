@@ -38,7 +38,7 @@ const CLAIM = url('persistentvolumeclaims/web');
 const REPLACE_ALL = { ...only(`namespace:${NAME}`), conflict: 'replace' } as const;
 const tables = (name: string) => `for i in 1 2 3; do head -c 4M /dev/urandom > ${name}$i; done`;
 
-describe('Replacing the files of a claim, as the administrator of its namespace,', () => {
+describe('Replacing the files of a claim, as the administrator of its namespace, @repeatable', () => {
   useQuickResticKeys();
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
@@ -147,7 +147,7 @@ describe('Replacing the files of a claim, as the administrator of its namespace,
     assert.doesNotMatch(out, /deployments|cronjobs|configmaps/);
   });
 
-  it('keeps a restore of objects and an undo from starting a workload meanwhile', async () => {
+  it('keeps a restore of objects and an undo from starting a workload meanwhile @once', async () => {
     const objects = { ...only(`namespace/${NAME}/deployments.apps`), conflict: 'replace' } as const;
     await cluster.request('PATCH', WEB, { spec: { minReadySeconds: 1 } });
     await restore(site, backup, objects);

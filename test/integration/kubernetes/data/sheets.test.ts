@@ -19,7 +19,7 @@ import {
 } from '../support/disks';
 import { ENCRYPTED, KubernetesSite, onlyNamespaces, PASSPHRASE } from '../support/kubernetesSite';
 
-describe('What is shown and printed for a Kubernetes backup with data', function () {
+describe('What is shown and printed for a Kubernetes backup with data @repeatable', function () {
   this.timeout(600_000);
   useQuickResticKeys();
   let cluster: RunningKubernetes;

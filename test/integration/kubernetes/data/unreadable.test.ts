@@ -38,7 +38,7 @@ function restrictedUserOf(name: string) {
   return user;
 }
 
-describe('A Kubernetes backup that cannot read all data', function () {
+describe('A Kubernetes backup that cannot read all data @repeatable', function () {
   this.timeout(900_000);
   useQuickResticKeys();
   let cluster: RunningKubernetes;
@@ -172,7 +172,7 @@ describe('A Kubernetes backup that cannot read all data', function () {
     assert.match(gapsOf(await site.backUp()), /image can't be pulled.*"incremental.image"/);
   });
 
-  it('names a helper that is evicted, and leaves no Job or lock', async () => {
+  it('names a helper that is evicted, and leaves no Job or lock @once', async () => {
     await inFolder(await addBoundClaim(cluster, STRICT, 'huge'), 'truncate -s 1T endless');
     await site.configure({ ...onlyNamespaces(STRICT), claims: { include: [`${STRICT}/huge`] } });
     let isReading = false;

@@ -19,7 +19,7 @@ import { actionsOf, carryOut, changeOf, only, planRestore, restore } from '../su
 const VOLUME = 'volume/files/web';
 const REPLACE = { conflict: 'replace' } as const;
 
-describe('The data of a Kubernetes claim', () => {
+describe('The data of a Kubernetes claim @repeatable', () => {
   useQuickResticKeys();
   let cluster: RunningKubernetes;
   let site: KubernetesSite;

@@ -39,7 +39,7 @@ interface Target {
   created: Map<string, ApiObject>;
 }
 
-describe('Restoring a deleted Kubernetes namespace', function () {
+describe('Restoring a deleted Kubernetes namespace @repeatable', function () {
   this.timeout(900_000);
   const targets: Target[] = [];
   const cleanUps: (() => Promise<unknown>)[] = [];

@@ -15,7 +15,7 @@ import { deleteAndWait, waitForObject } from '../support/restoring';
 const WEB = '/apis/apps/v1/namespaces/chosen/deployments/web';
 const MAPS = '/api/v1/namespaces/chosen/configmaps';
 
-describe('Restoring Kubernetes objects on the command line', () => {
+describe('Restoring Kubernetes objects on the command line @repeatable', () => {
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
   let backup: SiteBackup;

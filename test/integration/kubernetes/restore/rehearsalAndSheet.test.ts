@@ -26,7 +26,7 @@ const applyManifest = (cluster: RunningKubernetes) =>
   });
 const APPLIED = '/api/v1/namespaces/shop/configmaps/applied';
 
-describe('Being ready to restore a whole Kubernetes cluster', function () {
+describe('Being ready to restore a whole Kubernetes cluster @repeatable', function () {
   this.timeout(600_000);
   let site: KubernetesSite;
   let backups: Record<'whole' | 'narrow' | 'invalid', SiteBackup>;
@@ -151,7 +151,7 @@ describe('Being ready to restore a whole Kubernetes cluster', function () {
   });
 
   for (const signal of ['SIGKILL', 'SIGINT'] as const) {
-    it(`isolates a rehearsal, and leaves nothing behind when it is killed with ${signal}`, async () => {
+    it(`isolates a rehearsal, and leaves nothing behind when it is killed with ${signal} @once`, async () => {
       const { child, result } = await start(backups.whole);
       try {
         const folder = await waitFor(

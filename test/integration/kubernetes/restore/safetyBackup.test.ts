@@ -18,7 +18,7 @@ import { planUndo, undo } from '../support/undoing';
 
 const SETTINGS = { ...only('namespace/safety/configmaps/settings'), conflict: 'replace' } as const;
 
-describe('The safety backup of a Kubernetes restore', () => {
+describe('The safety backup of a Kubernetes restore @repeatable', () => {
   let cluster: RunningKubernetes;
   let site: KubernetesSite;
   let backup: SiteBackup;

@@ -10,7 +10,7 @@ import { changeOf, SwarmFixture } from '../support/swarmFixture';
 import type { EngineHosts } from '../support/swarmFixture';
 import { createService, inVolume, expectError, leftoverIds } from '../support/adapterFixture';
 
-describe('Docker Swarm: a restore of several nodes', function () {
+describe('Docker Swarm: a restore of several nodes @repeatable', function () {
   this.timeout(300_000);
   let swarm: RunningSwarm;
   let site: SwarmFixture;

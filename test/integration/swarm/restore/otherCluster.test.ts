@@ -23,7 +23,7 @@ const payloads = { 'secret/shop_key': Buffer.from('hush, a secret').toString('ba
 const failed = (results: readonly ChangeResult[]) =>
   results.filter(({ result }) => result === 'failed' || result === 'notReached');
 
-describe('Docker Swarm: a restore onto another cluster', function () {
+describe('Docker Swarm: a restore onto another cluster @repeatable', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;

@@ -31,7 +31,7 @@ async function listing(engine: RunningEngine, volume: string): Promise<string> {
   );
 }
 
-describe('Docker Swarm: a restore', function () {
+describe('Docker Swarm: a restore @repeatable', function () {
   this.timeout(300_000);
   let source: RunningEngine;
   let target: RunningEngine;

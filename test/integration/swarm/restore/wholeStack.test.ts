@@ -66,7 +66,7 @@ secrets:
   api_token: { file: ./api_token.txt }
 `;
 
-describe('A complete stack, from one encrypted file and a registry', function () {
+describe('A complete stack, from one encrypted file and a registry @repeatable', function () {
   this.timeout(300_000);
   let registry: RunningRegistry | undefined;
   let folder: Awaited<ReturnType<typeof temporaryFolder>>;

@@ -18,7 +18,7 @@ const RBAC = 'rbac.authorization.k8s.io/v1';
 /** A restore does not wait for a pod with an invalid image. */
 const POD = { containers: [{ name: 'main', image: 'INVALID' }], terminationGracePeriodSeconds: 0 };
 
-describe('A Kubernetes restore under rights, quotas and defaults', () => {
+describe('A Kubernetes restore under rights, quotas and defaults @repeatable', () => {
   let cluster: RunningKubernetes;
   const siteOf = useSites();
   before(async () => {

@@ -6,7 +6,7 @@ import { textAt, valueAt } from '../../../../../src/systems/shared/jsonValues';
 import { actionsOf, changeOf, deleteAndWait, planRestore, restore } from '../../support/restoring';
 import { CLAIM_SPEC, foreignBackup, idleSpec, lineOf, namespaceOf, useSites } from './planSite';
 
-describe('The plan of a Kubernetes restore', () => {
+describe('The plan of a Kubernetes restore @repeatable', () => {
   let cluster: RunningKubernetes;
   const siteOf = useSites();
   before(async () => {

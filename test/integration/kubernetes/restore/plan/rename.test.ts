@@ -28,7 +28,7 @@ const TEMPLATES = [
   }),
 ];
 
-describe('Restoring a Kubernetes namespace under another name', () => {
+describe('Restoring a Kubernetes namespace under another name @repeatable', () => {
   let cluster: RunningKubernetes;
   const siteOf = useSites();
   before(async () => {

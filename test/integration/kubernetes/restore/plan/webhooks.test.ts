@@ -16,7 +16,7 @@ import { foreignBackup, lineOf, namespaceOf, useSites } from './planSite';
 const GROUP = 'admissionregistration.k8s.io/v1';
 const base64 = (text: string | Buffer) => Buffer.from(text).toString('base64');
 
-describe('Webhooks in a Kubernetes restore', () => {
+describe('Webhooks in a Kubernetes restore @repeatable', () => {
   let cluster: RunningKubernetes;
   const siteOf = useSites();
   before(async () => {
