@@ -1,8 +1,11 @@
 /** The result of a chosen change. */
 export interface ChangeResult {
   id: string;
-  /** `left`: the object already existed and was identical. `notReached`: an earlier change failed. */
-  result: 'done' | 'left' | 'failed' | 'notReached';
+  /**
+   * `left`: the object already existed and was identical. `notReached`: an earlier change failed.
+   * `conflict`: an undo kept it, because it was changed after the plan was made.
+   */
+  result: 'done' | 'left' | 'conflict' | 'failed' | 'notReached';
   /** What was done, or why not. */
   message?: string;
   /** What the check afterwards found: the object differs from the backup, or is not ready. */

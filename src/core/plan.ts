@@ -75,9 +75,9 @@ export interface RestoreComparison {
 
 /**
  * What happens to one object. `leave`: it exists and is identical. `conflict`: it exists and differs, and is not
- * changed until the user decides. `cannot`: something is missing.
+ * changed until the user decides. `cannot`: something is missing. Only an undo has `delete`.
  */
-export type ChangeAction = 'create' | 'update' | 'leave' | 'conflict' | 'cannot';
+export type ChangeAction = 'create' | 'update' | 'delete' | 'leave' | 'conflict' | 'cannot';
 
 /** The change to one object in a restore of single objects. */
 export interface PlannedChange {
@@ -133,6 +133,14 @@ export interface PlannedChange {
   stops?: string[];
   /** The same for containers that belong to no service. */
   stopsContainers?: string[];
+  /** Set in an undo: what happened to the object between the backup and the base version. */
+  change?: 'added' | 'removed' | 'changed';
+  /** Set if it was changed after the base version, also if it is overwritten. An absent version did not exist. */
+  conflict?: { from?: UndoVersion; to?: UndoVersion; now?: UndoVersion };
+  /** The paths of other objects that are written for this change. */
+  affects?: string[];
+  /** What is deleted with the object, besides other changes of the plan. */
+  deletes?: string[];
 }
 
 /** Results of an adapter's expensive reads, by its own keys, each with its time in milliseconds since 1970. */
@@ -155,6 +163,8 @@ interface PlannedRestore {
   noSafetyBackup?: string;
   /** Identifies the source and the target. The restore is refused if either has changed. */
   fingerprint: string;
+  /** Identifies the cluster that responded. The restore is refused if another one responds then. */
+  clusterId?: string;
 }
 
 /** What a restore of a file or a backup of a backup folder would do, before it is done. */
@@ -187,8 +197,6 @@ export interface RestorePlan extends PlannedRestore {
   choices?: RestoreChoices;
   /** Cached reads of the cluster, for planning again soon with other choices. */
   cachedReads?: CachedReads;
-  /** Identifies the cluster that responded. The restore is refused if another one responds then. */
-  clusterId?: string;
   /** The scope of the safety backup. Default: everything. */
   safetyScope?: BackupScope;
   /** Set if the restore may invalidate the secret in this field, so that the check afterwards needs another one. */
@@ -210,6 +218,61 @@ export interface HostedRestorePlan extends PlannedRestore {
   asksForSecret?: undefined;
 }
 
+/** Each list has paths of the contents tree. A path that ends with `/` includes everything below it. */
+export interface UndoChoices extends Pick<RestoreChoices, 'accept' | 'answers'> {
+  /** Default: everything. */
+  only?: readonly string[] | undefined;
+  /** If both lists match an object, the longer path decides. */
+  except?: readonly string[] | undefined;
+  /** The conflicts to overwrite. */
+  overwrite?: readonly string[] | 'all' | undefined;
+  /** Exceptions to `overwrite`. A key can have the path of a folder, and be overwritten without the keys below it. */
+  keep?: readonly string[] | undefined;
+}
+
+/** One version of an object, with secrets masked. */
+export interface UndoVersion {
+  /** Bytes. */
+  size: number;
+  /** Absent for binary content, and for the conflicts after the first 1,000. */
+  text?: string;
+  /** `text` is only the beginning. */
+  truncated?: boolean;
+  masked?: boolean;
+  facts: Readonly<Record<string, string | number>>;
+}
+
+/** One of the two states. */
+export interface UndoSide {
+  name: string;
+  /** Absent for a file. */
+  backupId?: string;
+  /** ISO 8601. */
+  time?: string;
+  /** The later side is the cluster as it is now. */
+  live?: boolean;
+}
+
+export type UndoChange = PlannedChange & Required<Pick<PlannedChange, 'path' | 'change'>>;
+
+/** A restore of the objects that differ between a backup and a later base version. It also deletes objects. */
+export interface UndoPlan extends PlannedRestore {
+  /** The earlier backup, whose values come back. */
+  from: UndoSide;
+  /** The base version. An object that has changed since is a conflict. */
+  to: UndoSide;
+  /** Set if the backups were given with the later one first. */
+  swapped?: boolean;
+  /** The choices as they were given, by path and folder. */
+  requested: UndoChoices;
+  /** What these mean for each change. */
+  choices: RestoreChoices;
+  /** In path order, including those that are not chosen. */
+  changes: UndoChange[];
+  conflictPolicies?: undefined;
+  asksForSecret?: undefined;
+}
+
 /** The plan for deleting a backup in a backup folder or on the platform. */
 export interface RemovePlan<B extends BackupFile | HostedBackup = BackupFile | HostedBackup> {
   backup: B;
@@ -218,7 +281,13 @@ export interface RemovePlan<B extends BackupFile | HostedBackup = BackupFile | H
   items: PlanLine[];
 }
 
-export type AnyPlan = RestorePlan | HostedRestorePlan;
+export type AnyRestorePlan = RestorePlan | HostedRestorePlan;
+
+export type AnyPlan = AnyRestorePlan | UndoPlan;
+
+export function isUndoPlan(plan: AnyPlan): plan is UndoPlan {
+  return 'requested' in plan;
+}
 
 /** Whether the plan restores a backup on the platform. */
 export function isHostedPlan(plan: AnyPlan): plan is HostedRestorePlan {

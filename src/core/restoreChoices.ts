@@ -165,9 +165,14 @@ function idPrefixOf({ id, name }: PlannedChange): string {
 
 /** Counts the chosen changes by action. */
 export function countActions(changes: readonly PlannedChange[]): Record<ChangeAction, number> {
-  const counts = { create: 0, update: 0, leave: 0, conflict: 0, cannot: 0 };
+  const counts = { create: 0, update: 0, delete: 0, leave: 0, conflict: 0, cannot: 0 };
   for (const { action, chosen } of changes) if (chosen) counts[action]++;
   return counts;
+}
+
+/** Returns the chosen changes that have one of these actions. */
+export function chosenWith({ changes = [] }: AnyPlan, ...actions: ChangeAction[]): PlannedChange[] {
+  return changes.filter(({ chosen, action }) => chosen && actions.includes(action));
 }
 
 /** Whether a change is chosen and has something to do. */
@@ -175,7 +180,7 @@ export function isActiveChange({
   chosen,
   action,
 }: Pick<PlannedChange, 'chosen' | 'action'>): boolean {
-  return chosen && (action === 'create' || action === 'update');
+  return chosen && (action === 'create' || action === 'update' || action === 'delete');
 }
 
 /** Whether an object neither exists nor is restored, although nothing is blocked: it lacks a value. */

@@ -15,7 +15,7 @@ import { reportDamageBehind } from '../core/operations/verify/recordDamage';
 import { isDamageCode } from '../core/operations/verify/verifySource';
 import { defined } from '../core/util/defined';
 import { isHostedPlan } from '../core/plan';
-import type { AnyPlan, RemovePlan } from '../core/plan';
+import type { AnyRestorePlan, RemovePlan } from '../core/plan';
 import { isHostedMode } from '../core/policy/hostedPolicy';
 import type { DecryptionSecrets, RunContext } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
@@ -73,7 +73,8 @@ interface RestoreSource {
   decryption?: DecryptionSecrets | undefined;
 }
 
-type PlanParams = RestoreSource & Omit<PlanOptions, 'known'> & { known?: AnyPlan | undefined };
+type PlanParams = RestoreSource &
+  Omit<PlanOptions, 'known'> & { known?: AnyRestorePlan | undefined };
 type RestoreParams = ActivityParams & RestoreSource & RestoreOptions;
 type DownloadParams = Pick<RestoreSource, 'decryption'> & {
   id: string;
@@ -152,7 +153,7 @@ export function createOperations(options: OperationsOptions) {
     verifyCopies: createVerifyCopiesOperation(runtime),
 
     /** Plans the restore of a backup in the backup folder, of a file, or of a backup on the platform. */
-    async planRestore(params: PlanParams, context: RunContext): Promise<AnyPlan> {
+    async planRestore(params: PlanParams, context: RunContext): Promise<AnyRestorePlan> {
       const { source, cluster, decryption = cluster.decryption, known, ...planOptions } = params;
       if (source.kind === 'hosted') {
         const { kind: _, ...ref } = source;

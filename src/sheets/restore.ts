@@ -1,8 +1,9 @@
 import type { ChangeResult, HostedBackup, RestoreChoices } from '../core/model';
 import type { RestoreResult } from '../core/operations/restore/itemisedRestore';
-import { isHostedPlan } from '../core/plan';
+import { isHostedPlan, isUndoPlan } from '../core/plan';
 import type {
   AnyPlan,
+  AnyRestorePlan,
   PlanLine,
   PlannedChange,
   RestoreComparison,
@@ -18,34 +19,43 @@ import {
   bytesText,
   counted,
   countText,
-  truncatedListText,
+  listText,
   pluralOf,
+  truncatedListText,
 } from '../text/figures';
 import { contentsSummaryText } from '../text/terminal';
+import { wordsOf } from './planWords';
 import { changeSections, statusCountsText, resultsSection } from './restoreChanges';
 import { attentionText } from './restoreOutcome';
 import { hostedFacts } from './hosted';
 import { planNotice, planNotices } from './planLines';
+import { remainderTexts, undoFacts, undoSections } from './undo';
 
 const notice = (tone: Tone, title: string, text?: string): Notice => ({ tone, title, text });
 
 /** A terminal can't collapse a long list. */
 const MAX_PRINTED_PATHS = 20;
 
-/** Builds the sheet of a restore plan. */
+/** Builds the sheet of the plan of a restore or an undo. */
 export function restoreSheet(plan: AnyPlan): Sheet {
   const replaced = replacedContentsSheet(plan, MAX_PRINTED_PATHS);
   return {
-    title: `Restore plan: ${plan.cluster}`,
+    title: `${wordsOf(plan).title} plan: ${plan.cluster}`,
     verdict: restoreVerdict(plan),
     facts: restoreFacts(plan),
     tables: replaced.tables,
-    sections: plan.changes ? changeSections(plan.changes, plan.choices) : replaced.sections,
+    sections: objectSections(plan) ?? replaced.sections,
     notices: [...restoreNotices(plan), plan.possible && safetyBackupNotice(plan)],
   };
 }
 
+function objectSections(plan: AnyPlan) {
+  if (isUndoPlan(plan)) return undoSections(plan);
+  return plan.changes && changeSections(plan.changes, plan.choices);
+}
+
 export function restoreFacts(plan: AnyPlan): Fact[] {
+  if (isUndoPlan(plan)) return undoFacts(plan);
   if (isHostedPlan(plan))
     return [['Backup', `${plan.source}, on the platform`], ...mainHostedFacts(plan.backup)];
   const { identity, stats = [], counts, totalSize, contentBytes } = plan.content;
@@ -92,7 +102,7 @@ export function restoreNotice(plan: AnyPlan, line: PlanLine, choices: RestoreCho
 }
 
 function followUpRestoreAction(plan: AnyPlan, line: PlanLine) {
-  if (line.afterwards === undefined || isHostedPlan(plan)) return undefined;
+  if (line.afterwards === undefined || isHostedPlan(plan) || isUndoPlan(plan)) return undefined;
   const { only, action: title } = line.afterwards;
   const flags = only.map(({ kind, name }) => `--only ${shellWord(`${kind}/${name}`)}`).join(' ');
   const command = `cluster-backup restore ${plan.backupId ?? 'FILE'} --to ${plan.cluster} ${flags}`;
@@ -112,17 +122,23 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
   const count = (wantedSeverity: string) =>
     items.filter(({ severity }) => severity === wantedSeverity).length;
   const { conflict, cannot } = countActions(changes);
+  const { name, done } = wordsOf(plan);
   const seeList = 'The list shows the reason and your options for each object.';
   if (!plan.possible) {
     const blockers = `The plan has ${counted(count('blocker'), 'blocker')}.`;
-    const differ = `${counted(conflict, 'object differs', 'objects differ')} from the backup`;
+    // Not every conflict is a known difference: the files of a volume may not have been compared.
+    const conflicts = `${counted(conflict, 'object has', 'objects have')} a conflict`;
     if (count('blocker') || !plan.changes)
-      return notice('bad', 'This restore is not possible', blockers);
-    if (conflict > 0) return notice('info', differ, 'Choose what to replace.');
-    if (cannot > 0) return notice('bad', 'None of the chosen objects can be restored', seeList);
+      return notice('bad', `This ${name} is not possible`, blockers);
+    if (conflict > 0) return notice('info', conflicts, 'Choose what to replace.');
+    if (cannot > 0) return notice('bad', `None of the chosen objects can be ${done}`, seeList);
+    if (isUndoPlan(plan) && changes.length === 0) {
+      const period = plan.to.live ? 'since the backup' : 'between the backups';
+      return notice('good', 'Nothing to do', `Nothing changed ${period}.`);
+    }
     return isAlreadyRestored(plan)
       ? notice('good', 'Nothing to do', 'Everything you chose already matches the backup.')
-      : notice('info', 'Nothing is chosen', 'Choose what to restore.');
+      : notice('info', 'Nothing is chosen', `Choose what to ${name}.`);
   }
   const unresolvedCount = conflict + cannot;
   const effects = restoreEffects(plan, pathText);
@@ -138,6 +154,7 @@ export function restoreVerdict(plan: AnyPlan, pathText: (path: string) => string
       `Possible, except for ${counted(unresolvedCount, 'object')}`,
       seeList,
     );
+  if (isUndoPlan(plan)) return verdict('good', 'Ready to undo', 'There are no blockers.');
   const ready = isHostedPlan(plan)
     ? 'The platform can restore this backup.'
     : plan.content.incremental === undefined
@@ -153,6 +170,7 @@ const overwrittenName = ({ id, target }: PlannedChange) =>
 export function restoreEffects(plan: AnyPlan, pathText: (path: string) => string): string[] {
   const { changes } = plan;
   if (changes === undefined) return [];
+  if (isUndoPlan(plan)) return [restoreEffectText(plan), ...remainderTexts(plan)];
   const { conflict, cannot } = countActions(changes);
   const overwritten = destructiveChanges(changes).map((one) => pathText(overwrittenName(one)));
   return applicableEntries([
@@ -164,24 +182,25 @@ export function restoreEffects(plan: AnyPlan, pathText: (path: string) => string
   ]);
 }
 
-function restoreEffectText(plan: AnyPlan): string {
-  return `This restore will ${restoreEffectParts(plan).join(' and ')}.`;
+export function restoreEffectText(plan: AnyPlan): string {
+  return `This ${wordsOf(plan).name} will ${listText(restoreEffectParts(plan))}.`;
 }
 
 /** `['create 2 objects', 'change 1 object']`. Empty if that is not known. */
 export function restoreEffectParts(plan: AnyPlan): string[] {
   if (isHostedPlan(plan)) return [];
-  const { create, update } = countActions(plan.changes ?? []);
+  const counts = countActions(plan.changes ?? []);
   const part = (verb: string, count: number) => count > 0 && `${verb} ${counted(count, 'object')}`;
   return applicableEntries([
-    part('create', create),
-    part('change', update),
+    ...wordsOf(plan).verbs.map(([action, verb]) => part(verb, counts[action])),
     // A comparison with another backup does not show what happens to the cluster.
-    ...(plan.comparedWith ? [] : effectsOf(plan)).map(({ verb, total }) => part(verb, total)),
+    ...(isUndoPlan(plan) || plan.comparedWith ? [] : effectsOf(plan)).map(({ verb, total }) =>
+      part(verb, total),
+    ),
   ]);
 }
 
-/** The short sentence of a dialog and a page, also for an undo. */
+/** The short sentence of a dialog and a page. */
 export function safetyBackupText({ safetyBackup }: { safetyBackup: boolean }): string {
   return safetyBackup
     ? 'A safety backup is made first.'
@@ -189,9 +208,17 @@ export function safetyBackupText({ safetyBackup }: { safetyBackup: boolean }): s
 }
 
 function safetyBackupNotice(plan: AnyPlan): Notice {
-  const { safetyBackup, noSafetyBackup = 'You can’t undo the restore.', changes } = plan;
+  const {
+    safetyBackup,
+    noSafetyBackup = `You can’t undo the ${wordsOf(plan).name}.`,
+    changes,
+  } = plan;
   if (!safetyBackup || plan.noSafetyBackup) {
     return { tone: 'warning', badge: 'Warning', title: `No safety backup: ${noSafetyBackup}` };
+  }
+  if (isUndoPlan(plan)) {
+    const title = 'Safety backups are made before and after the undo, so that you can undo it too.';
+    return { tone: 'info', icon: 'shield', title };
   }
   const title = isHostedPlan(plan)
     ? 'The platform makes a safety backup first.'
@@ -216,7 +243,7 @@ function countsTable(
 
 /** Compares the counts in the cluster with those in the backup, largest change first. */
 export function contentsTable(plan: AnyPlan, isDone = false): Table | undefined {
-  if (isHostedPlan(plan) || plan.comparison.length === 0) return undefined;
+  if (isHostedPlan(plan) || isUndoPlan(plan) || plan.comparison.length === 0) return undefined;
   const growth = ({ now = 0, after }: RestoreComparison) => after - now;
   const sorted = plan.comparison.toSorted((a, b) => Math.abs(growth(b)) - Math.abs(growth(a)));
   const rows = sorted.map((row) => {
@@ -238,7 +265,7 @@ export function replacedContentsSheet(
   plan: AnyPlan,
   maxPaths?: number,
 ): Pick<Sheet, 'sections' | 'tables'> {
-  if (isHostedPlan(plan) || plan.changes) return {};
+  if (isHostedPlan(plan) || isUndoPlan(plan) || plan.changes) return {};
   const table = contentsTable(plan);
   const uncounted = table ? '' : ' The current contents could not be counted.';
   return {
@@ -295,6 +322,7 @@ export function comparisonFacts(plan: RestorePlan): Fact[] {
 
 export function restoreQuestion(plan: AnyPlan): string {
   const { cluster, source } = plan;
+  if (isUndoPlan(plan)) return `Undo the changes in cluster "${cluster}"?`;
   if (isHostedPlan(plan)) return `Restore ${source} on the platform of cluster "${cluster}"?`;
   return `${plan.changes ? 'Restore into' : 'Replace everything in'} cluster "${cluster}"?`;
 }
@@ -304,7 +332,7 @@ export function restoreConfirmation(plan: AnyPlan) {
   const { changes, items } = plan;
   const overwritten = destructiveChanges(changes ?? []).map(overwrittenName);
   const dataLossText = overwritten.length
-    ? `Existing data will be lost from: ${truncatedListText(overwritten, 8)}.`
+    ? `${wordsOf(plan).overwritten} will be lost from: ${truncatedListText(overwritten, 8)}.`
     : 'No existing data will be lost.';
   return {
     question: applicableEntries([restoreQuestion(plan), changes && restoreEffectText(plan)]).join(
@@ -316,7 +344,10 @@ export function restoreConfirmation(plan: AnyPlan) {
       ...destructiveLines(items).map(({ title, detail }) =>
         applicableEntries([`${title}.`, isHostedPlan(plan) && detail]).join(' '),
       ),
-      changes && `${dataLossText} All other objects stay unchanged.`,
+      // An undo deletes objects, and others with them, so it can't promise that the rest stays.
+      isUndoPlan(plan)
+        ? overwritten.length > 0 && dataLossText
+        : changes && `${dataLossText} All other objects stay unchanged.`,
     ]),
   };
 }
@@ -381,7 +412,10 @@ export function restoredNotice(plan: AnyPlan, { safetyBackup, changes }: Restore
 }
 
 /** Describes the checks after a restore, for the result's page. */
-export function restoreChecksText(plan: AnyPlan, { changes, checks }: RestoreResult): string {
+export function restoreChecksText(
+  plan: AnyRestorePlan,
+  { changes, checks }: RestoreResult,
+): string {
   if (isHostedPlan(plan)) return 'The platform reports success.';
   const select = (isCount: boolean, isFound: boolean) =>
     checks.filter(

@@ -3,14 +3,16 @@ import type { AnyPlan, PlannedChange } from '../core/plan';
 import { isActiveChange, notableResults, staysMissing } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Notice, Section } from '../core/sheet';
-import { pageText } from '../text/escape';
+import { pageText, shellWord } from '../text/escape';
 import { bytesText, capitalised, counted, pluralOf, truncatedListText } from '../text/figures';
+import { versionGroups } from './conflictVersions';
 import { acceptQuestion, secretQuestion } from './planLines';
 
 /** What a restore will do with an object, or has done. */
 export const CHANGE_STATUSES = {
   create: { badge: 'Create', tone: 'good', icon: 'add' },
   update: { badge: 'Update', tone: 'info', icon: 'edit' },
+  delete: { badge: 'Delete', tone: 'info', icon: 'trash' },
   leave: { badge: 'Keep', tone: 'info', icon: 'check' },
   missing: { badge: 'Missing', tone: 'warning', icon: 'warning' },
   conflict: { badge: 'Conflict', tone: 'warning', icon: 'warning' },
@@ -24,6 +26,20 @@ export const CHANGE_STATUSES = {
 } as const;
 
 export type ChangeStatus = keyof typeof CHANGE_STATUSES;
+
+const UNDO_STATUSES = {
+  ...CHANGE_STATUSES,
+  create: { badge: 'Restore', tone: 'good', icon: 'add' },
+  update: { badge: 'Revert', tone: 'info', icon: 'discard' },
+  leave: { badge: 'Already undone', tone: 'info', icon: 'check' },
+  cannot: { badge: 'Not undone', tone: 'warning', icon: 'circle-slash' },
+} as const;
+
+const isOfUndo = ({ change }: Partial<Change>) => change !== undefined;
+
+export function statusLabel(status: ChangeStatus, change: Partial<Change> = {}) {
+  return (isOfUndo(change) ? UNDO_STATUSES : CHANGE_STATUSES)[status];
+}
 
 /** An object of a plan, with its result once the restore is over. */
 export type Change = PlannedChange & Partial<ChangeResult>;
@@ -46,7 +62,7 @@ export function statusCounts(changes: readonly Partial<Change>[]): [ChangeStatus
     const { length } = changes.filter((change) => changeStatusOf(change) === status);
     return length === 0
       ? []
-      : [[status, `${length} ${CHANGE_STATUSES[status].badge.toLowerCase()}`]];
+      : [[status, `${length} ${statusLabel(status, changes[0]).badge.toLowerCase()}`]];
   });
 }
 
@@ -61,7 +77,7 @@ export function withResults(changes: Change[], results: ChangeResult[] | undefin
   const byId = new Map(results.map((result) => [result.id, result]));
   return changes.map((one) => ({
     ...one,
-    ...(one.chosen && !isActiveChange(one) && { result: 'left' }),
+    ...(one.chosen && !isActiveChange(one) && !isOfUndo(one) && { result: 'left' }),
     ...byId.get(one.id),
   }));
 }
@@ -142,44 +158,73 @@ function secretFlag(id: string, { given, stored }: NonNullable<Change['asks']>):
 }
 
 /** Folders and files can be moved, but not renamed. Their names are paths without the first slash. */
-function targetText({ kind, renamable }: Change, target: string): string {
-  const isPath = renamable !== true && ['folder', 'config', 'secret'].includes(kind);
+function targetText(change: Change, target: string): string {
+  const { kind, renamable } = change;
+  const isPath =
+    !isOfUndo(change) && renamable !== true && ['folder', 'config', 'secret'].includes(kind);
   return isPath ? `/${target}` : target;
+}
+
+/** The other objects that are written or deleted with a change. */
+export function sideEffectGroups({ affects = [], deletes = [], result }: Change) {
+  if (result !== undefined && result !== 'done') return [];
+  return [
+    { title: result ? 'Also changed' : 'Also changes', lines: affects },
+    { title: result ? 'Also deleted' : 'Also deletes', lines: deletes },
+  ].filter(({ lines }) => lines.length > 0);
+}
+
+export function changeNotice(change: Change, choices: RestoreChoices): Notice {
+  const { id, chosen, target, bytes, code, acceptable, asks, differences = [] } = change;
+  if (!chosen) return { ...CHANGE_STATUSES.notChosen, title: id };
+  const facts = applicableEntries([
+    target && `as ${targetText(change, target)}`,
+    bytes !== undefined && bytesText(bytes),
+    change.destructive && (change.conflict ? 'overwrites a later change' : 'DESTRUCTIVE'),
+  ]);
+  const lines = differences.slice(0, MAX_DIFFERENCES).map((line) => `differs: ${line}`);
+  const more = differences.length - lines.length;
+  return {
+    ...statusLabel(changeStatusOf(change), change),
+    ...(change.conflict && { tone: 'warning' }),
+    title: facts.length === 0 ? id : `${id} (${facts.join(', ')})`,
+    text: changeReasonText(change),
+    code,
+    groups: [
+      { lines },
+      more > 0 && { lines: [`and ${counted(more, 'more difference')}`] },
+      ...sideEffectGroups(change),
+      ...versionGroups(change),
+    ],
+    actions: [
+      change.conflict &&
+        change.action === 'conflict' && {
+          id: 'overwrite',
+          title: 'Overwrite',
+          command: `--overwrite ${shellWord(id)}`,
+        },
+    ],
+    questions: [
+      acceptable && !!code && acceptQuestion(code, choices),
+      asks && {
+        ...secretQuestion(id, asks),
+        flag: secretFlag(id, asks),
+      },
+    ],
+  };
 }
 
 /** Builds a section for each group, with its objects. */
 export function changeSections(all: readonly Change[], choices: RestoreChoices = {}): Section[] {
-  const toNotice = (change: Change): Notice => {
-    const { id, chosen, target, bytes, code, acceptable, asks, differences = [] } = change;
-    if (!chosen) return { ...CHANGE_STATUSES.notChosen, title: id };
-    const facts = applicableEntries([
-      target && `as ${targetText(change, target)}`,
-      bytes !== undefined && bytesText(bytes),
-      change.destructive && 'DESTRUCTIVE',
-    ]);
-    const lines = differences.slice(0, MAX_DIFFERENCES).map((line) => `differs: ${line}`);
-    const more = differences.length - lines.length;
-    return {
-      ...CHANGE_STATUSES[staysMissing(change) ? 'missing' : change.action],
-      title: facts.length === 0 ? id : `${id} (${facts.join(', ')})`,
-      text: changeReasonText(change),
-      code,
-      groups: [{ lines }, more > 0 && { lines: [`and ${counted(more, 'more difference')}`] }],
-      questions: [
-        acceptable && !!code && acceptQuestion(code, choices),
-        asks && {
-          ...secretQuestion(id, asks),
-          flag: secretFlag(id, asks),
-        },
-      ],
-    };
-  };
   const isLong = all.filter(isPlainCreation).length > MAX_LISTED_CREATIONS;
   return groupChanges(all).flatMap(({ title, counts, changes }) => {
     const listed = changes.filter(
       (one) => !isOnlyCounted(one) && !(isLong && isPlainCreation(one)),
     );
-    const notices = [...(isLong ? creationNotices(changes) : []), ...listed.map(toNotice)];
+    const notices = [
+      ...(isLong ? creationNotices(changes) : []),
+      ...listed.map((one) => changeNotice(one, choices)),
+    ];
     return notices.length === 0 ? [] : { id: title, title: `${title} (${counts})`, notices };
   });
 }
@@ -210,9 +255,11 @@ function creationNotices(changes: readonly Change[]): Notice[] {
 }
 
 /** Failures come last, because a terminal shows the end of a long output. */
-export function resultsSection(results: readonly ChangeResult[]): Section {
-  const notable = notableResults(results);
-  const notices = ['left', 'done', 'check', 'notReached', 'failed']
+export function resultsSection(
+  results: readonly ChangeResult[],
+  notable = notableResults(results),
+): Section {
+  const notices = ['left', 'done', 'check', 'conflict', 'notReached', 'failed']
     .flatMap((status) => notable.filter((one) => changeStatusOf(one) === status))
     .map((one) => ({
       ...CHANGE_STATUSES[changeStatusOf(one)],
@@ -242,6 +289,8 @@ export function conflictPolicyChoice({ conflictPolicies }: AnyPlan, choices: Res
 
 /** Whether the user can choose what happens to the existing object. */
 export function canChooseConflictPolicy(change: PlannedChange, choices: RestoreChoices): boolean {
+  // The conflicts of an undo are decided next to their three versions.
+  if (isOfUndo(change)) return false;
   if (choices.conflicts?.[change.id] !== undefined || changeStatusOf(change) === 'conflict')
     return true;
   // The policy for all objects has resolved the conflict.

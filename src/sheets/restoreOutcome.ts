@@ -37,6 +37,3 @@ export function staysLine(paths: readonly string[]): PlanLine | undefined {
     detail: `To remove ${truncatedListText(paths, 20)}, use the cluster's own tools.`,
   };
 }
-
-export const REVERT_RESTORE = 'Revert Restore…';
-export const REVERT_UNDO = 'Revert Undo…';

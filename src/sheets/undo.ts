@@ -1,68 +1,26 @@
-import { isWritten } from '../core/operations/undo/undoPlan';
-import type {
-  UndoAction,
-  UndoChange,
-  UndoChoices,
-  UndoPlan,
-  UndoResult,
-  UndoSide,
-  UndoVersion,
-} from '../core/operations/undo/undoPlan';
-import type { UndoOutcome } from '../core/ports';
+import type { ChangeResult } from '../core/model';
+import { changeResultsOf } from '../core/operations/undo/undoResult';
+import type { UndoResult } from '../core/operations/undo/undoResult';
+import type { ChangeAction, UndoPlan, UndoSide } from '../core/plan';
+import { chosenWith, countActions } from '../core/restoreChoices';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Section, Sheet } from '../core/sheet';
-import { defined } from '../core/util/defined';
 import { shellWord } from '../text/escape';
-import { bytesText, counted, countText, listText, truncatedListText } from '../text/figures';
-import { acceptQuestion, planNotice, planNotices } from './planLines';
-import { CHANGE_STATUSES } from './restoreChanges';
+import { counted, countText } from '../text/figures';
+import { changeNotice, resultsSection } from './restoreChanges';
 
-/** What an undo will do with an object, or has done. */
-export const UNDO_STATUSES = {
-  update: { badge: 'Revert', tone: 'info', icon: 'discard' },
-  create: { badge: 'Restore', tone: 'good', icon: 'add' },
-  delete: { badge: 'Delete', tone: 'info', icon: 'trash' },
-  leave: { badge: 'Already undone', tone: 'info', icon: 'check' },
-  conflict: CHANGE_STATUSES.conflict,
-  cannot: { badge: 'Not undone', tone: 'warning', icon: 'circle-slash' },
-  done: CHANGE_STATUSES.done,
-  failed: CHANGE_STATUSES.failed,
-  notReached: CHANGE_STATUSES.notReached,
-  notChosen: CHANGE_STATUSES.notChosen,
-} as const;
-
-/** The three versions of a conflict, with their titles. */
-export const UNDO_VERSIONS = [
-  ['from', 'Before the change'],
-  ['to', 'After the change'],
-  ['now', 'Now'],
-] as const;
-
-const MAX_VALUE_LINES = 40;
-
-function chosenWith({ changes }: UndoPlan, ...actions: UndoAction[]): UndoChange[] {
-  return changes.filter(({ chosen, action }) => chosen && actions.includes(action));
-}
-
-/** Builds the sheet of an undo plan. It names every chosen object. */
-export function undoSheet(plan: UndoPlan): Sheet {
-  const section = (id: string, title: string, changes: UndoChange[]): Section => ({
-    id,
-    title: `${title} (${countText(changes.length)})`,
-    notices: changes.map((change) => undoChangeNotice(change, plan.choices)),
-  });
-  return {
-    title: `Undo plan: ${plan.cluster}`,
-    verdict: undoVerdict(plan),
-    facts: undoFacts(plan),
-    sections: [
-      section('leave', 'Nothing to do', chosenWith(plan, 'leave')),
-      section('writes', 'Changes to undo', plan.changes.filter(isWritten)),
-      section('cannot', "Changes that can't be undone", chosenWith(plan, 'cannot')),
-      section('conflicts', 'Conflicts', chosenWith(plan, 'conflict')),
-    ],
-    notices: undoNotices(plan),
+/** Names every chosen object. Problems come last, because a terminal shows the end of a long output. */
+export function undoSections(plan: UndoPlan): Section[] {
+  const section = (title: string, ...actions: ChangeAction[]): Section => {
+    const notices = chosenWith(plan, ...actions).map((one) => changeNotice(one, plan.choices));
+    return { id: title, title: `${title} (${countText(notices.length)})`, notices };
   };
+  return [
+    section('Nothing to do', 'leave'),
+    section('Changes to undo', 'update', 'create', 'delete'),
+    section("Changes that can't be undone", 'cannot'),
+    section('Conflicts', 'conflict'),
+  ];
 }
 
 export function undoFacts(plan: UndoPlan): Fact[] {
@@ -78,133 +36,45 @@ export function undoFacts(plan: UndoPlan): Fact[] {
   ];
 }
 
-export function undoNotices(plan: UndoPlan, { accept, answers } = plan.choices): Notice[] {
-  const lines = planNotices(plan.items, (line) => planNotice(line, defined({ accept, answers })));
-  return applicableEntries([...lines, plan.possible && safetyNotice(plan)]);
-}
-
-function safetyNotice({ safetyBackup }: UndoPlan): Notice {
-  return safetyBackup
-    ? {
-        tone: 'info',
-        icon: 'shield',
-        title: 'Safety backups are made before and after the undo, so that you can undo it too.',
-      }
-    : { tone: 'warning', badge: 'Warning', title: "No safety backup: you can't undo this undo." };
-}
-
-/** Describes one object of a plan, with the three versions of a conflict. */
-export function undoChangeNotice(change: UndoChange, choices: UndoChoices): Notice {
-  const { path, chosen, action, target, reason, affects = [], deletes = [], conflict } = change;
-  if (!chosen) return { ...UNDO_STATUSES.notChosen, title: path };
-  const overwrites = conflict !== undefined && isWritten(change);
-  return {
-    ...UNDO_STATUSES[action],
-    ...(overwrites && { tone: 'warning' }),
-    title: `${path}${target ? ` as ${target}` : ''}${overwrites ? ' (overwrites a later change)' : ''}`,
-    text: reason,
-    questions: [undoAcceptQuestion(change, choices)],
-    groups: [
-      affects.length > 0 && { title: 'Also changes', lines: affects },
-      deletes.length > 0 && { title: 'Also deletes', lines: deletes },
-      ...(conflict ? UNDO_VERSIONS : []).map(([side, title]) => ({
-        title,
-        lines: undoVersionLines(conflict?.[side]),
-      })),
-    ],
-    actions: [
-      action === 'conflict' && {
-        id: 'overwrite',
-        on: path,
-        title: 'Overwrite',
-        command: `--overwrite ${shellWord(path)}`,
-      },
-    ],
-  };
-}
-
-/** Returns the question whether to write an object despite its blocker, if that can be accepted. */
-export function undoAcceptQuestion(
-  { blocker, acceptable }: UndoChange,
-  { accept = [] }: UndoChoices,
-) {
-  return acceptable && blocker !== undefined ? acceptQuestion(blocker, { accept }) : undefined;
-}
-
-/** Shows a version of a conflict. Remarks are in parentheses. */
-export function undoVersionLines(version: UndoVersion | undefined): string[] {
-  if (version === undefined) return ['(does not exist)'];
-  const { text, size, truncated, facts } = version;
-  const lines = text ? text.replace(/\n$/, '').split('\n') : [];
-  const isCut = truncated === true || lines.length > MAX_VALUE_LINES;
+/** Says what an undo does not write, or has not written. */
+export function remainderTexts(plan: UndoPlan, results: readonly ChangeResult[] = []): string[] {
+  const { conflict, cannot } = countActions(plan.changes);
+  const kept = conflict + countResults(results, 'conflict');
   return applicableEntries([
-    ...lines.slice(0, MAX_VALUE_LINES),
-    text === '' && '(empty)',
-    text === undefined && `(${bytesText(size)}, not shown)`,
-    isCut && `(shortened from ${bytesText(size)})`,
-    facts['Flags'] !== undefined && `(flags: ${facts['Flags']})`,
-  ]);
-}
-
-/** `This undo will revert 2 objects and delete 1 object.` */
-export function undoEffectText(plan: UndoPlan): string {
-  const parts = (['update', 'create', 'delete'] as const).flatMap((action) => {
-    const { length } = chosenWith(plan, action);
-    const verb = UNDO_STATUSES[action].badge.toLowerCase();
-    return length === 0 ? [] : `${verb} ${counted(length, 'object')}`;
-  });
-  return `This undo will ${listText(parts)}.`;
-}
-
-/** Says what an undo does not write. */
-export function remainderTexts(conflicts: number, cannot: number): string[] {
-  return applicableEntries([
-    conflicts > 0 &&
-      `${counted(conflicts, 'object was', 'objects were')} changed again, and ${conflicts === 1 ? 'is' : 'are'} kept.`,
+    kept > 0 &&
+      `${counted(kept, 'object was', 'objects were')} changed again, and ${kept === 1 ? 'is' : 'are'} kept.`,
     cannot > 0 && `${counted(cannot, 'change')} can't be undone.`,
   ]);
 }
 
-export function undoVerdict(plan: UndoPlan): Notice {
-  const count = (wanted: string) => plan.items.filter(({ severity }) => severity === wanted).length;
-  const rest = remainderTexts(
-    chosenWith(plan, 'conflict').length,
-    chosenWith(plan, 'cannot').length,
-  );
-  if (count('blocker') > 0) {
-    const text = `The plan has ${counted(count('blocker'), 'blocker')}.`;
-    return { tone: 'bad', title: 'This undo is not possible', text };
-  }
-  if (plan.possible) {
-    const text = [undoEffectText(plan), ...rest].join(' ');
-    const warnings = count('warning') > 0 ? `, with ${counted(count('warning'), 'warning')}` : '';
-    if (rest.length > 0) return { tone: 'warning', title: `Ready to undo a part${warnings}`, text };
-    return warnings
-      ? { tone: 'warning', title: `Possible${warnings}`, text }
-      : { tone: 'good', title: 'Ready to undo', text };
-  }
-  if (rest.length > 0) return { tone: 'warning', title: 'Nothing to write', text: rest.join(' ') };
-  if (plan.changes.length === 0) {
-    const text = `Nothing changed ${plan.to.live ? 'since the backup' : 'between the backups'}.`;
-    return { tone: 'good', title: 'Nothing to do', text };
-  }
-  return plan.changes.some(({ chosen }) => chosen)
-    ? { tone: 'good', title: 'Nothing to do', text: 'Everything you chose is already undone.' }
-    : { tone: 'info', title: 'Nothing is chosen', text: 'Choose what to undo.' };
+function countResults(results: readonly ChangeResult[], wanted: ChangeResult['result']): number {
+  return results.filter(({ result }) => result === wanted).length;
 }
 
-/** Builds the final confirmation in a terminal. `losses` are repeated even directly below the plan. */
-export function undoConfirmation(plan: UndoPlan) {
-  const overwritten = plan.changes.filter((one) => one.conflict && isWritten(one));
-  const paths = overwritten.map(({ path }) => path);
+export function undoneNotice(plan: UndoPlan, results: readonly ChangeResult[] = []): Notice {
+  const rest = remainderTexts(plan, results);
   return {
-    question: `Undo the changes in cluster "${plan.cluster}"? ${undoEffectText(plan)}`,
-    losses: applicableEntries([
-      safetyNotice(plan).title,
-      ...plan.items.map(({ destructive, title }) => destructive && `${title}.`),
-      paths.length > 0 && `Later changes will be lost from: ${truncatedListText(paths, 8)}.`,
-    ]),
+    tone: rest.length > 0 ? 'warning' : 'good',
+    title: `Undid ${counted(countResults(results, 'done'), 'change')} in "${plan.cluster}".`,
+    text: rest.join(' ') || undefined,
   };
+}
+
+/** Returns the editor's notification about a finished undo. */
+export function undoneMessage(plan: UndoPlan, result: UndoResult) {
+  const { error, revert } = result;
+  const results = changeResultsOf(result);
+  const done = countResults(results, 'done');
+  if (error) {
+    const isCancelled = error.category === 'cancelled';
+    const text = `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${countText(done)} of ${counted(results.length, 'change')}.`;
+    return { level: isCancelled ? 'warn' : 'error', text } as const;
+  }
+  const kept = chosenWith(plan, 'conflict', 'cannot').length + countResults(results, 'conflict');
+  const rest = kept > 0 ? `, and kept ${countText(kept)}` : '';
+  const final = done > 0 && revert === undefined ? "; this can't be reverted in one step" : '';
+  const text = `Undid ${counted(done, 'change')} in "${plan.cluster}"${rest}${final}.`;
+  return { level: kept > 0 ? 'warn' : 'info', text } as const;
 }
 
 /**
@@ -226,36 +96,30 @@ export function revertCommand(
 }
 
 /**
- * Builds the sheet of a finished undo. Problems come last, because a terminal shows the end of a long output.
+ * Builds the sheet of a finished undo.
  *
  * @param options as in `revertCommand`
  */
 export function undoResultSheet(
   plan: UndoPlan,
-  { outcomes, revert, safetyBackup, dataBackup, error }: UndoResult,
+  result: UndoResult,
   options?: readonly string[],
 ): Partial<Sheet> & { verdict: Notice } {
-  const having = (wanted: UndoOutcome['result']) =>
-    outcomes.filter(({ result }) => result === wanted);
-  const notices = (['done', 'conflict', 'notReached', 'failed'] as const)
-    .flatMap(having)
-    .map(({ path, result, message }) => ({ ...UNDO_STATUSES[result], title: path, text: message }));
-  const rest = remainderTexts(
-    chosenWith(plan, 'conflict').length + having('conflict').length,
-    chosenWith(plan, 'cannot').length,
-  );
+  const { revert, safetyBackup, dataBackup, error } = result;
+  const results = changeResultsOf(result);
+  const { tone, title, text } = undoneNotice(plan, results);
   const sentences = applicableEntries([
-    ...rest,
-    having('conflict').length > 0 && 'To see the new conflicts, plan the undo again.',
+    text,
+    countResults(results, 'conflict') > 0 && 'To see the new conflicts, plan the undo again.',
     safetyBackup && `The previous state is in safety backup ${safetyBackup}.`,
     dataBackup &&
       `The deleted data is in safety backup ${dataBackup}. To get it back, restore that backup.`,
   ]);
   return {
-    sections: [{ id: 'results', title: 'Results', notices }],
+    sections: [resultsSection(results, results)],
     verdict: {
-      tone: error ? 'bad' : rest.length > 0 ? 'warning' : 'good',
-      title: `Undid ${counted(having('done').length, 'change')} in "${plan.cluster}".`,
+      tone: error ? 'bad' : tone,
+      title,
       text: sentences.join(' ') || undefined,
       actions: [
         revert && {

@@ -258,11 +258,8 @@ describe('A person with a Consul cluster @repeatable', function () {
     await frame.getByRole('row', { name: /item-3.*Revert/s }).waitFor();
     await conflict.getByRole('checkbox').uncheck();
     await frame.getByRole('row', { name: /item-3.*Conflict/s }).waitFor();
-    await frame.getByRole('button', { name: 'Choose Changes…' }).click();
-    await workbench.quickPickItem('app/wanted').click();
-    await workbench.screenshot('consul-undo-choose');
-    await workbench.page.locator('.quick-input-widget').getByRole('button', { name: 'OK' }).click();
-    await frame.getByText('1 other change is not chosen.').waitFor();
+    await frame.getByRole('checkbox', { name: 'kv/app/wanted' }).uncheck();
+    await frame.getByText('restore 1 object and delete 1 object').first().waitFor();
 
     await frame.getByRole('button', { name: 'Undo…' }).click();
     assert.match(await workbench.dialogText(), /Undo the changes in cluster "prod"\?/);

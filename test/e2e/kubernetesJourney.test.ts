@@ -104,7 +104,7 @@ describe('A person with Kubernetes @repeatable', function () {
 
   it('plans the restore of the release, and compares what differs', async () => {
     await page().getByRole('button', { name: 'Restore Only store…' }).click();
-    await page().getByRole('heading', { name: '1 object differs from the backup' }).waitFor();
+    await page().getByRole('heading', { name: '1 object has a conflict' }).waitFor();
     await page()
       .getByRole('row', { name: /settings.*Conflict/s })
       .getByText('settings')

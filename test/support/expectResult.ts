@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { BackupFile, HostedBackup, MadeBackup } from '../../src/core/model';
 import { isHostedPlan } from '../../src/core/plan';
-import type { AnyPlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
+import type { AnyRestorePlan, HostedRestorePlan, RestorePlan } from '../../src/core/plan';
 
 /** Asserts that the backup is in the backup folder, and returns it. */
 export async function expectStored(made: Promise<MadeBackup>): Promise<BackupFile> {
@@ -18,14 +18,14 @@ export async function expectHosted(made: Promise<MadeBackup>): Promise<HostedBac
 }
 
 /** Asserts that the plan restores from a backup file, and returns it. */
-export async function expectFilePlan(made: Promise<AnyPlan>): Promise<RestorePlan> {
+export async function expectFilePlan(made: Promise<AnyRestorePlan>): Promise<RestorePlan> {
   const plan = await made;
   assert.ok(!isHostedPlan(plan), 'it is restored from here');
   return plan;
 }
 
 /** Asserts that the plan restores on the platform, and returns it. */
-export async function expectHostedPlan(made: Promise<AnyPlan>): Promise<HostedRestorePlan> {
+export async function expectHostedPlan(made: Promise<AnyRestorePlan>): Promise<HostedRestorePlan> {
   const plan = await made;
   assert.ok(isHostedPlan(plan), 'the platform restores it');
   return plan;

@@ -4,7 +4,7 @@ import { defined } from '../../core/util/defined';
 import { parseSelector } from '../../core/model';
 import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../../core/model';
 import { isDamageCode } from '../../core/operations/verify/verifySource';
-import type { AnyPlan, PlanLine } from '../../core/plan';
+import type { AnyRestorePlan, PlanLine } from '../../core/plan';
 import type { AnswerFlag } from '../../core/ports';
 import { selectorMatches } from '../../core/restoreChoices';
 import { answerFlags } from '../../systems/answerFlags';
@@ -91,7 +91,7 @@ export function toRestoreChoices(options: ChoiceOptions): RestoreChoices {
 export function assertChoicesMatchPlan(
   choices: RestoreChoices,
   secretIds: readonly string[],
-  { changes, items }: AnyPlan,
+  { changes, items }: AnyRestorePlan,
 ): void {
   if (changes === undefined) {
     assertNoObjectChoices(choices, secretIds, items);

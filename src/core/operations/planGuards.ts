@@ -1,3 +1,5 @@
+import { isUndoPlan } from '../plan';
+import { isActiveChange } from '../restoreChoices';
 import { defined } from '../util/defined';
 import { coreErrors } from '../errors';
 import type { AnyPlan, PlanLine } from '../plan';
@@ -33,15 +35,39 @@ export function assertSameCluster({ cluster }: AnyPlan, name: string): void {
   });
 }
 
+/** @throws `core.planChanged` if the connection now leads to another cluster */
+export function assertSameClusterId(plan: AnyPlan, clusterId: string | undefined): void {
+  if (clusterId === plan.clusterId) return;
+  throw coreErrors.planChanged({
+    message: `"${plan.cluster}" now connects to another cluster than when the plan was made. Nothing was changed.`,
+  });
+}
+
+/** Whether nothing blocks a plan, and it has something to write. */
+export function isPossible({ items, changes }: Pick<AnyPlan, 'items' | 'changes'>): boolean {
+  const isBlocked = items.some(({ severity }) => severity === 'blocker');
+  return !isBlocked && (changes?.some(isActiveChange) ?? true);
+}
+
 /**
  * @param now the current lines of the plan
- * @throws `core.notRestorable` if the plan has blockers
+ * @throws `core.notRestorable`
  */
-export function assertRestorable({ possible, items, cluster, source }: AnyPlan, now = items): void {
+export function assertNotBlocked(plan: AnyPlan, now = plan.items): void {
   const blockers = now.filter(({ severity }) => severity === 'blocker');
-  if (possible && blockers.length === 0) return;
-  throw coreErrors.notRestorable({
-    message: `Cluster "${cluster}" can't be restored from ${source}: ${blockers.map((b) => b.title).join('; ')}.`,
-    ...defined({ next: blockers[0]?.detail }),
-  });
+  if (blockers.length === 0) return;
+  throw notPossibleError(plan, blockers.map(({ title }) => title).join('; '), blockers[0]?.detail);
+}
+
+/** @throws `core.notRestorable` if the plan has blockers, or nothing to write */
+export function assertRestorable(plan: AnyPlan, now = plan.items): void {
+  assertNotBlocked(plan, now);
+  if (!plan.possible) throw notPossibleError(plan, 'none of the chosen objects needs a change');
+}
+
+export function notPossibleError(plan: AnyPlan, reason: string, next?: string) {
+  const refusal = isUndoPlan(plan)
+    ? `The changes can't be undone in "${plan.cluster}"`
+    : `Cluster "${plan.cluster}" can't be restored from ${plan.source}`;
+  return coreErrors.notRestorable({ message: `${refusal}: ${reason}.`, ...defined({ next }) });
 }

@@ -4,7 +4,8 @@ import type { ClusterDependencies } from '../../core/operations/clusterDependenc
 import { planUndo, undoerOf } from '../../core/operations/undo/planUndo';
 import type { OpenedBackup, UndoOptions, UndoSources } from '../../core/operations/undo/planUndo';
 import { undo } from '../../core/operations/undo/undo';
-import type { UndoPlan, UndoResult } from '../../core/operations/undo/undoPlan';
+import type { UndoResult } from '../../core/operations/undo/undoResult';
+import type { UndoPlan } from '../../core/plan';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import { withSafetyEncryption } from '../../core/operations/restore/safetyEncryption';
 import type { ResolvedCluster } from '../setup/resolvedCluster';

@@ -17,6 +17,8 @@ export interface PlanOutcome {
   duration?: string;
   /** The ID of the safety backup. */
   safetyBackup?: string | undefined;
+  /** The ID of the backup of the data that an undo has deleted. */
+  dataBackup?: string | undefined;
   /** How the restore is reverted, or why it can't be. */
   revert?: Revert | string | undefined;
   /** What is half restored or stopped. Its ways out take the place of `revert`. */
@@ -33,10 +35,12 @@ export interface PlanInputs {
 }
 
 /** A plan as the page shows it. */
-export interface ShownPlan extends PlanInputs {
-  plan: AnyPlan;
+export interface ShownPlan<Plan = AnyPlan> extends PlanInputs {
+  plan: Plan;
   /** The backup's short name. */
   backupName: string;
+  /** The same for the base version of an undo, unless that is the cluster itself. */
+  baseName?: string | undefined;
   /** Set if objects have a history. They also open as diffs, unless `kinds` is set and lacks their kind. */
   objects?: { kinds?: readonly string[] | undefined } | undefined;
   /** Set if this plan reverts a restore. */
@@ -78,6 +82,9 @@ export type PlanRequest =
   | { type: 'forget'; id: string }
   | { type: 'replan' }
   | { type: 'diff'; path: string }
+  /** Compares the base version of an undo with the cluster. */
+  | { type: 'diffBase'; path: string }
+  | { type: 'cancel' }
   | { type: 'history'; path: string }
   /** The editor shows the plan that reverts the restore. */
   | { type: 'revert' }

@@ -7,7 +7,7 @@ import { totalDifferences } from '../../core/contents/compare';
 import { parseSelector } from '../../core/model';
 import type { ItemSelector } from '../../core/model';
 import { isHostedPlan } from '../../core/plan';
-import type { AnyPlan, PlannedChange, RestorePlan } from '../../core/plan';
+import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../core/plan';
 import { countActions } from '../../core/restoreChoices';
 import { tools } from '../../ids';
 import { findBackup, findCluster, listBackups, nameOf, notListed } from './lookup';
@@ -79,7 +79,11 @@ function selectorOfPath(path: string): ItemSelector {
 }
 
 /** Leaves out the details, reasons, differences and questions of a plan, because they quote values. */
-export function planResult(plan: AnyPlan, paging: Paging, context: Pick<ToolContext, 'zone'>) {
+export function planResult(
+  plan: AnyRestorePlan,
+  paging: Paging,
+  context: Pick<ToolContext, 'zone'>,
+) {
   const lines = plan.items.toSorted(
     (a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity),
   );

@@ -8,7 +8,7 @@ import type { ContentsItem, RestoreChoices } from '../../core/model';
 import { rememberKeys } from '../../core/operations/restore/rememberKeys';
 import type { Revert } from '../../core/operations/restore/revert';
 import { isHostedPlan } from '../../core/plan';
-import type { AnyPlan } from '../../core/plan';
+import type { AnyRestorePlan } from '../../core/plan';
 import type { DecryptionSecrets } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import { commands } from '../../ids';
@@ -30,6 +30,7 @@ import { askSecretValue } from './askQuestion';
 import { backupPicks, chooseCluster, chooseHosted, chooseItem } from './choose';
 import type { BackupArgument, ClusterArgument, KindsOf } from './choose';
 import { selectorOf } from './backup/createBackup';
+import { runWhenStarted } from './restore/planRun';
 import { confirmAndRestore } from './restore/runRestore';
 import { runCommand } from './runCommand';
 import { keyPrompt, runOperation } from './runOperation';
@@ -53,7 +54,7 @@ interface RestoreOptions {
   /** The initial choices, such as one stack. */
   choices?: RestoreChoices;
   /** The plan for another cluster, which this plan replaces. */
-  replaces?: PlanSession;
+  replaces?: PlanSession<AnyRestorePlan>;
   reverts?: ShownPlan['reverts'];
   way?: ShownPlan['way'];
 }
@@ -227,7 +228,7 @@ export async function restoreFrom(
   for (const { severity, code, title } of plan.items)
     services.log.info(`Restore plan of ${plan.cluster}: ${severity} ${code}: ${title}`);
   if (replaces !== undefined) closeUnusedPlan(replaces);
-  const page: PlanSession = showRestorePlan(services, plan, {
+  const page: PlanSession<AnyRestorePlan> = showRestorePlan(services, plan, {
     dryRun,
     reverts,
     way,
@@ -247,15 +248,9 @@ export async function restoreFrom(
     chooseOtherTarget:
       chooseOther && (() => chooseOther({ dryRun, choices: page.shown.choices, replaces: page })),
   });
-  const restoreWhenConfirmed = async () => {
-    for (;;) {
-      const confirmed = await page.waitForConfirmation();
-      if (confirmed === undefined) return false;
-      // After a failed, declined or incomplete restore, the user can change the choices and run it again.
-      const shown = { entry, target, page, askKey, planRevert };
-      if ((await confirmAndRestore(services, shown, confirmed)) === 'over') return true;
-    }
-  };
+  const shown = { entry, target, page, askKey, planRevert };
+  const restoreWhenConfirmed = () =>
+    runWhenStarted(page, (confirmed) => confirmAndRestore(services, shown, confirmed));
   if (!dryRun) return restoreWhenConfirmed();
   runInBackground(services, restoreWhenConfirmed);
   return false;
@@ -270,7 +265,7 @@ function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
 function objectOpener(
   services: Services,
   entry: ClusterEntry,
-  plan: AnyPlan,
+  plan: AnyRestorePlan,
   source: ChosenSource,
 ) {
   if (isHostedPlan(plan) || entry.definition.capabilities.inside === undefined) return undefined;
@@ -293,7 +288,7 @@ function objectOpener(
 async function showRevertPlan(
   services: Services,
   restored: ClusterEntry,
-  plan: AnyPlan,
+  plan: AnyRestorePlan,
   revert: Revert,
   knownSecrets: DecryptionSecrets,
 ): Promise<void> {

@@ -2,7 +2,7 @@ import * as vscode from 'vscode';
 import type { StoredBackup } from '../../core/backups/backup';
 import { parseSelector } from '../../core/model';
 import type { ItemSelector } from '../../core/model';
-import type { UndoChoices } from '../../core/operations/undo/undoPlan';
+import type { UndoChoices } from '../../core/plan';
 import { contextKeys } from '../../ids';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';

@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { PlanOutcome, PlanInputs, ShownPlan } from '../../runtime/messages/planMessages';
+import { isUndoPlan } from '../../core/plan';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { RestoreChoices } from '../../core/model';
@@ -9,35 +10,35 @@ import type { AnyPlan } from '../../core/plan';
 type SecretValues = Record<string, string>;
 
 /** The plan that the user saw and confirmed, and the secret values that it was made with. */
-export interface ConfirmedPlan {
-  plan: AnyPlan;
+export interface ConfirmedPlan<Plan> {
+  plan: Plan;
   payloads: SecretValues;
 }
 
 /** Plans the same source and cluster again. `known` avoids reading the backup again. */
-export type Replan = (
-  planOptions: PlanInputs & { payloads: SecretValues; known: AnyPlan },
+export type Replan<Plan = AnyPlan> = (
+  planOptions: PlanInputs & { payloads: SecretValues; known: Plan },
   signal: AbortSignal,
-) => Promise<AnyPlan>;
+) => Promise<Plan>;
 
 /** Long enough for a name to be typed, short enough to feel immediate. */
 const DEBOUNCE_MS = 300;
 
 /**
- * The state of a restore plan page. Replans shortly after the choices change, discards outdated results, and confirms
+ * The state of a plan's page. Replans shortly after the choices change, discards outdated results, and confirms
  * only the plan that the page showed.
  */
-export class PlanSession {
+export class PlanSession<Plan extends AnyPlan = AnyPlan> {
   /** The state that is sent to the page. It contains no secret values. */
-  shown: ShownPlan;
+  shown: ShownPlan<Plan>;
   #secretValues: SecretValues = {};
   #running: AbortController | undefined;
-  #resolveConfirmation: ((confirmed?: ConfirmedPlan) => void) | undefined;
+  #resolveConfirmation: ((confirmed?: ConfirmedPlan<Plan>) => void) | undefined;
   #ended = false;
 
   constructor(
-    first: Omit<ShownPlan, 'edit' | 'state' | 'choices'>,
-    private readonly options: { replan: Replan; onChange: () => void; debounceMs?: number },
+    first: Omit<ShownPlan<Plan>, 'edit' | 'state' | 'choices'>,
+    private readonly options: { replan: Replan<Plan>; onChange: () => void; debounceMs?: number },
   ) {
     this.shown = { ...first, edit: 0, state: 'planned', choices: first.plan.choices ?? {} };
   }
@@ -69,13 +70,13 @@ export class PlanSession {
   }
 
   /** Waits until the user selects *Restore…*. Resolves to undefined if the page is closed or shows another plan. */
-  waitForConfirmation(): Promise<ConfirmedPlan | undefined> {
+  waitForConfirmation(): Promise<ConfirmedPlan<Plan> | undefined> {
     if (this.#ended) return Promise.resolve(undefined);
     return new Promise((resolve) => (this.#resolveConfirmation = resolve));
   }
 
   /** Returns the plan to restore, or undefined if the page showed another plan or the restore is not possible. */
-  confirm(edit: number): ConfirmedPlan | undefined {
+  confirm(edit: number): ConfirmedPlan<Plan> | undefined {
     const { plan, state } = this.shown;
     const isCurrent = this.#isEditable && state === 'planned' && edit === this.shown.edit;
     if (!isCurrent || !plan.possible) return undefined;
@@ -104,7 +105,7 @@ export class PlanSession {
     return !this.#ended && this.shown.outcome === undefined;
   }
 
-  #show(change: Partial<ShownPlan>): void {
+  #show(change: Partial<ShownPlan<Plan>>): void {
     this.shown = { ...this.shown, ...change };
     if (!this.#ended) this.options.onChange();
   }
@@ -130,10 +131,15 @@ export class PlanSession {
         known: this.shown.plan,
       };
       const plan = await this.options.replan(planOptions, signal);
-      if (!signal.aborted) this.#show({ plan, state: 'planned' });
+      // The choices of an undo name each change, and a newer plan can have other changes.
+      const planned = isUndoPlan(plan) ? plan.choices : choices;
+      if (!signal.aborted) this.#show({ plan, choices: planned, state: 'planned' });
     } catch (error) {
       const { message, next, code } = toErrorInfo(error);
       if (!signal.aborted) this.#show({ error: { message, next, code }, state: 'failed' });
     }
   }
 }
+
+/** What can be done with a session without knowing the type of its plan. */
+export type AnySession = Omit<PlanSession, 'waitForConfirmation'>;

@@ -72,7 +72,7 @@ export function Changes(props: { state: PlanState; changes: Change[]; isOver: bo
     const statuses = isOn ? view.statuses.filter((s) => s !== status) : [...view.statuses, status];
     return (
       <button key={status} class="button" aria-pressed={isOn} onClick={() => setView({ statuses })}>
-        <Icon name={objects.CHANGE_STATUSES[status].icon} /> {text}
+        <Icon name={objects.statusLabel(status, changes[0]).icon} /> {text}
       </button>
     );
   };
@@ -212,7 +212,7 @@ function ChangeRow({ state, change, by }: RowProps) {
   const choices = { ...state.choices, conflict: general.value };
   const [expanded, expand] = useSavedState(`differences.${state.shown.series}.${id}`, false);
   const status = objects.changeStatusOf({ ...change, chosen: state.isChosen(change) });
-  const { icon, tone, badge } = objects.CHANGE_STATUSES[status];
+  const { icon, tone, badge } = objects.statusLabel(status, change);
   // Volumes of two nodes can have the same name.
   const node =
     change.path === undefined && id.endsWith(`/${name}`)
@@ -244,7 +244,7 @@ function ChangeRow({ state, change, by }: RowProps) {
               state={state}
               path={id}
               isMoved={(change.path ?? id) !== id}
-              name={target ? `${name} as ${target}` : name}
+              name={target && result !== 'conflict' ? `${name} as ${target}` : name}
             />
             <span class="second">{pageText(detail)}</span>
           </div>
@@ -255,6 +255,13 @@ function ChangeRow({ state, change, by }: RowProps) {
       </td>
       <td>
         <p>{objects.changeReasonText(change)}</p>
+        {objects.sideEffectGroups(change).map(({ title, lines }) => (
+          <CollapsibleLines
+            key={title}
+            lines={lines.map((line) => `${title} ${pageText(line)}`)}
+            first={6}
+          />
+        ))}
         {change.destructive && isActiveChange(change) && !result && (
           <p>
             <Icon name="flame" class="inline bad" />

@@ -1,7 +1,8 @@
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { ShownPlan } from '../../runtime/messages/planMessages';
-import { isHostedPlan } from '../../core/plan';
+import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import { applicableEntries } from '../../core/sheet';
+import { wordsOf } from '../../sheets/planWords';
 import { contentsTable } from '../../sheets/restore';
 import { statusCountsText, withResults } from '../../sheets/restoreChanges';
 import { Expander } from '../components/controls';
@@ -9,6 +10,7 @@ import { announceToScreenReader, post, startPage, useMessages } from '../compone
 import { Facts, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';
 import { Changes } from './changes';
+import { conflictsSection } from './conflicts';
 import { Differences } from './differences';
 import { planSections, planVerdict } from './planSheet';
 import { PlanState } from './planState';
@@ -47,18 +49,20 @@ function Plan({ state }: { state: PlanState }) {
     );
   });
   const canRepeat = hasStopped && !outcome.unfinished && (!!changes || isHostedPlan(plan));
+  const words = wordsOf(plan);
+  const isUndo = isUndoPlan(plan);
   const actions = [
-    (shown.state === 'failed' || canRepeat) && {
+    (shown.state === 'failed' || canRepeat || (isUndo && (isEditable || isOver))) && {
       id: 'replan',
-      title: hasStopped ? 'Plan Again' : 'Try Again',
+      title: hasStopped || isUndo ? 'Plan Again' : 'Try Again',
       icon: 'refresh',
       primary: hasStopped,
       hint: 'Checks the cluster again and updates the plan with the same choices',
     },
     isEditable && {
       id: 'restore',
-      title: 'Restore…',
-      icon: 'history',
+      title: `${words.title}…`,
+      icon: words.icon,
       primary: !disabledReason,
       disabled: !!disabledReason,
       hint: disabledReason ?? 'Asks you to confirm before anything is changed',
@@ -69,6 +73,7 @@ function Plan({ state }: { state: PlanState }) {
         title: 'Choose Another Cluster…',
         hint: 'Plans the restore of this backup into another cluster',
       },
+    isUndo && outcome?.kind === 'running' && { id: 'cancel', title: 'Cancel' },
     { id: 'close', title: 'Close' },
   ];
   const sections = planSections(state, isOver);
@@ -76,9 +81,10 @@ function Plan({ state }: { state: PlanState }) {
   const wasBlocked = useRef(false);
   wasBlocked.current ||= plan.items.some(({ severity }) => severity === 'blocker');
   const attention = <SectionView {...sections.attention} />;
+  const conflicts = !isOver && conflictsSection(state);
   const counts = contentsTable(plan, isDone);
   const sheet = {
-    title: `${isOver ? 'Restore result' : 'Restore plan'}: ${plan.cluster}`,
+    title: `${words.title} ${isOver ? 'result' : 'plan'}: ${plan.cluster}`,
     subtitle: applicableEntries([originText(shown), status]).join(' '),
     verdict,
     actions,
@@ -91,8 +97,9 @@ function Plan({ state }: { state: PlanState }) {
       ) : changes ? (
         <Changes state={state} changes={changes} isOver={isOver} />
       ) : (
-        <Differences state={state} plan={plan} />
+        !isUndoPlan(plan) && <Differences state={state} plan={plan} />
       )}
+      {conflicts && <SectionView {...conflicts} />}
       {!wasBlocked.current && attention}
       {isEditable && <SectionView {...sections.choices} />}
       <SectionView {...sections.notes} />
@@ -104,7 +111,9 @@ function Plan({ state }: { state: PlanState }) {
   );
 }
 
-function originText({ way, reverts, backupName }: ShownPlan): string {
+function originText({ plan, way, reverts, backupName, baseName }: ShownPlan): string {
+  if (baseName !== undefined) return `Changes between "${backupName}" and "${baseName}".`;
+  if (isUndoPlan(plan) && !reverts) return `Changes since "${backupName}".`;
   if (way === 'finish') return `Finishes a restore, from ${backupName}.`;
   if (way === 'back') return `Goes back to the state before a restore, from ${backupName}.`;
   return reverts ? `Reverts a restore, from ${backupName}.` : `From ${backupName}.`;

@@ -1,33 +1,36 @@
 import type { PlanOutcome, ShownPlan } from '../../runtime/messages/planMessages';
-import { isHostedPlan } from '../../core/plan';
+import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { AnyPlan, PlanLine } from '../../core/plan';
 import { countActions, destructiveLines } from '../../core/restoreChoices';
 import { applicableEntries, errorNotice } from '../../core/sheet';
 import type { Fact, Notice, Question, Section } from '../../core/sheet';
 import { planNotices } from '../../sheets/planLines';
+import { wordsOf } from '../../sheets/planWords';
 import * as restore from '../../sheets/restore';
 import {
   acceptNotices,
   canChooseConflictPolicy,
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
-import { attentionText, REVERT_RESTORE } from '../../sheets/restoreOutcome';
+import { attentionText } from '../../sheets/restoreOutcome';
+import { undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
 import { counted } from '../../text/figures';
 import type { PlanState } from './planState';
 
-const OUTCOMES = {
-  asked: { tone: 'info', title: 'Waiting for your confirmation' },
-  running: {
-    tone: 'info',
-    title: 'Being restored',
-    text: 'Follow or cancel it in the notification.',
-  },
-  done: { tone: 'good', title: 'Restored' },
-  failed: { tone: 'bad', title: 'The restore failed' },
-  cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
-} as const;
+const outcomeNotices = ({ name, done }: ReturnType<typeof wordsOf>) =>
+  ({
+    asked: { tone: 'info', title: 'Waiting for your confirmation' },
+    running: {
+      tone: 'info',
+      title: `Being ${done}`,
+      text: 'Follow or cancel it in the notification.',
+    },
+    done: { tone: 'good', title: 'Restored' },
+    failed: { tone: 'bad', title: `The ${name} failed` },
+    cancelled: { tone: 'warning', icon: 'circle-slash', title: 'Cancelled' },
+  }) as const;
 
 export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notice {
   if (outcome) return outcomeVerdict(plan, outcome);
@@ -50,20 +53,21 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
     next: applicableEntries([next, typeof revert === 'string' && revert]).join('\n'),
     code,
     actions: [
-      typeof revert === 'object' && { id: 'revert', title: REVERT_RESTORE, icon: 'discard' },
+      typeof revert === 'object' && { id: 'revert', title: wordsOf(plan).revert, icon: 'discard' },
       ...wayButtons(unfinished).map(({ way, title }, at) => ({
         id: way,
         title,
         primary: at === 0,
       })),
     ],
-    ...OUTCOMES[kind],
+    ...outcomeNotices(wordsOf(plan))[kind],
     ...(unfinished.length > 0 && { title: 'The restore is unfinished' }),
     ...(attention !== '' && { tone: 'warning', title: `Restored${attention}` }),
     ...(skipped > 0 && {
       tone: 'warning',
       title: `Restored, except for ${counted(skipped, 'object')}`,
     }),
+    ...(kind === 'done' && isUndoPlan(plan) && undoneNotice(plan, outcome.changes)),
   };
 }
 
@@ -109,7 +113,7 @@ export function planSections(state: PlanState, isOver: boolean) {
     },
     attention: {
       id: 'items',
-      title: isOver ? 'What is left to do' : 'Before you restore',
+      title: isOver ? 'What is left to do' : `Before you ${wordsOf(plan).name}`,
       notices: [
         ...planNotices(lines.filter(needsAttention), toNotice),
         ...(isEditable ? acceptNotices(plan, choices) : []),
@@ -133,6 +137,7 @@ export function planSections(state: PlanState, isOver: boolean) {
       ['Into cluster', plan.cluster, { detail: shown.system }],
       ['No safety backup', noSafetyBackup],
       ['Safety backup', shown.outcome?.safetyBackup, { as: 'code' }],
+      ['Safety backup of the deleted data', shown.outcome?.dataBackup, { as: 'code' }],
       ['Duration', shown.outcome?.duration],
       ['Codes', codesOf(plan), { as: 'code' }],
     ],

@@ -1,6 +1,6 @@
 import type { PlanRequest, ShownPlan } from '../../runtime/messages/planMessages';
 import type { RestoreChoices } from '../../core/model';
-import { isHostedPlan } from '../../core/plan';
+import { isHostedPlan, isUndoPlan } from '../../core/plan';
 import type { PlannedChange } from '../../core/plan';
 import {
   withBlockerAccepted,
@@ -33,8 +33,9 @@ export class PlanState {
   receive(shown: ShownPlan): boolean {
     if (shown.series !== this.shown.series) return false;
     this.shown = shown;
-    // The extension sets the choices of a second plan.
-    if (shown.edit > this.#edit) this.choices = shown.choices;
+    // The extension sets the choices of a second plan, and those of each plan of an undo.
+    const isCurrentUndo = isUndoPlan(shown.plan) && shown.edit === this.#edit;
+    if (shown.edit > this.#edit || isCurrentUndo) this.choices = shown.choices;
     this.#edit = Math.max(this.#edit, shown.edit);
     if (!this.busy && shown.state === 'planned') this.#toggled.clear();
     return true;
@@ -83,6 +84,8 @@ export class PlanState {
     if (kind === 'answer') this.change(withAnswer(choices, id, String(value)));
     else if (kind === 'accept') this.change(withBlockerAccepted(choices, id, value === true));
     else if (kind === 'policy') this.change(withConflictPolicy(choices, id, policy));
+    else if (kind === 'overwrite')
+      this.change(withConflictPolicy(choices, id, value === true ? 'replace' : undefined));
     else if (kind === 'conflict') this.change({ ...choices, conflict: policy ?? 'skip' });
     else if (kind === 'safety') this.change(choices, value === true);
     else if (value === 'file' || value === 'text') this.send({ type: 'give', id, from: value });
@@ -98,6 +101,8 @@ export class PlanState {
     const only = this.shown.plan.items[Number(on)]?.afterwards?.only;
     if (id === 'afterwards' && only) this.send({ type: id, only });
     if (id === 'finish' || id === 'back' || id === 'keep') this.send({ type: 'wayOut', way: id });
+    if (id === 'diff' || id === 'diffBase') this.send({ type: id, path: on });
+    if (id === 'cancel') this.send({ type: id });
     if (id === 'clear') this.handleAnswer(`answer:${on}`, '');
     if (id === 'restore' && !this.disabledReason) this.send({ type: id, edit: this.shown.edit });
     if (id === 'replan' || id === 'otherTarget' || id === 'revert' || id === 'close')

@@ -13,7 +13,8 @@ import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
 import type { BackupFile } from '../../../src/core/model';
-import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
+import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
+import type { UndoPlan } from '../../../src/core/plan';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { expectStored } from '../../support/expectResult';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
+import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
+import type { UndoPlan } from '../../../src/core/plan';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { temporaryFolder } from '../../programs/folders';
 import { waitFor } from '../../programs/wait';
@@ -116,7 +117,7 @@ describe('Docker Swarm: undo', function () {
 
     const plan = await at.run(['undo', from, to, '--dry-run']);
     const text = plan.out.replace(/\s+/g, ' ');
-    const [, site = ''] = /config\/site as (site-[0-9a-f]{8})/.exec(text) ?? [];
+    const [, site = ''] = /config\/site \(as (site-[0-9a-f]{8})/.exec(text) ?? [];
     assert.ok(text.includes(`The service web restarts and uses ${site}.`), plan.out);
     assert.match(text, /config\/shared.*it is used by the service late/);
     assert.match(text, /service\/both.*VALUE=1.*VALUE=2.*VALUE=3/);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
-import type { UndoChoices, UndoPlan, UndoResult } from '../../../src/core/operations/undo/undoPlan';
+import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
+import type { UndoChoices, UndoPlan } from '../../../src/core/plan';
 import { repeatText } from './rounds';
 import { SeededRandom } from './seededRandom';
 

@@ -62,11 +62,11 @@ describe('A restore plan', () => {
     assert.deepEqual([blocked.tone, blocked.title], ['bad', 'This restore is not possible']);
   });
 
-  it('shows differing objects as information, not as an error', () => {
+  it('shows conflicts as information, not as an error', () => {
     const differing = ['config/a', 'config/b'].map((id) => change(id, { action: 'conflict' }));
     const same = change('config/c', { action: 'leave' });
     const told = verdict(itemisedPlan([...differing, same]));
-    assert.deepEqual([told.tone, told.title], ['info', '2 objects differ from the backup']);
+    assert.deepEqual([told.tone, told.title], ['info', '2 objects have a conflict']);
     assert.equal(verdict(itemisedPlan([change('x/y', { action: 'cannot' })])).tone, 'bad');
   });
 

@@ -1,16 +1,14 @@
 import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import type { SourceRef } from '../../../runtime/createClusterDependencies';
-import { coreErrors, toErrorInfo } from '../../../core/errors';
+import { toErrorInfo } from '../../../core/errors';
+import { notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';
-import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
-import type { AnyPlan } from '../../../core/plan';
+import type { AnyRestorePlan } from '../../../core/plan';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { countActions, secondPlanChoices } from '../../../core/restoreChoices';
-import { defined } from '../../../core/util/defined';
 import { hostedProblems } from '../../../sheets/hosted';
 import {
   isAlreadyRestored,
-  restoreConfirmation,
   restoredNotice,
   restoreSheet,
   restoreResultSheet,
@@ -24,7 +22,8 @@ import type { SourceDocument } from '../../lookup/source';
 import { assertChoicesMatchPlan, toRestoreChoices } from '../../options/restoreChoices';
 import type { ChoiceOptions } from '../../options/restoreChoices';
 import { askPlanQuestions } from '../../terminal/planQuestions';
-import { confirmByTyping, promptLine } from '../../terminal/prompt';
+import { promptLine } from '../../terminal/prompt';
+import { assertNoneChosen, confirmPlan } from './confirmPlan';
 
 /** The options that all restores have. */
 export interface RestoreOptions extends ChoiceOptions {
@@ -76,15 +75,12 @@ export async function confirmAndRestore(
     report({ ...baseDocument, restored: false });
     if (step && hasNothingToDo(plan)) return undefined;
     if (!isAlreadyRestored(plan)) assertRestorePossible(plan);
-    assertChosenRestorable(plan);
+    assertNoneChosen(plan, ['cannot'], waysOutIn(plan.items) ?? EXCEPT_ADVICE);
     if (plan.possible) out.note('To restore, run the same command without --dry-run.');
     return undefined;
   }
-  if (yes) assertRoomForSafetyBackup(plan);
   const checkSecrets = await askCheckSecrets(cli, plan, checkToken, yes);
-  const { question, losses } = restoreConfirmation(plan);
-  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
-  await confirmByTyping(cli, yes, prompt, plan.cluster);
+  await confirmPlan(cli, plan, yes);
   let result: RestoreResult;
   try {
     result = await operations.restore({ ...target, plan, checkSecrets }, context);
@@ -113,26 +109,12 @@ export async function confirmAndRestore(
   return result;
 }
 
-/**
- * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
- * state.
- */
-export function assertRoomForSafetyBackup({
-  cluster,
-  items,
-}: Pick<AnyPlan, 'cluster' | 'items'>): void {
-  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
-  if (noRoom === undefined) return;
-  throw coreErrors.notRestorable({
-    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
-    next: 'Free up space for the backup folder. To restore without a safety backup, add --no-safety-backup.',
-  });
-}
-
+const EXCEPT_ADVICE =
+  'The plan shows the reason for each object. Resolve it, or leave the object out with --except.';
 const REPLACE_ADVICE = 'To overwrite what differs, add --conflict replace.';
 
 /** Warns about chosen objects that were not restored. */
-function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyPlan): void {
+function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyRestorePlan): void {
   const { conflict, cannot } = countActions(changes);
   if (conflict > 0) {
     const ids = changes.flatMap(({ id, chosen, action }) =>
@@ -152,7 +134,7 @@ function warnOfSkippedObjects(cli: Cli, { changes = [] }: AnyPlan): void {
 /** Gets the token for the check after a restore that replaces the tokens. Without one, the current token is tried. */
 async function askCheckSecrets(
   cli: Cli,
-  plan: AnyPlan,
+  plan: AnyRestorePlan,
   given: string | undefined,
   yes: boolean | undefined,
 ): Promise<Record<string, string> | undefined> {
@@ -176,28 +158,11 @@ async function askCheckSecrets(
   return value ? { [field]: value } : undefined;
 }
 
-/**
- * A restore that leaves out chosen objects fails, so its dry run fails too.
- *
- * @throws `core.notRestorable`
- */
-function assertChosenRestorable({ cluster, source, items, changes = [] }: AnyPlan): void {
-  const missing = changes.filter(({ chosen, action }) => chosen && action === 'cannot');
-  if (missing.length === 0) return;
-  const names = missing.map(({ id }) => id);
-  throw coreErrors.notRestorable({
-    message: `${counted(missing.length, 'chosen object')} can't be restored to "${cluster}" from ${source}: ${truncatedListText(names, 5)}.`,
-    next:
-      waysOutIn(items) ??
-      'The plan shows the reason for each object. Resolve it, or leave the object out with --except.',
-  });
-}
-
-function waysOutIn(items: AnyPlan['items']): string | undefined {
+function waysOutIn(items: AnyRestorePlan['items']): string | undefined {
   return items.find(({ code }) => code === UNFINISHED_RESTORE_CODE)?.detail;
 }
 
-export function assertRestorePossible(plan: AnyPlan): void {
+export function assertRestorePossible(plan: AnyRestorePlan): void {
   if (plan.possible) return;
   const [first, ...more] = plan.items.filter((i) => i.severity === 'blocker');
   const reason =
@@ -208,14 +173,11 @@ export function assertRestorePossible(plan: AnyPlan): void {
   const advice = hasConflicts ? `${REPLACE_ADVICE} ${seePlan}` : seePlan;
   const next = first ? first.detail : (waysOutIn(plan.items) ?? advice);
   const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
-  throw coreErrors.notRestorable({
-    message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${reason}${rest}.`,
-    ...defined({ next }),
-  });
+  throw notPossibleError(plan, reason + rest, next);
 }
 
 /** Returns a plan with its released member names. */
-function planDocument(plan: AnyPlan): object {
+function planDocument(plan: AnyRestorePlan): object {
   if (!('cachedReads' in plan)) return plan;
   const { cachedReads, ...rest } = plan;
   return { ...rest, looks: cachedReads };

@@ -2,14 +2,15 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { STDIN } from '../../../runtime/stdinSource';
-import { coreErrors, fromErrorInfo } from '../../../core/errors';
+import { fromErrorInfo } from '../../../core/errors';
 import { selectorsOf } from '../../../core/operations/undo/selection';
-import { assertNotBlocked } from '../../../core/operations/undo/undo';
-import { NOW } from '../../../core/operations/undo/undoPlan';
-import type { UndoAction, UndoChoices, UndoPlan } from '../../../core/operations/undo/undoPlan';
+import { assertNotBlocked } from '../../../core/operations/planGuards';
+import { NOW } from '../../../core/operations/undo/undoResult';
+import type { UndoChange, UndoChoices, UndoPlan } from '../../../core/plan';
+import { chosenWith } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
-import { revertCommand, undoConfirmation, undoResultSheet, undoSheet } from '../../../sheets/undo';
-import { counted, truncatedListText } from '../../../text/figures';
+import { restoreSheet } from '../../../sheets/restore';
+import { revertCommand, undoResultSheet } from '../../../sheets/undo';
 import type { Cli, GlobalOptions, WithCli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
 import { requireCluster } from '../../configuration';
@@ -25,8 +26,8 @@ import type { DecryptionOptions, ResolvedSource } from '../../lookup/source';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { ChoiceOptions } from '../../options/restoreChoices';
 import { resolveClusterSecrets } from '../../secrets';
-import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
-import { assertRoomForSafetyBackup } from './confirmAndRestore';
+import { assertCanConfirm } from '../../terminal/prompt';
+import { assertNoneChosen, confirmPlan } from './confirmPlan';
 
 interface Options extends DecryptionOptions, Pick<ChoiceOptions, 'accept' | 'answer'> {
   to?: string;
@@ -111,28 +112,36 @@ async function confirmAndUndo(
     [only, except, overwrite].flatMap((paths) => paths ?? []),
     plan,
   );
-  out.sheet(undoSheet(plan), services.clock.now());
+  out.sheet(restoreSheet(plan), services.clock.now());
   const [from, to] = (plan.swapped ? [second, first] : [first, second]).map((source) =>
     source ? sourceDocument(source) : { name: NOW, live: true },
   );
   if (dryRun || !plan.possible) {
-    out.document({ from, to, plan, undone: false });
+    out.document({ from, to, plan: planDocument(plan), undone: false });
     assertNotBlocked(plan);
-    assertNoneChosen(plan, plan.possible ? ['cannot'] : ['cannot', 'conflict']);
+    assertNoneChosen(
+      plan,
+      plan.possible ? ['cannot'] : ['cannot', 'conflict'],
+      'The plan shows the reason for each. Choose objects with --only or --except, and overwrite a conflict with --overwrite.',
+    );
     if (plan.possible) out.note('To undo, run the same command without --dry-run.');
     return;
   }
-  if (yes) assertRoomForSafetyBackup(plan);
-  const { question, losses } = undoConfirmation(plan);
-  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
-  await confirmByTyping(cli, yes, prompt, plan.cluster);
+  await confirmPlan(cli, plan, yes);
   const result = await operations.undo({ ...target, plan }, context);
   const { error, revert, ...rest } = result;
   const repeated = repeatedOptions(cli, options);
   const command = revert && {
     revert: { ...revert, command: revertCommand(plan, revert, repeated) },
   };
-  out.document({ from, to, plan, undone: error === undefined, ...rest, ...command });
+  out.document({
+    from,
+    to,
+    plan: planDocument(plan),
+    undone: error === undefined,
+    ...rest,
+    ...command,
+  });
   out.text('\n');
   out.sheet(undoResultSheet(plan, result, repeated));
   const id = revert?.to ?? result.safetyBackup;
@@ -140,7 +149,7 @@ async function confirmAndUndo(
     await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
   if (error !== undefined) throw fromErrorInfo(error);
   const isPartial =
-    chosenPaths(plan, ['cannot', 'conflict']).length > 0 ||
+    chosenWith(plan, 'cannot', 'conflict').length > 0 ||
     result.outcomes.some((one) => one.result === 'conflict');
   if (isPartial) cli.outcome.exit = EXIT.incomplete;
 }
@@ -210,20 +219,19 @@ function assertPathsDiffer(paths: readonly string[], { changes, to }: UndoPlan):
   });
 }
 
-function chosenPaths({ changes }: UndoPlan, actions: readonly UndoAction[]): string[] {
-  return changes.flatMap(({ path, chosen, action }) =>
-    chosen && actions.includes(action) ? path : [],
-  );
+/** Returns a plan with its released members. JSON leaves out those that are undefined. */
+function planDocument({ requested, changes, ...plan }: UndoPlan): object {
+  return { ...plan, source: undefined, choices: requested, changes: changes.map(changeDocument) };
 }
 
-/** @throws `core.notRestorable` if a chosen change has one of these actions */
-function assertNoneChosen(plan: UndoPlan, actions: readonly UndoAction[]): void {
-  const paths = chosenPaths(plan, actions);
-  if (paths.length === 0) return;
-  throw coreErrors.notRestorable({
-    message: `${counted(paths.length, 'chosen change')} can't be undone in "${plan.cluster}": ${truncatedListText(paths)}.`,
-    next: 'The plan shows the reason for each. Choose objects with --only or --except, and overwrite a conflict with --overwrite.',
-  });
+/** The released values of a change's `code`. A cluster type's own code is printed as `blocker`. */
+const UNDO_CODES = ['otherKind', 'notCovered', 'refused'];
+
+function changeDocument(change: UndoChange): object {
+  const { code, action } = change;
+  const released = { ...change, id: undefined, name: undefined, destructive: undefined };
+  if (code === undefined || UNDO_CODES.includes(code)) return released;
+  return { ...released, code: action === 'cannot' ? 'refused' : undefined, blocker: code };
 }
 
 /** The options that the command for undoing this undo needs too. It may be run in another folder. */

@@ -3,7 +3,7 @@ import { truncatedListText } from '../../../text/figures';
 import { defined } from '../../util/defined';
 import { coreErrors, isCancellation, rewordError, toErrorInfo } from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
-import type { AnyPlan, PlannedChange, RestorePlan } from '../../plan';
+import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
   ItemisedAdapter,
   RunContext,
@@ -13,11 +13,12 @@ import type {
 } from '../../ports';
 import { notableResults } from '../../restoreChoices';
 import type { ClusterDependencies } from '../clusterDependencies';
+import { assertRestorable, assertSameClusterId } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { keepNeededBackups } from '../replace/neededBackups';
 import { replaceData, type ReplaceRequest } from '../replace/replaceData';
 import { finishChoices } from '../replace/waysOut';
-import { hasWork, openHead } from './planRestore';
+import { openHead } from './planRestore';
 import type { StoredSource } from '../storedSource';
 import { overwrittenObjects } from './revert';
 
@@ -47,21 +48,11 @@ export async function prepareItemisedRestore(
   await adapter.verifyData?.({ ...request, open, changes: plan.changes ?? [] }, context);
   const safety = plan.safetyBackup && { safetyBackup: { encryption: deps.encryption } };
   const now = await adapter.planChanges({ ...request, ...safety, open }, context);
-  if (now.clusterId !== plan.clusterId) {
-    throw coreErrors.planChanged({
-      message: `"${plan.cluster}" now connects to another cluster than when the plan was made. Nothing was changed.`,
-    });
-  }
+  assertSameClusterId(plan, now.clusterId);
   assertChangesUnchanged(plan, now.changes);
   const manifest = source.backup?.manifest ?? source.manifest;
   const items = [...now.items, ...(await dataLines(deps, now, request))];
-  const blocker = items.find((item) => item.severity === 'blocker');
-  if (blocker !== undefined || !hasWork(now.changes)) {
-    throw coreErrors.notRestorable({
-      message: `Cluster "${plan.cluster}" can't be restored from ${plan.source}: ${blocker?.title ?? 'none of the chosen objects needs a change'}.`,
-      ...defined({ next: blocker?.detail }),
-    });
-  }
+  assertRestorable(plan, items);
   const apply = async (safetyHint: string | undefined, replacement?: Replacement) => {
     const { stream, close } = await openVerified();
     let results: ChangeResult[];
@@ -174,7 +165,7 @@ export interface SafetyBackup {
 
 export type MakeSafetyBackup = (standstill?: Standstill) => Promise<SafetyBackup>;
 
-export interface RestoreOptions<Plan = AnyPlan> {
+export interface RestoreOptions<Plan = AnyRestorePlan> {
   /** The plan that the user confirmed. */
   plan: Plan;
   /** The secrets for the check afterwards, if the restore brings back other tokens. */

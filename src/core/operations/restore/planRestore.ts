@@ -4,9 +4,8 @@ import { defined } from '../../util/defined';
 import { coreErrors, toErrorInfo } from '../../errors';
 import type { HostedRef, Inventory, RestoreChoices } from '../../model';
 import type {
-  AnyPlan,
+  AnyRestorePlan,
   HostedRestorePlan,
-  PlannedChange,
   RestoreComparison,
   RestorePlan,
   RestorePlanItem,
@@ -21,6 +20,7 @@ import type {
   WholeRestorePlan,
 } from '../../ports';
 import type { ClusterDependencies } from '../clusterDependencies';
+import { isPossible } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
@@ -81,12 +81,11 @@ export async function planRestore<Source extends StoredSource | HostedRef>(
     'open' in from
       ? await readAndCompare(from, deps, options, context)
       : (await planOnPlatform(deps, { ref: from, choices, safetyBackup }, context)).found;
-  const isBlocked = found.items.some(({ severity }) => severity === 'blocker');
-  const plan: AnyPlan = {
+  const plan: AnyRestorePlan = {
     cluster: deps.name,
     system: deps.definition.id,
     ...found,
-    possible: !isBlocked && (!('changes' in found) || hasWork(found.changes)),
+    possible: isPossible(found),
     safetyBackup: safetyBackup && found.noSafetyBackup === undefined,
   };
   return plan as PlanOf<Source>;
@@ -214,14 +213,6 @@ export async function unwritableBackupFolderWarning({
       toErrorInfo(error).message,
     );
   }
-}
-
-/** Whether a chosen change would do anything. */
-export function hasWork(changes: readonly PlannedChange[] | undefined): boolean {
-  return (
-    changes === undefined ||
-    changes.some(({ chosen, action }) => chosen && (action === 'create' || action === 'update'))
-  );
 }
 
 async function readSource(

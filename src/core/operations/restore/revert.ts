@@ -1,15 +1,15 @@
 import type { ErrorInfo } from '../../errors';
 import type { ChangeResult, RestoreChoices, ItemSelector } from '../../model';
 import { isHostedPlan } from '../../plan';
-import type { AnyPlan, PlannedChange } from '../../plan';
+import type { AnyRestorePlan, PlannedChange } from '../../plan';
 import type { Capabilities, Place } from '../../ports';
 import { destructiveLines, isActiveChange, selectorOf } from '../../restoreChoices';
 
 /** How to return to the state before a restore. `stays` has the objects that the restore created, and that are kept. */
 export type Revert = { safetyBackup: string; stays: string[] } & (
   | { by: 'restore'; choices?: RestoreChoices }
-  /** An undo from the safety backup until now. Unlike a restore, it also deletes objects. */
-  | { by: 'undo'; paths: string[] }
+  /** An undo from the safety backup until the backup `to`, or until now. Unlike a restore, it also deletes objects. */
+  | { by: 'undo'; paths: string[]; except?: string[]; to?: string }
 );
 
 /** What a restore returned, or the error that it threw. */
@@ -20,7 +20,7 @@ interface RestoreEnd extends Partial<Pick<ErrorInfo, 'code' | 'category'>> {
 
 /** Returns how a restore is reverted, or a sentence that says why it can't be. Undefined if it changed nothing. */
 export function revertOf(
-  plan: AnyPlan,
+  plan: AnyRestorePlan,
   end: RestoreEnd,
   { undo }: Pick<Capabilities, 'undo'>,
 ): Revert | string | undefined {
@@ -67,7 +67,10 @@ export function overwrittenObjects(
     .map((change) => selectorOf({ ...change, id: writtenId(change) }));
 }
 
-function mayHaveChanged(plan: AnyPlan, { category, code = '', safetyBackup }: RestoreEnd): boolean {
+function mayHaveChanged(
+  plan: AnyRestorePlan,
+  { category, code = '', safetyBackup }: RestoreEnd,
+): boolean {
   if (category === undefined) return true;
   // Nothing is changed before the safety backup is complete.
   if (plan.safetyBackup && safetyBackup === undefined) return false;

@@ -1,12 +1,12 @@
 import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
+import type { UndoPlan } from '../../plan';
 import type { PreparedUndo, RunContext, Standstill, UndoOutcome } from '../../ports';
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { replaceData } from '../replace/replaceData';
 import { makeSafetyBackupOrFail } from '../restore/restore';
-import { DATA_BACKUP_LABEL } from './undoPlan';
-import type { UndoPlan } from './undoPlan';
+import { DATA_BACKUP_LABEL } from './undoResult';
 
 interface Written {
   outcomes: UndoOutcome[];

@@ -4,23 +4,24 @@ import { counted } from '../../../text/figures';
 import { isCovered } from '../../contents/compare';
 import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model';
-import type { PlanLine } from '../../plan';
+import type { PlanLine, UndoChange, UndoChoices, UndoPlan, UndoSide } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
 import { takenAtOf } from '../../policy/policyBackup';
 import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
+import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
+import { isPossible } from '../planGuards';
 import {
   keyWarnings,
   otherClusterWarning,
   unwritableBackupFolderWarning,
 } from '../restore/planRestore';
 import { isLaterState } from './order';
-import { chooser, namedPaths, selectorsOf } from './selection';
+import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { decideChanges, versionsOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
-import { DATA_BACKUP_LABEL, isWritten, NOW } from './undoPlan';
-import type { UndoChange, UndoChoices, UndoPlan, UndoSide } from './undoPlan';
+import { DATA_BACKUP_LABEL, NOW } from './undoResult';
 
 /** A backup that was read to its end, and is intact. */
 export interface OpenedBackup {
@@ -63,13 +64,18 @@ export async function planUndo(
   );
   const kept = [...uncovered].filter(({ chosen }) => chosen).length;
   const decided = compared.filter((change) => !uncovered.has(change));
-  const prepared = await prepareWrites(decided.filter(isWritten), comparison, choices, context);
+  const prepared = await prepareWrites(
+    decided.filter(isActiveChange),
+    comparison,
+    choices,
+    context,
+  );
   const changes = decided.map((change): UndoChange => {
-    const { cannot, ...note } = prepared.notes.get(change.path) ?? {};
-    if (cannot === true) return { ...change, ...note, action: 'cannot', code: 'refused' };
+    const { cannot, blocker: code, ...note } = prepared.notes.get(change.path) ?? {};
+    if (cannot === true) return { ...change, ...note, action: 'cannot', code: code ?? 'refused' };
     // An overwritten conflict keeps its own reason.
     const reason = [change.reason, note.reason].filter(Boolean).join(' ');
-    return { ...change, ...note, ...(reason !== '' && { reason }) };
+    return { ...change, ...note, ...defined({ code }), ...(reason !== '' && { reason }) };
   });
   const other = [from, to].map(clusterOf).find((name) => name !== undefined && name !== deps.name);
   const noRoom = safetyBackup ? await unwritableBackupFolderWarning(deps) : undefined;
@@ -115,13 +121,15 @@ export async function planUndo(
   return {
     cluster: deps.name,
     system: deps.definition.id,
+    source: from.name,
     from: sideOf(from),
     to: to ? sideOf(to) : { name: NOW, live: true },
     ...(swapped && { swapped }),
-    choices,
+    requested: choices,
+    choices: choicesByChange(changes, choices),
     changes,
     items,
-    possible: changes.some(isWritten) && !items.some(({ severity }) => severity === 'blocker'),
+    possible: isPossible({ items, changes }),
     safetyBackup: safetyBackup && noRoom === undefined,
     fingerprint: undoFingerprint(sources, deps),
     ...defined({ clusterId: prepared.clusterId }),

@@ -1,4 +1,6 @@
-import type { UndoChoices } from './undoPlan';
+import type { RestoreChoices } from '../../model';
+import type { UndoChange, UndoChoices, UndoPlan } from '../../plan';
+import { defined } from '../../util/defined';
 
 /** Returns the paths that select an object: its folders from the top, and then its own. */
 export function selectorsOf(path: string): string[] {
@@ -50,4 +52,49 @@ export function selectExactly(
   }
   const having = (want: boolean) => [...rules.keys()].filter((one) => rules.get(one) === want);
   return { only: having(true).sort(), except: having(false).sort() };
+}
+
+/** Returns the choices that name each change by its ID, as the page of a plan edits them. */
+export function choicesByChange(
+  changes: readonly UndoChange[],
+  { accept, answers }: UndoChoices,
+): RestoreChoices {
+  const overwritten = changes.filter(({ destructive }) => destructive);
+  return {
+    except: changes.filter(({ chosen }) => !chosen).map(({ id }) => id),
+    conflicts: Object.fromEntries(overwritten.map(({ id }) => [id, 'replace'])),
+    ...defined({ accept, answers }),
+  };
+}
+
+/** The reverse of `choicesByChange`, after the choices of this plan were edited. */
+export function choicesByPath(
+  { changes, requested }: UndoPlan,
+  choices: RestoreChoices,
+): UndoChoices {
+  const all = changes.map(({ id }) => id);
+  const leftOut = new Set(choices.except);
+  const wanted = all.filter((id) => !leftOut.has(id));
+  const isEdited = changes.some(({ id, chosen }) => chosen === leftOut.has(id));
+  const { only, except } = isEdited ? selectExactly(wanted, all) : requested;
+  const isOverwritten = (id: string) => choices.conflicts?.[id] === 'replace';
+  const overwrite = all.filter(isOverwritten);
+  // A key can have the path of a folder, which would also overwrite the keys below it.
+  const keep = all.filter((id) => !isOverwritten(id) && selectorsOf(id).some(isOverwritten));
+  return defined({
+    only,
+    except,
+    overwrite,
+    keep,
+    accept: choices.accept,
+    answers: choices.answers,
+  });
+}
+
+/** Returns the objects that a newer plan overwrites in another version than the user has seen. */
+export function unseenOverwrites(seen: UndoPlan, newer: UndoPlan): string[] {
+  const versions = new Map(seen.changes.map(({ id, version }) => [id, version]));
+  return newer.changes
+    .filter(({ id, version, destructive }) => destructive && versions.get(id) !== version)
+    .map(({ id }) => id);
 }

@@ -3,10 +3,10 @@ import { compareContents, isCovered } from '../../contents/compare';
 import type { Difference } from '../../contents/compare';
 import { isSameVersion } from '../../contents/fingerprint';
 import { throwIfCancelled } from '../../errors';
+import type { UndoChange, UndoChoices, UndoVersion } from '../../plan';
 import type { Contents, ContentsObject, Undoer, UndoRequest, UndoWrite } from '../../ports';
 import { defined } from '../../util/defined';
 import { chooser } from './selection';
-import type { UndoChange, UndoChoices, UndoVersion } from './undoPlan';
 
 /** These limits keep a plan small enough to send and to print. */
 const MAX_TEXT_LENGTH = 4096;
@@ -39,7 +39,8 @@ export async function decideChanges(
   let conflicts = 0;
   for (const difference of await allDifferences(from, to, signal)) {
     throwIfCancelled(signal);
-    const common = { ...difference, chosen: isChosen(difference.path) };
+    const { path } = difference;
+    const common = { ...difference, id: path, name: path, chosen: isChosen(path) };
     const versions = versionsOf(difference, comparison);
     const gap = coverageGap(versions, comparison);
     const needless = undoer.leaveReason?.(versions);
@@ -70,8 +71,9 @@ export async function decideChanges(
       if (reason === undefined) changes.push({ ...change, action: write });
       else {
         const conflict = await showVersions(versions, ++conflicts <= MAX_CONFLICTS_WITH_TEXT);
-        const action = isOverwritten(change.path) ? write : 'conflict';
-        changes.push({ ...change, action, reason, conflict });
+        const destructive = isOverwritten(path);
+        const action = destructive ? write : 'conflict';
+        changes.push({ ...change, action, reason, conflict, destructive });
       }
     }
   }

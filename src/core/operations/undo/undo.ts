@@ -1,19 +1,20 @@
 import { counted, countText, truncatedListText } from '../../../text/figures';
 import { coreErrors, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
+import type { UndoChange, UndoChoices, UndoPlan } from '../../plan';
 import type { PreparedUndo, RunContext, UndoNote, UndoOutcome } from '../../ports';
+import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
 import type { ClusterDependencies } from '../clusterDependencies';
 import { withClusterLock } from '../interruptedRuns';
-import { assertPlanUnchanged } from '../planGuards';
+import { assertNotBlocked, assertPlanUnchanged, assertSameClusterId } from '../planGuards';
 import { backUpWithFallback, makeSafetyBackupOrFail } from '../restore/restore';
 import { compareWithCluster, prepareWrites, undoFingerprint } from './planUndo';
 import type { UndoSources } from './planUndo';
 import { selectExactly } from './selection';
 import { allDifferences, areSame, versionOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
-import { isWritten } from './undoPlan';
-import type { UndoChange, UndoChoices, UndoPlan, UndoResult } from './undoPlan';
+import type { UndoResult } from './undoResult';
 import { withDeletedDataSaved } from './deletedData';
 
 const CHANGED_SINCE_PLAN = 'It was changed after the plan was made.';
@@ -40,15 +41,16 @@ export async function undo(
   assertNotBlocked(plan);
   return withClusterLock(deps, 'restore', context, async (locked, lock) => {
     const comparison = await compareWithCluster(sources, deps, locked);
-    const planned = plan.changes.filter(isWritten);
+    const planned = plan.changes.filter(isActiveChange);
     const { prepared, conflicts } = await prepareUnchanged(
       planned,
       comparison,
-      plan.choices,
+      plan.requested,
       locked,
     );
-    assertSameReach(plan, prepared);
-    assertNotBlocked({ ...plan, items: prepared.items });
+    assertSameClusterId(plan, prepared.clusterId);
+    assertSameDeletions(plan, prepared);
+    assertNotBlocked(plan, prepared.items);
     if (conflicts.length === planned.length) return { outcomes: inPlanOrder(planned, conflicts) };
     assertPlanUnchanged(plan, prepared.items);
     const scope = prepared.safetyScopes?.before ?? deps.definition.capabilities.undo?.scope;
@@ -92,23 +94,8 @@ function afterGrace(cancel: AbortSignal): AbortSignal {
   return late.signal;
 }
 
-/** @throws `core.notRestorable` */
-export function assertNotBlocked({ cluster, items }: UndoPlan): void {
-  const blocker = items.find(({ severity }) => severity === 'blocker');
-  if (blocker === undefined) return;
-  throw coreErrors.notRestorable({
-    message: `The changes can't be undone in "${cluster}": ${blocker.title}.`,
-    ...defined({ next: blocker.detail }),
-  });
-}
-
-/** @throws `core.planChanged` if the undo would write to another cluster, or delete more than the plan shows */
-function assertSameReach({ cluster, clusterId, changes }: UndoPlan, prepared: PreparedUndo): void {
-  if (prepared.clusterId !== clusterId) {
-    throw coreErrors.planChanged({
-      message: `"${cluster}" now connects to another cluster than when the plan was made. Nothing was changed.`,
-    });
-  }
+/** @throws `core.planChanged` if the undo would delete more than the plan shows */
+function assertSameDeletions({ cluster, changes }: UndoPlan, prepared: PreparedUndo): void {
   const shown = new Set(changes.flatMap(({ deletes = [] }) => deletes));
   const all = new Set([...prepared.notes.values()].flatMap(({ deletes = [] }) => deletes));
   const more = [...all].filter((one) => !shown.has(one));

@@ -2,21 +2,35 @@ import * as vscode from 'vscode';
 import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
 import { backupSourceOf } from '../../../runtime/clusterEntry';
 import { newerFirst } from '../../../core/backups/backup';
-import { selectExactly } from '../../../core/operations/undo/selection';
-import type { UndoChoices } from '../../../core/operations/undo/undoPlan';
+import type { Revert } from '../../../core/operations/restore/revert';
+import { choicesByPath, selectExactly } from '../../../core/operations/undo/selection';
+import type { UndoChoices, UndoPlan } from '../../../core/plan';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
+import { commands } from '../../../ids';
+import type { UndoTarget } from '../../../runtime/calls/undoOperations';
+import type { ShownPlan } from '../../../runtime/messages/planMessages';
 import { undoableChanges } from '../../editors/comparisonTabs';
 import type { BackupChanges } from '../../editors/comparisonTabs';
-import { UndoPanel } from '../../panels/undoPanel';
-import type { UndoRequest } from '../../panels/undoPanel';
+import type { PlanSession } from '../../panels/planSession';
+import { closeUnusedPlan, showRestorePlan } from '../../panels/restorePlanPanel';
 import { configuredDecryption, withDecryption } from '../../secrets/decryption';
 import type { Services } from '../../services';
 import { isSafetyBackupEnabled } from '../../settings';
 import { backupName, hasFile } from '../../tree/backupItem';
 import { backupPicks, chooseCluster } from '../choose';
+import { compareBackupObjectWithLive } from '../contents/compareObject';
+import { openPlanObject } from '../restore/planObjects';
+import { runWhenStarted } from '../restore/planRun';
+import { confirmAndUndo, undoReplanner } from '../restore/runUndo';
+import { runCommand } from '../runCommand';
 import { runOperation } from '../runOperation';
 import { chooseBackupByTime } from './chooseTime';
+
+interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<ShownPlan, 'reverts'> {
+  /** Set if exactly these objects are meant, and none below them. */
+  paths?: readonly string[];
+}
 
 /**
  * *Undo Changes…*: shows the plan for undoing what changed between two backups, or since one.
@@ -26,7 +40,7 @@ import { chooseBackupByTime } from './chooseTime';
 export async function undoChanges(
   services: Services,
   argument?: unknown,
-): Promise<UndoPanel | undefined> {
+): Promise<PlanSession<UndoPlan> | undefined> {
   const shown = argument instanceof vscode.Uri ? undoableChanges(services) : undefined;
   const changes = shown ?? (await askForBackups(services));
   if (changes === undefined) return undefined;
@@ -60,12 +74,11 @@ async function askForBackups(services: Services): Promise<BackupChanges | undefi
 /** Returns undefined if a backup is encrypted and the user cancels. */
 export async function showUndoPlan(
   services: Services,
-  { entry, from, to, choices, paths = [], reverts }: UndoRequest,
+  request: UndoRequest,
   known?: DecryptionSecrets,
-): Promise<UndoPanel | undefined> {
+): Promise<PlanSession<UndoPlan> | undefined> {
   const { store, secrets } = services;
-  const nameOf = (id: string) => backupName(store.entryOfBackup(id).backup);
-  const backupNames = to === undefined ? [nameOf(from)] : [nameOf(from), nameOf(to)];
+  const { entry, from, to, choices, paths = [] } = request;
   const cluster = await store.resolve(entry, secrets.storedOrPrompt);
   const configured = await configuredDecryption(services, entry);
   let decryption = known === undefined ? configured : withEarlierSecrets(configured, known);
@@ -84,13 +97,66 @@ export async function showUndoPlan(
       const all = plan.changes.map((change) => change.path);
       plan = await planWith(selectExactly(paths, all));
     }
-    return new UndoPanel(services, {
-      entry,
-      target,
-      plan,
-      backupNames,
-      reverts,
-      planOther: (other) => showUndoPlan(services, other, decryption),
-    });
+    return openUndoPage(services, request, target, plan);
   });
+}
+
+function openUndoPage(
+  services: Services,
+  { entry, from, to, reverts }: UndoRequest,
+  target: UndoTarget,
+  plan: UndoPlan,
+): PlanSession<UndoPlan> {
+  const { store } = services;
+  const { decryption = {} } = target.from;
+  const { backup } = store.entryOfBackup(plan.from.backupId ?? from);
+  const base = to === undefined ? undefined : store.entryOfBackup(plan.to.backupId ?? to).backup;
+  const sides = {
+    entry,
+    source: backupSourceOf(entry, backup.id),
+    file: backup.files[0].path,
+    name: backupName(backup),
+    decryption,
+  };
+  const inBackground = (run: () => Promise<unknown>) =>
+    void runCommand(services, commands.undoChanges, run);
+  const planOther = (other: Omit<UndoRequest, 'entry'>) => {
+    // The configuration may have changed while the page was open.
+    const current = store.entries.find(({ key }) => key === entry.key) ?? entry;
+    return showUndoPlan(services, { ...other, entry: current }, decryption);
+  };
+  const planRevert = (revert: Revert) => {
+    if (revert.by !== 'undo') return;
+    const choices = { only: revert.paths, except: revert.except };
+    inBackground(() => planOther({ from: revert.safetyBackup, to: revert.to, choices }));
+  };
+  const planAgain = async () => {
+    // The conflicts may have other values by now, so the user decides about them again.
+    const choices = choicesByPath(page.shown.plan, { ...page.shown.choices, conflicts: {} });
+    if (await planOther({ from, to, choices, reverts })) closeUnusedPlan(page);
+  };
+  const abort = new AbortController();
+  const page: PlanSession<UndoPlan> = showRestorePlan(services, plan, {
+    dryRun: false,
+    reverts,
+    backupName: sides.name,
+    baseName: base && backupName(base),
+    safetyBackup: isSafetyBackupEnabled(),
+    replan: undoReplanner(services, target),
+    planAgain: () => inBackground(planAgain),
+    planRevert,
+    cancel: () => abort.abort(),
+    openObject: (view, path) => inBackground(() => openPlanObject(services, sides, view, path)),
+    compareBase: (path) => {
+      if (base === undefined) return;
+      inBackground(() =>
+        compareBackupObjectWithLive(services, { entry, backup: base }, decryption, path),
+      );
+    },
+  });
+  const shown = { entry, target, page, planRevert, abort };
+  inBackground(() =>
+    runWhenStarted(page, (confirmed) => confirmAndUndo(services, shown, confirmed.plan)),
+  );
+  return page;
 }

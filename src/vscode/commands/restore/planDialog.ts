@@ -1,12 +1,15 @@
 // The last question before a restore or an undo. The details are on the plan's page.
-import { isWritten } from '../../../core/operations/undo/undoPlan';
-import type { UndoPlan } from '../../../core/operations/undo/undoPlan';
-import { isHostedPlan } from '../../../core/plan';
+import { isHostedPlan, isUndoPlan } from '../../../core/plan';
 import type { AnyPlan, PlanLine } from '../../../core/plan';
 import { countActions, destructiveChanges, destructiveLines } from '../../../core/restoreChoices';
 import { applicableEntries } from '../../../core/sheet';
-import { restoreEffectParts, restoreQuestion, safetyBackupText } from '../../../sheets/restore';
-import { undoEffectText } from '../../../sheets/undo';
+import { wordsOf } from '../../../sheets/planWords';
+import {
+  restoreEffectParts,
+  restoreEffectText,
+  restoreQuestion,
+  safetyBackupText,
+} from '../../../sheets/restore';
 import { counted, truncatedListText } from '../../../text/figures';
 import { withLocalTimes } from '../../../text/localTime';
 import { fitDialog } from '../../ui/messages/dialog';
@@ -20,22 +23,16 @@ export function restoreDialog(plan: AnyPlan, backup: string) {
     : restoreQuestion(plan);
   const counts = restoreEffectParts(plan).join(', ');
   const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
-  const losses = lossLines(plan.items, overwritten, 'Existing data');
+  const losses = lossLines(plan.items, overwritten, wordsOf(plan).overwritten);
+  if (isUndoPlan(plan))
+    return {
+      ...dialog(message, restoreEffectText(plan), losses, plan),
+      accept: `Undo in ${plan.cluster}`,
+    };
   const { conflict, cannot } = countActions(plan.changes ?? []);
   if (conflict + cannot > 0)
     losses.push(`${counted(conflict + cannot, 'object is', 'objects are')} not restored.`);
   return { ...dialog(message, effect, losses, plan), accept: `Restore ${plan.cluster}` };
-}
-
-export function undoDialog(plan: UndoPlan) {
-  const overwritten = plan.changes.filter((one) => one.conflict && isWritten(one));
-  const paths = overwritten.map(({ path }) => path);
-  const message = `Undo the changes in cluster "${plan.cluster}"?`;
-  const losses = lossLines(plan.items, paths, 'A later change');
-  return {
-    ...dialog(message, undoEffectText(plan), losses, plan),
-    accept: `Undo in ${plan.cluster}`,
-  };
 }
 
 function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {
@@ -46,7 +43,7 @@ function lossLines(items: readonly PlanLine[], paths: string[], subject: string)
 }
 
 /** The effect is left to the details if there is no room for it. */
-function dialog(message: string, effect: string, losses: string[], plan: AnyPlan | UndoPlan) {
+function dialog(message: string, effect: string, losses: string[], plan: AnyPlan) {
   const all = plan.items.filter(({ severity }) => severity === 'warning');
   const areAllShown = all.every(({ destructive }) => destructive);
   const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;

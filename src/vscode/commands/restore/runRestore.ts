@@ -1,6 +1,5 @@
 import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import type { SourceRef } from '../../../runtime/createClusterDependencies';
-import type { PlanOutcome } from '../../../runtime/messages/planMessages';
 import { messageOf, toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
@@ -8,52 +7,51 @@ import type { RestoreResult } from '../../../core/operations/restore/itemisedRes
 import { revertOf } from '../../../core/operations/restore/revert';
 import type { Revert } from '../../../core/operations/restore/revert';
 import { isHostedPlan } from '../../../core/plan';
-import type { AnyPlan } from '../../../core/plan';
+import type { AnyRestorePlan } from '../../../core/plan';
 import type { AskKey, DecryptionSecrets } from '../../../core/ports';
 import { secondPlanChoices } from '../../../core/restoreChoices';
 import { commands } from '../../../ids';
 import { restoreChecksText } from '../../../sheets/restore';
-import { REVERT_RESTORE, restoredMessage } from '../../../sheets/restoreOutcome';
+import { restoredMessage } from '../../../sheets/restoreOutcome';
 import { waysAdvice } from '../../../sheets/unfinished';
 import { spanText } from '../../../text/figures';
-import type { ConfirmedPlan, PlanSession } from '../../panels/planSession';
+import type { ConfirmedPlan } from '../../panels/planSession';
 import { revealPlan } from '../../panels/restorePlanPanel';
 import type { Services } from '../../services';
-import type { ClusterEntry } from '../../store/clusterStore';
-import { editorAdvice, errorMessage, STILL_SEALED } from '../../ui/messages/errorMessage';
+import { errorMessage, STILL_SEALED } from '../../ui/messages/errorMessage';
 import { offerWaysOut } from '../../ui/messages/unfinishedMessage';
-import { runCommand, showCommandError } from '../runCommand';
+import { showCommandError } from '../runCommand';
 import { runOperation } from '../runOperation';
-import { restoreDialog } from './planDialog';
-
-const SHOW_RESULT = 'Show Result';
+import {
+  confirmPlan,
+  copySafetyBackup,
+  failureOutcome,
+  incompleteText,
+  logFailure,
+  notify,
+} from './planRun';
+import type { PlanPage } from './planRun';
 
 /** A plan's page, and what it restores. */
-export interface ShownRestore {
-  entry: ClusterEntry;
+export interface ShownRestore extends PlanPage<AnyRestorePlan> {
   target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets };
-  page: PlanSession;
   /** Has the keys that the plan was made with. */
   askKey?: AskKey | undefined;
-  planRevert: (revert: Revert) => void;
 }
 
 /** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
 export async function confirmAndRestore(
   services: Services,
   shown: ShownRestore,
-  { plan, payloads }: ConfirmedPlan,
+  { plan, payloads }: ConfirmedPlan<AnyRestorePlan>,
 ): Promise<'over' | 'again'> {
   const { entry, target, page } = shown;
   const checkSecrets = await askCheckSecret(services, plan);
-  if (
-    checkSecrets === undefined ||
-    !(await services.ui.confirm(restoreDialog(plan, page.shown.backupName)))
-  ) {
+  if (checkSecrets === undefined) {
     page.setOutcome(undefined);
     return 'again';
   }
-  page.setOutcome({ kind: 'running' });
+  if (!(await confirmPlan(services, page))) return 'again';
   const start = performance.now();
   try {
     const params = { ...target, plan, checkSecrets, payloads };
@@ -67,11 +65,7 @@ export async function confirmAndRestore(
       shown.askKey,
     );
     void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
-    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) {
-      void runCommand(services, commands.copyBackups, async () =>
-        (await import('../disasterReadiness')).copyNewBackup(services, entry),
-      );
-    }
+    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
     return 'over';
   } catch (error) {
     const info = await withUnfinished(services, shown, toErrorInfo(error));
@@ -85,10 +79,9 @@ export async function confirmAndRestore(
       void services.ui.warn(errorMessage(info, text));
       return 'again';
     }
-    const next = unfinished ? waysAdvice(unfinished) : editorAdvice(info.next);
-    const kind = info.category === 'cancelled' ? 'cancelled' : 'failed';
+    const outcome = { ...failureOutcome(info), changes, safetyBackup };
     if (unfinished !== undefined) {
-      page.setOutcome({ kind, message, next, code, changes, safetyBackup, unfinished });
+      page.setOutcome({ ...outcome, next: waysAdvice(unfinished), unfinished });
       // This step is complete, and a later one may restore the rest.
       if (page.shown.way !== undefined && code === 'core.restoreUnfinished') return 'over';
       logFailure(services, info);
@@ -96,14 +89,15 @@ export async function confirmAndRestore(
       return 'again';
     }
     const revert = revertFor(shown, info);
-    page.setOutcome({ kind, message, next, code, changes, safetyBackup, revert });
+    page.setOutcome({ ...outcome, revert });
     // The page does not offer to repeat a restore of a whole cluster.
     const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
     // A sealed cluster accepts no other restore, so the notification offers to recover it instead.
     if (STILL_SEALED.test(code)) throw error;
     if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
     else if (isWhole) throw error;
-    else if (kind === 'failed') void showCommandError(services, commands.restoreBackup, info);
+    else if (outcome.kind === 'failed')
+      void showCommandError(services, commands.restoreBackup, info);
     else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info));
     return isWhole ? 'over' : 'again';
   } finally {
@@ -134,11 +128,6 @@ async function withUnfinished(
 function revertFor({ page, entry }: ShownRestore, result: RestoreResult | ErrorInfo) {
   const { plan, way } = page.shown;
   return way === undefined ? revertOf(plan, result, entry.definition.capabilities) : undefined;
-}
-
-function logFailure({ log }: Services, { code, message, next, detail }: ErrorInfo): void {
-  log.error(`${commands.restoreBackup}: ${code}: ${message} ${next}`);
-  if (detail !== undefined) log.debug(detail);
 }
 
 async function reportResult(
@@ -172,35 +161,10 @@ async function reportIncomplete(
   await notify(services, shown, level, incompleteText(shown.page.shown.plan, error), revert);
 }
 
-function incompleteText(plan: AnyPlan, { category }: ErrorInfo): string {
-  const start = `The restore of "${plan.cluster}"`;
-  if (category !== 'cancelled') return `${start} failed, and may have changed the cluster.`;
-  return isHostedPlan(plan)
-    ? `${start} was cancelled, but the platform may continue it.`
-    : `${start} was cancelled, and may have changed the cluster.`;
-}
-
-async function notify(
-  { ui, log }: Services,
-  { page, planRevert }: ShownRestore,
-  level: 'info' | 'warn' | 'error',
-  text: string,
-  revert: PlanOutcome['revert'],
-): Promise<void> {
-  const canRevert = typeof revert === 'object';
-  const buttons = [
-    ...(level === 'info' && canRevert ? [] : [SHOW_RESULT]),
-    ...(canRevert ? [REVERT_RESTORE] : []),
-  ];
-  const answer = await ui[level](text, ...buttons);
-  if (answer === REVERT_RESTORE && canRevert) planRevert(revert);
-  if (answer === SHOW_RESULT && !revealPlan(page)) log.show(true);
-}
-
 /** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
 async function askCheckSecret(
   services: Services,
-  plan: AnyPlan,
+  plan: AnyRestorePlan,
 ): Promise<Record<string, string> | undefined> {
   if (plan.asksForSecret === undefined) return {};
   const { field, reason } = plan.asksForSecret;

@@ -12,7 +12,11 @@ import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
 import { restorableObjects, undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
 import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
-import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
+import {
+  handlePlanRequest,
+  pageKey,
+  shownPlanOf,
+} from '../../../../src/vscode/panels/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { activityTitle } from '../../../../src/vscode/tree/activityRows';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
@@ -27,6 +31,7 @@ import {
   until,
 } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
+import { overwrite, runPlan } from '../../../support/editor/planRequests';
 
 describe('Browsing a backup @repeatable', function () {
   this.timeout(120_000);
@@ -233,7 +238,7 @@ describe('Browsing a backup @repeatable', function () {
     await until('the comparison', () => undoableChanges(services) !== undefined);
     // A button in the title bar passes a URI.
     const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
-    const changes = panel?.page.shown.plan.changes ?? [];
+    const changes = panel?.shown.plan.changes ?? [];
     assert.deepEqual(
       changes.filter(({ chosen }) => chosen).map(({ path, change }) => `${path} ${change}`),
       ['kv/app/old removed'],
@@ -249,30 +254,33 @@ describe('Browsing a backup @repeatable', function () {
     for (const key of ['many/', 'many/7']) await put(key, 'changed again');
     services.ui = scriptedUi({ picks: ['prod', /\) 3$/, /\) many$/] });
     const panel = await undoChanges(services);
-    assert.deepEqual(panel?.page.shown.backupNames, ['3', 'many']);
-    await panel.receive({ type: 'answer', on: 'kv/many/7', value: true });
+    assert.equal(panel?.shown.backupName, '3');
+    assert.equal(panel.shown.baseName, 'many');
+    await overwrite(panel, 'kv/many/7');
     await put('many/7', 'a value that the user has not seen');
     const ui = (services.ui = scriptedUi({ confirm: true }));
-    await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
-    assert.deepEqual(panel.page.shown.choices.overwrite, ['kv/many/']);
+    await overwrite(panel, 'kv/many/');
+    assert.deepEqual(panel.shown.choices.conflicts, { 'kv/many/': 'replace' });
     assert.match(ui.told.join(), /kv\/many\/7 was changed again/);
 
-    const undoing = panel.receive({ type: 'undo' });
+    const undoing = runPlan(panel);
     await new Promise(setImmediate);
-    await panel.receive({ type: 'cancel' });
+    handlePlanRequest(pageKey(panel), { type: 'cancel' });
     await undoing;
     assert.match(ui.told.join(), /undo in "prod" was cancelled.*may have changed/);
-    await panel.receive({ type: 'replan' });
-    await panel.receive({ type: 'answer', on: 'kv/many/', value: true });
-    services.ui = scriptedUi({ confirm: false });
-    await panel.receive({ type: 'undo' });
+    assert.match(panel.shown.outcome?.next ?? '', /"Safety backup \(before undo\)"/);
+    services.ui = scriptedUi({ picks: ['prod', /\) 3$/, /\) many$/], confirm: false });
+    const again = (await undoChanges(services)) ?? assert.fail('no plan');
+    await overwrite(again, 'kv/many/');
+    await runPlan(again);
     assert.equal((await consul.request('GET', '/v1/kv/many/0')).status, 200);
     services.ui = scriptedUi({ confirm: true });
-    await panel.receive({ type: 'undo' });
+    await runPlan(again);
     const { body } = await consul.request('GET', '/v1/kv/many/?keys');
     assert.deepEqual(JSON.parse(String(body)), ['many/7']);
-    await panel.receive({ type: 'replan' });
-    assert.ok(panel.page.shown.result?.revert, 'the undo can still be undone');
+    handlePlanRequest(pageKey(again), { type: 'replan' });
+    await until('the next plan', () => shownPlanOf(`prod/${again.shown.series + 1}`) !== undefined);
+    assert.equal(typeof shownPlanOf(pageKey(again))?.outcome?.revert, 'object');
     const titles = (await services.activities.list()).map(activityTitle);
     assert.equal(titles[0], 'Undo changes in prod');
   });
@@ -281,7 +289,7 @@ describe('Browsing a backup @repeatable', function () {
     await openChange('kv/many/', 'added');
     await until('the comparison', () => undoableChanges(services) !== undefined);
     const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
-    const chosen = panel?.page.shown.plan.changes.filter((change) => change.chosen);
+    const chosen = panel?.shown.plan.changes.filter((change) => change.chosen);
     assert.deepEqual(
       chosen?.map(({ path }) => path),
       ['kv/many/'],
@@ -292,10 +300,10 @@ describe('Browsing a backup @repeatable', function () {
     await put('since', 'added');
     services.ui = scriptedUi({ picks: ['prod', /\) many$/, /prod now$/], confirm: true });
     const panel = await undoChanges(services);
-    assert.deepEqual(panel?.page.shown.backupNames, ['many']);
-    await panel.receive({ type: 'undo' });
+    assert.equal(panel?.shown.backupName, 'many');
+    await runPlan(panel);
     assert.equal((await consul.request('GET', '/v1/kv/since')).status, 404);
-    assert.ok(panel.page.shown.result?.revert, 'the undo can be undone');
+    assert.equal(typeof panel.shown.outcome?.revert, 'object', 'the undo can be undone');
   });
 
   it('reverts a restore of keys, and deletes the key that it created', async () => {
@@ -314,7 +322,7 @@ describe('Browsing a backup @repeatable', function () {
     assert.ok(typeof revert === 'object' && revert.by === 'undo');
     const { safetyBackup: from, paths } = revert;
     const request = { entry: entry(), from, to: undefined, choices: { only: paths } };
-    await (await showUndoPlan(services, request))?.receive({ type: 'undo' });
+    await runPlan(await showUndoPlan(services, request));
     const read = async (key: string) =>
       String((await consul.request('GET', `/v1/kv/${key}?raw`)).body);
     assert.deepEqual(

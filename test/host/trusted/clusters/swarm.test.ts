@@ -24,6 +24,7 @@ import {
   unconfigure,
   until,
 } from '../../../support/editor/hostServices';
+import { runPlan } from '../../../support/editor/planRequests';
 import { startShop } from '../../../support/swarm/shopWindow';
 import { itemNode } from '../../../../src/vscode/tree/contentsNodes';
 import { restoreSingleObject } from '../../../../src/vscode/commands/restoreBackup';
@@ -233,7 +234,7 @@ describe('A swarm in the editor @repeatable', function () {
     await until('the comparison', () => undoableChanges(services) !== undefined);
     const panel = await undoChanges(services, vscode.Uri.parse('cluster-backup:/tab'));
     services.ui = scriptedUi({ confirm: true });
-    await panel?.receive({ type: 'undo' });
+    await runPlan(panel);
     const format = '{{with .Spec.TaskTemplate.ContainerSpec}}{{.Env}} {{json .Configs}}{{end}}';
     const service = await docker('service', 'inspect', '--format', format, 'mail');
     const [, config = ''] = /^\[TEXT=right\].*"(motd-\w+)"/.exec(service) ?? assert.fail(service);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as after } from 'node:timers/promises';
 import { coreErrors } from '../../../../src/core/errors';
 import type { RestoreChoices } from '../../../../src/core/model';
-import type { RestorePlan } from '../../../../src/core/plan';
+import type { AnyPlan, RestorePlan } from '../../../../src/core/plan';
 import type { ShownPlan } from '../../../../src/runtime/messages/planMessages';
 import { PlanSession } from '../../../../src/vscode/panels/planSession';
 import type { Replan } from '../../../../src/vscode/panels/planSession';
@@ -21,7 +21,7 @@ interface Call {
 function world(options: { dryRun?: boolean; plan?: RestorePlan } = {}) {
   const calls: Call[] = [];
   const posted: ShownPlan[] = [];
-  const session: PlanSession = new PlanSession(
+  const session: PlanSession = new PlanSession<AnyPlan>(
     {
       plan: options.plan ?? itemisedPlan([change('service/a')]),
       backupName: 'nightly',

@@ -3,7 +3,7 @@ import type { ClusterDependencies } from '../../../../../src/core/operations/clu
 import { planUndo } from '../../../../../src/core/operations/undo/planUndo';
 import type { OpenedBackup, UndoSources } from '../../../../../src/core/operations/undo/planUndo';
 import { undo } from '../../../../../src/core/operations/undo/undo';
-import type { UndoChoices, UndoPlan } from '../../../../../src/core/operations/undo/undoPlan';
+import type { UndoChoices, UndoPlan } from '../../../../../src/core/plan';
 import type { Contents, ContentsObject, BackupFolderWriter } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import type { ConsulClient } from '../../../../../src/systems/consul/api/client';

@@ -3,7 +3,12 @@ import { errorTable } from '../../../../../src/core/errors';
 import { isLaterState } from '../../../../../src/core/operations/undo/order';
 import { undoerOf } from '../../../../../src/core/operations/undo/planUndo';
 import type { Undoer } from '../../../../../src/core/ports';
-import { chooser, selectExactly } from '../../../../../src/core/operations/undo/selection';
+import {
+  choicesByPath,
+  chooser,
+  selectExactly,
+  unseenOverwrites,
+} from '../../../../../src/core/operations/undo/selection';
 import { consulErrors } from '../../../../../src/systems/consul/errors';
 import { sampleOf, seedsOf } from '../../../../support/random/rounds';
 import { emptyTally, playHistory } from '../../../../support/random/undoHistory';
@@ -181,6 +186,20 @@ describe('an undo', () => {
     const { outcomes, error } = await cluster.undo(backups, await cluster.plan(backups));
     assert.match(outcomes[0]?.message ?? '', /may have been written/);
     assert.equal(error?.code, 'core.cancelled');
+  });
+
+  it('plans the choices of a page for exactly the objects that they name', async () => {
+    const paths = ['kv/many/', 'kv/many/a', 'kv/many/b'];
+    const { cluster, backups } = await withAdded(paths);
+    for (const path of paths) await cluster.write(path, 2);
+    const seen = await cluster.plan(backups);
+    const choices = { except: ['kv/many/b'], conflicts: { 'kv/many/': 'replace' as const } };
+    const edited = await cluster.plan(backups, choicesByPath(seen, choices));
+    assert.deepEqual(edited.choices, choices);
+    assert.deepEqual(unseenOverwrites(seen, edited), []);
+    await cluster.write('kv/many/', 3);
+    const newer = await cluster.plan(backups, edited.requested);
+    assert.deepEqual(unseenOverwrites(seen, newer), ['kv/many/']);
   });
 
   it('selects many objects by their folder', () => {

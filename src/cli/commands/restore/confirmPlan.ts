@@ -1,0 +1,48 @@
+import { coreErrors } from '../../../core/errors';
+import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
+import { isUndoPlan } from '../../../core/plan';
+import type { AnyPlan, ChangeAction } from '../../../core/plan';
+import { chosenWith } from '../../../core/restoreChoices';
+import { restoreConfirmation } from '../../../sheets/restore';
+import { counted, truncatedListText } from '../../../text/figures';
+import type { Cli } from '../../cli';
+import { confirmByTyping } from '../../terminal/prompt';
+
+/** Asks the last question before a restore or an undo, unless `yes` is set. */
+export async function confirmPlan(
+  cli: Cli,
+  plan: AnyPlan,
+  yes: boolean | undefined,
+): Promise<void> {
+  if (yes) assertRoomForSafetyBackup(plan);
+  const { question, losses } = restoreConfirmation(plan);
+  const prompt = `${losses.join(' ')} ${question} Type the cluster's name to confirm: `;
+  await confirmByTyping(cli, yes, prompt, plan.cluster);
+}
+
+/**
+ * With --yes, refuses a restore whose safety backup does not fit. Only --no-safety-backup agrees to losing the current
+ * state.
+ */
+function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
+  const noRoom = items.find(({ code }) => code === NO_SAFETY_BACKUP_CODE);
+  if (noRoom === undefined) return;
+  throw coreErrors.notRestorable({
+    message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
+    next: 'Free up space for the backup folder. To restore without a safety backup, add --no-safety-backup.',
+  });
+}
+
+/**
+ * A run that leaves out chosen objects fails, so its dry run fails too.
+ *
+ * @throws `core.notRestorable` if a chosen change has one of these actions
+ */
+export function assertNoneChosen(plan: AnyPlan, actions: ChangeAction[], next: string): void {
+  const ids = chosenWith(plan, ...actions).map(({ id }) => id);
+  if (ids.length === 0) return;
+  const refusal = isUndoPlan(plan)
+    ? `${counted(ids.length, 'chosen change')} can't be undone in "${plan.cluster}"`
+    : `${counted(ids.length, 'chosen object')} can't be restored to "${plan.cluster}" from ${plan.source}`;
+  throw coreErrors.notRestorable({ message: `${refusal}: ${truncatedListText(ids, 5)}.`, next });
+}

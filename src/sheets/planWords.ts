@@ -1,0 +1,35 @@
+import { isUndoPlan } from '../core/plan';
+import type { AnyPlan } from '../core/plan';
+
+const RESTORE_WORDS = {
+  name: 'restore',
+  title: 'Restore',
+  done: 'restored',
+  icon: 'history',
+  revert: 'Revert Restore…',
+  /** In the order in which a summary names them. */
+  verbs: [
+    ['create', 'create'],
+    ['update', 'change'],
+  ],
+  overwritten: 'Existing data',
+} as const;
+
+const UNDO_WORDS = {
+  name: 'undo',
+  title: 'Undo',
+  done: 'undone',
+  icon: 'discard',
+  revert: 'Revert Undo…',
+  verbs: [
+    ['update', 'revert'],
+    ['create', 'restore'],
+    ['delete', 'delete'],
+  ],
+  overwritten: 'A later change',
+} as const;
+
+/** The words in which the texts of a restore and of an undo differ. */
+export function wordsOf(plan: AnyPlan) {
+  return isUndoPlan(plan) ? UNDO_WORDS : RESTORE_WORDS;
+}
