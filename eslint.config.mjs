@@ -34,10 +34,6 @@ const heavy = {
   message: 'Heavy: import() it where it is used.',
 };
 const nothing = { regex: String.raw`^(?!\./)`, message: 'What all others use rests on nobody.' };
-const otherSystems = {
-  regex: String.raw`^(\.\./)+(consul|nomad|vault|kubernetes|etcd|ucp|dcos|upsun)/`,
-  message: 'A system imports no other one: what several use lies in src/systems/shared.',
-};
 const callers = {
   regex: '(^|/)(vscode|cli|webview)(/|$)',
   message: 'Nothing below the callers imports them.',
@@ -97,10 +93,6 @@ export default tseslint.config(
   {
     files: ['src/{systems,openpgp,restic,backupFolder,runtime,sheets}/**/*.ts'],
     rules: restrict([editor, callers, heavy]),
-  },
-  {
-    files: ['src/systems/*/**/*.ts'],
-    rules: restrict([editor, callers, heavy, otherSystems]),
   },
   { files: ['src/runtime/messages/**/*.ts'], rules: restrict([editor, network, outward, heavy]) },
   { files: ['src/text/**/*.ts'], rules: restrict([nothing]) },

@@ -8,7 +8,7 @@ import debian from '../out/test/programs/debianSuite.js';
 /** Oldest first. Kubernetes removes versions and fields that older snapshots still have. */
 const SUITES = ['trixie', 'sid'];
 const PACKAGES = ['golang-k8s-api-dev', 'golang-k8s-apimachinery-dev'];
-const TARGET = 'src/systems/shared/etcd/kubernetes/fieldTable.ts';
+const TARGET = 'src/systems/etcd/kubernetes/fieldTable.ts';
 const SCALAR = /^(string|bytes|bool|int32|int64)$/;
 const PROTO_FIELD = /^\s*(?:(optional|repeated) ([\w.]+)|map<string, ([\w.]+)>) \w+ = (\d+);/gm;
 

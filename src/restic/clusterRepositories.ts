@@ -25,7 +25,7 @@ import { takeInventory } from './upkeep/inventory';
 import { findForeignSnapshots } from './upkeep/foreignSnapshots';
 import { lastFindings } from './upkeep/records';
 import { isSuspect, repair } from './upkeep/repair';
-import { configChecksum, removeLeftovers } from './upkeep/storedFiles';
+import { configChecksum, removeLeftovers } from './storedFiles';
 import { EXPOSED_TEXT, newRepositoryAdvice } from '../core/incremental/advice';
 
 type Cluster = Pick<

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { builtinModules } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
-import { systems } from '../../src/systems/registry';
+import { systemById, systems } from '../../src/systems/registry';
 
 const root = join(__dirname, '../../..');
 const source = join(root, 'src');
@@ -104,8 +104,6 @@ describe('the layers', () => {
   });
 
   it('do not let a system or shared code import a system that it does not build on', () => {
-    // Consul rehearses in a container, and UCP runs on Docker's engine.
-    const bases: Record<string, string> = { consul: 'docker', ucp: 'docker' };
     const systemOf = (file: string) => /^systems\/(\w+)\//.exec(file)?.[1];
     const systems = new Set(under('systems').flatMap((file) => systemOf(file) ?? []));
     systems.delete('shared');
@@ -116,7 +114,7 @@ describe('the layers', () => {
       for (const name of specifiersOf(file)) {
         const system = systemOf(name) ?? '';
         assert.ok(
-          system === own || system === bases[own] || !systems.has(system),
+          system === own || system === systemById(own)?.buildsOn || !systems.has(system),
           `${file} imports ${name}`,
         );
       }

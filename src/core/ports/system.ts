@@ -214,6 +214,8 @@ export type StartRehearsalSystem<System = RehearsalSystem> = (
 export interface SystemDefinition {
   id: string;
   title: string;
+  /** The ID of the only other cluster type whose code this one may import. */
+  buildsOn?: string;
   /** The name of a codicon that no other cluster type uses. */
   icon: string;
   /** Fields of the cluster's entry in cluster-backup.jsonc besides the common ones. */

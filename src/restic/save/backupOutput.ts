@@ -3,7 +3,7 @@ import type { SaveRequest } from '../../core/ports';
 import { DATA_ROOT } from '../../core/ports';
 import { tryParse } from '../../core/util/catchErrors';
 import { reasonOf } from '../output';
-import { FLUSHING } from './helperScripts';
+import { FLUSHING } from '../helper/helperScripts';
 
 const count = z.number().int().nonnegative().default(0);
 

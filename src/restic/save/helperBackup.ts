@@ -8,9 +8,9 @@ import { resticErrors } from '../errors';
 import { lineSplitter } from '../output';
 import type { Repository } from '../repository';
 import { BackupOutput } from './backupOutput';
-import { FLUSHED, GATE_ARGS, GATE_SCRIPT, READY } from './helperScripts';
-import { runInHelper, STALL_MINUTES } from './helperRun';
-import { serveRepository } from './tunnel';
+import { FLUSHED, GATE_ARGS, GATE_SCRIPT, READY } from '../helper/helperScripts';
+import { runInHelper, STALL_MINUTES } from '../helper/helperRun';
+import { serveRepository } from '../helper/tunnel';
 
 /** restic has saved a snapshot, but could not read everything. */
 const INCOMPLETE_EXIT_CODE = 3;

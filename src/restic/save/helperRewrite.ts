@@ -1,6 +1,6 @@
 import { asError } from '../../core/util/catchErrors';
-import { runInHelper, STALL_MINUTES } from './helperRun';
-import { serveRepository } from './tunnel';
+import { runInHelper, STALL_MINUTES } from '../helper/helperRun';
+import { serveRepository } from '../helper/tunnel';
 
 /**
  * Stores a copy of a snapshot without some files. It runs in the helper, because patterns differ on Windows.

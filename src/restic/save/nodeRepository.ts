@@ -14,7 +14,7 @@ import { resticErrors } from '../errors';
 import { withFiles } from '../files';
 import { listEntries } from '../read/entries';
 import type { Repository } from '../repository';
-import { listSnapshots } from '../upkeep/storedFiles';
+import { listSnapshots } from '../storedFiles';
 import { BackupOutput } from './backupOutput';
 import { HelperBackup } from './helperBackup';
 import { copyWithout } from './helperRewrite';

@@ -4,7 +4,7 @@ import { tryParse } from '../../core/util/catchErrors';
 import { resticErrors } from '../errors';
 import type { Repository } from '../repository';
 import { inBatches } from './commands';
-import { idsIn } from './storedFiles';
+import { idsIn } from '../storedFiles';
 
 /** The cache would hide damage in a bucket. */
 const READ_ONLY = ['--no-lock', '--no-cache'];

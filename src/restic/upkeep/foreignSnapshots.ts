@@ -3,7 +3,7 @@ import type { RunContext } from '../../core/ports';
 import { truncatedListText } from '../../text/figures';
 import type { RepositoryPlace } from '../places';
 import { snapshotOwners } from './records';
-import { listSnapshots } from './storedFiles';
+import { listSnapshots } from '../storedFiles';
 
 /**
  * Returns the snapshots in a bucket that this backup folder has not made. A refilled or duplicated folder lacks the

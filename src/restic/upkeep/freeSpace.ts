@@ -22,7 +22,7 @@ import { findForeignSnapshots } from './foreignSnapshots';
 import { takeInventory } from './inventory';
 import { review } from './verifyData';
 import { lastFindings, unusedData } from './records';
-import { listLasting, listSnapshots, removeLeftovers } from './storedFiles';
+import { listLasting, listSnapshots, removeLeftovers } from '../storedFiles';
 import { isGeneratedName, MANIFEST_SUFFIX } from '../../backupFolder/names';
 
 const TRASH_MS = TRASH_DAYS * 86_400_000;

@@ -2,7 +2,7 @@ import type { CopiedFile } from '../../core/ports';
 import { withFiles } from '../files';
 import type { RepositoryPlace } from '../places';
 import { inventory } from './records';
-import { listLasting, stampOf } from './storedFiles';
+import { listLasting, stampOf } from '../storedFiles';
 
 const entryOf = ({ name, bytes }: CopiedFile) => stampOf([name, bytes]);
 

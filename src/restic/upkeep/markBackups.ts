@@ -12,7 +12,7 @@ import type { BackupFolder, RunContext } from '../../core/ports';
 import { VERSION } from '../../core/version';
 import { findPlace } from '../places';
 import { lastFindings, type Findings } from './records';
-import { listSnapshots } from './storedFiles';
+import { listSnapshots } from '../storedFiles';
 
 /**
  * Returns a function that says why a backup's data is damaged, if it is. It lists each repository's snapshots once, so

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunContext } from '../../core/ports';
-import type { StampedFile } from './storedFiles';
+import type { StampedFile } from '../storedFiles';
 
 /** A killed run reads at most this much again. */
 const SAVE_EVERY_BYTES = 1024 ** 3;

@@ -12,7 +12,7 @@ import type { Repository } from '../repository';
 import { duringPhase, inBatches } from './commands';
 import { lacksPacks } from './inventory';
 import { lastFindings, type Findings } from './records';
-import { idsIn, isDamagedFile, listLasting, namesOf } from './storedFiles';
+import { idsIn, isDamagedFile, listLasting, namesOf } from '../storedFiles';
 
 /** restic first copies the packs that it repairs into its current folder, about 16 MB each. */
 const PACKS_AT_ONCE = 16;

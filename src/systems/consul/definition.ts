@@ -111,6 +111,8 @@ export type ConsulConnection = z.infer<typeof consulConnectionSchema>;
 export const consul: SystemDefinition = {
   id: 'consul',
   title: 'HashiCorp Consul',
+  // A rehearsal can run in a container.
+  buildsOn: 'docker',
   icon: 'radio-tower',
   get schema() {
     return consulConnectionSchema;

@@ -2,7 +2,7 @@ import { Readable } from 'node:stream';
 import { coreErrors } from '../../core/errors';
 import type { BackupRequest, BackupSource, RunContext } from '../../core/ports';
 import { applicableEntries } from '../../core/sheet';
-import type { Message } from '../shared/etcd/protobuf';
+import type { Message } from './database/protobuf';
 import { snapshotErrors } from '../shared/snapshotErrors';
 import type { EtcdCluster } from './api/cluster';
 import { readRange, ZERO_KEY } from './api/keys';

@@ -39,6 +39,8 @@ const setup: readonly SetupQuestion[] = [
 export const etcd: SystemDefinition = {
   id: 'etcd',
   title: 'etcd',
+  // A snapshot shows the objects that Kubernetes has stored in it.
+  buildsOn: 'kubernetes',
   icon: 'table',
   schema: etcdConnectionSchema,
   secretFields: ['password'],

@@ -3,7 +3,7 @@ import type { ClusterStatus, ServerStatus } from '../../core/model';
 import { applicableEntries } from '../../core/sheet';
 import { defined } from '../../core/util/defined';
 import { listText } from '../../text/figures';
-import { Message } from '../shared/etcd/protobuf';
+import { Message } from './database/protobuf';
 import type { EtcdCluster, Member } from './api/cluster';
 import { readPage } from './api/pages';
 

@@ -1,5 +1,5 @@
 import type { PodRole, ServiceNeeds } from '../../core/ports';
-import { namedNamespaces, selectionOf } from './backup/selection';
+import { namedNamespaces, selectionOf } from './archive/selection';
 import { DATA_ANNOTATION, settingsSchema } from './settings';
 import type { Settings } from './settings';
 

@@ -3,10 +3,10 @@ import { counted, truncatedListText } from '../../text/figures';
 import { discover } from './api/discovery';
 import { readVersion } from './api/identity';
 import { listObjects } from './api/list';
-import type { Resource } from '../shared/kubernetesObjects/resource';
+import type { Resource } from './objects/resource';
 import { reasonOf } from './api/responses';
 import type { KubernetesClient } from './connection/client';
-import { readinessOf } from '../shared/kubernetesObjects/readiness';
+import { readinessOf } from './objects/readiness';
 
 const NODES: Resource = { id: 'nodes', apiVersion: 'v1', kind: 'Node', namespaced: false };
 

@@ -17,7 +17,7 @@ export const nomadCapabilities: Capabilities = {
     kinds: ['job', 'generated job', 'source', 'variable', 'policy', 'namespace'],
     // An undo never deletes a namespace.
     changeKinds: ['job', 'variable', 'policy'],
-    undoer: lazy(async () => (await import('./undo/undoer')).createNomadUndoer),
+    undoer: lazy(async () => (await import('./objects/undoer')).createNomadUndoer),
   },
   modes: [
     {

@@ -6,7 +6,7 @@ import { DEFAULT_ADDRESS } from './api/address';
 import { connectionWarnings, nomadConnectionSchema, TLS_VARIABLES } from './api/fields';
 import { nomadCapabilities } from './capabilities';
 import { manualRestoreSteps } from './restore/manualSteps';
-import { nomadFormatInfo } from './snapshot/formatInfo';
+import { nomadFormatInfo } from './formatInfo';
 
 const setup: readonly SetupQuestion[] = [
   addressQuestion({

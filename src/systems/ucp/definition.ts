@@ -192,6 +192,7 @@ export const NO_REHEARSAL_ADVICE =
 export const ucp: SystemDefinition = {
   id: 'ucp',
   title: 'Docker UCP / MKE',
+  buildsOn: 'docker',
   icon: 'server-environment',
   get schema() {
     return ucpConnectionSchema;

@@ -7,7 +7,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import type { WholeAdapter } from '../../../src/core/ports';
 import { etcd as definition } from '../../../src/systems/etcd/definition';
 import { EtcdChecker } from '../../../src/systems/etcd/snapshot/checker';
-import { encodeMessage } from '../../../src/systems/shared/etcd/protobuf';
+import { encodeMessage } from '../../../src/systems/etcd/database/protobuf';
 import { adapterContract } from '../../contract/adapter';
 import type { AdapterSubject } from '../../contract/adapter';
 import { startEtcd } from '../../programs/etcd/server';

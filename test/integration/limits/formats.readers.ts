@@ -14,7 +14,7 @@ import { TarReader } from '../../../src/systems/shared/tar/tarReader';
 import { SwarmChecker } from '../../../src/systems/docker/archive/checker';
 import { UcpChecker } from '../../../src/systems/ucp/archive/checker';
 import { EtcdChecker } from '../../../src/systems/etcd/snapshot/checker';
-import { nomadFormat } from '../../../src/systems/nomad/snapshot/format';
+import { nomadFormat } from '../../../src/systems/nomad/format';
 import { VaultChecker } from '../../../src/systems/vault/snapshot/checker';
 import { kubernetesArchive, objectOf } from '../../support/kubernetes/archives';
 import { snapOf, tarHeader } from '../../support/snapshots/archives';

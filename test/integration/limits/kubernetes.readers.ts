@@ -1,8 +1,8 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { listNamespaces } from '../../../src/systems/kubernetes/backup/survey';
+import { listNamespaces } from '../../../src/systems/kubernetes/cluster/survey';
 import { openClient } from '../../../src/systems/kubernetes/connection/client';
-import { MAX_OBJECT_BYTES } from '../../../src/systems/shared/kubernetesObjects/object';
+import { MAX_OBJECT_BYTES } from '../../../src/systems/kubernetes/objects/object';
 import { kubeconfigText } from '../../support/kubernetes/kubeconfigText';
 import { json, mockServer, objects, send, signal, timeoutsOf, tooMuch } from './mockServers';
 import { faulty } from './reader';

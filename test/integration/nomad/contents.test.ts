@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RecordStat } from '../../../src/core/ports';
-import { nomadFormat } from '../../../src/systems/nomad/snapshot/format';
+import { nomadFormat } from '../../../src/systems/nomad/format';
 import { RecordType } from '../../../src/systems/nomad/snapshot/recordTypes';
 import { startNomad, type RunningNomad } from '../../programs/nomad/server';
 import { addBakery, nomadSnapshot } from '../../support/snapshots/nomad';

@@ -1,11 +1,11 @@
-import type { Resource } from '../../../src/systems/shared/kubernetesObjects/resource';
-import { groupOf } from '../../../src/systems/shared/kubernetesObjects/resource';
+import type { Resource } from '../../../src/systems/kubernetes/objects/resource';
+import { groupOf } from '../../../src/systems/kubernetes/objects/resource';
 import { FORMAT_NAME } from '../../../src/systems/kubernetes/archive/layout';
 import type { Gap, Header, Summary } from '../../../src/systems/kubernetes/archive/layout';
 import { ArchiveReader } from '../../../src/systems/kubernetes/archive/reader';
-import type { StoredObject } from '../../../src/systems/shared/kubernetesObjects/walkedObject';
+import type { StoredObject } from '../../../src/systems/kubernetes/objects/walkedObject';
 import { writeArchive } from '../../../src/systems/kubernetes/archive/writer';
-import { pathOf } from '../../../src/systems/shared/kubernetesObjects/paths';
+import { pathOf } from '../../../src/systems/kubernetes/objects/paths';
 import { stringifyExact } from '../../../src/systems/shared/exactJson';
 
 export interface TestObject {

@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { crc32, deflateRawSync, gunzipSync } from 'node:zlib';
-import { fnv1a } from '../../../src/systems/shared/etcd/bolt/meta';
-import { readKeys } from '../../../src/systems/shared/etcd/keyReader';
+import { fnv1a } from '../../../src/systems/etcd/database/bolt/meta';
+import { readKeys } from '../../../src/systems/etcd/database/keyReader';
 import { repositoryRoot } from '../../programs/folders';
 import { memoryTempFile } from './reading';
 

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex, PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { serveRepository } from '../../../src/restic/save/tunnel';
+import { serveRepository } from '../../../src/restic/helper/tunnel';
 
 const ID = createHash('sha256').update('content').digest('hex');
 

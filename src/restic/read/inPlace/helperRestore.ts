@@ -6,8 +6,8 @@ import { asError, tryParse } from '../../../core/util/catchErrors';
 import { resticErrors } from '../../errors';
 import { reasonOf } from '../../output';
 import type { Repository } from '../../repository';
-import { runInHelper, STALL_MINUTES } from '../../save/helperRun';
-import { serveRepository } from '../../save/tunnel';
+import { runInHelper, STALL_MINUTES } from '../../helper/helperRun';
+import { serveRepository } from '../../helper/tunnel';
 import { runScript } from './helperFiles';
 
 const PROBE_SECONDS = 30;

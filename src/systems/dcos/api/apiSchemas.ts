@@ -1,6 +1,6 @@
 import * as z from 'zod';
 import { parseJson } from '../../shared/http/jsonApi';
-import { isTooDeep } from '../marathon/tree';
+import { isTooDeep } from './nesting';
 
 /*
  * Responses of DC/OS. Sources: pages/mesosphere/dcos/2.1/api/backup-restore.yaml of mesosphere/dcos-docs-site (the same

@@ -5,7 +5,8 @@ import { detectFileKind } from '../../formats';
 import { assertKnownVersion, snapshotErrors } from '../../shared/snapshotErrors';
 import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION, marathonExportSchema } from './layout';
 import type { MarathonExport } from './layout';
-import { isTooDeep, walkTree, MAX_DEPTH, groupsChecksum, canonicalJson } from './tree';
+import { walkTree, groupsChecksum, canonicalJson } from './tree';
+import { isTooDeep, MAX_DEPTH } from '../api/nesting';
 
 /** The text is parsed in memory. Thousands of apps take a few megabytes. */
 const MAX_BYTES = 64 * 1024 * 1024;

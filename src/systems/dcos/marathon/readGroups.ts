@@ -2,11 +2,11 @@ import { isClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { treeSchema } from './layout';
 import type { MarathonObject, MarathonTree } from './layout';
-import { isTooDeep, MAX_DEPTH } from './tree';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
 import type { DcosApi } from '../api/dcosApi';
 import { dcosErrors } from '../errors';
 import * as z from 'zod';
+import { isTooDeep, MAX_DEPTH } from '../api/nesting';
 
 export const GROUPS_PATH = '/v2/groups?embed=group.groups&embed=group.apps&embed=group.pods';
 /** Adds the task counts. They are only displayed, never exported. */

@@ -3,7 +3,7 @@ import { unlessCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { DcosApi } from '../api/dcosApi';
 import { GROUPS_PATH } from './readGroups';
-import { isTooDeep } from './tree';
+import { isTooDeep } from '../api/nesting';
 
 const MAX_TEXT = 4096;
 const text = z.string().max(MAX_TEXT).optional().catch(undefined);

@@ -3,9 +3,6 @@ import { defined } from '../../../core/util/defined';
 import { MARATHON_FORMAT, MARATHON_KINDS, MARATHON_VERSION } from './layout';
 import type { MarathonExport, MarathonKind, MarathonObject, MarathonTree } from './layout';
 
-/** No real group or app field is nested this deep. */
-export const MAX_DEPTH = 100;
-
 /** A group, an app or a pod of a tree. */
 export interface TreeEntry {
   kind: MarathonKind;
@@ -57,18 +54,6 @@ export function exportText(
 /** Returns the SHA-256 (hex) of the groups' canonical JSON. */
 export function groupsChecksum(groups: MarathonTree): string {
   return createHash('sha256').update(canonicalJson(groups)).digest('hex');
-}
-
-/** Whether a value is nested deeper than `MAX_DEPTH`. Uses no recursion. */
-export function isTooDeep(value: unknown): boolean {
-  let level: unknown[] = [value];
-  for (let depth = 0; level.length > 0; depth++) {
-    if (depth > MAX_DEPTH) return true;
-    level = level.flatMap((one) =>
-      typeof one === 'object' && one !== null ? (Object.values(one) as unknown[]) : [],
-    );
-  }
-  return false;
 }
 
 const UNORDERED_FIELDS = ['apps', 'groups', 'pods'];

@@ -14,6 +14,7 @@ export const swarm: SystemDefinition = {
   ...docker,
   id: 'swarm',
   title: 'Docker Swarm',
+  buildsOn: 'docker',
   icon: 'package',
   schema: swarmConnectionSchema,
   pathFields: [

@@ -4,8 +4,8 @@ import { unescape } from 'node:querystring';
 import { hasCode } from '../../../core/errors';
 import { tryParse } from '../../../core/util/catchErrors';
 import { untilCancelled } from '../../../core/util/untilCancelled';
-import { ByteWindow } from '../../shared/etcd/byteWindow';
-import { encodeMessage, Message } from '../../shared/etcd/protobuf';
+import { ByteWindow } from '../database/byteWindow';
+import { encodeMessage, Message } from '../database/protobuf';
 import { ConnectionPool } from '../../shared/http/connectionPool';
 import { startDeadline } from '../../shared/http/deadline';
 import {

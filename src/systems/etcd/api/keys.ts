@@ -1,7 +1,7 @@
 // Field numbers follow etcd-io/etcd api/etcdserverpb/rpc.proto.
-import { parseKeyValue } from '../../shared/etcd/keyValue';
-import type { KeyValue } from '../../shared/etcd/keyValue';
-import { encodeMessage } from '../../shared/etcd/protobuf';
+import { parseKeyValue } from '../database/keyValue';
+import type { KeyValue } from '../database/keyValue';
+import { encodeMessage } from '../database/protobuf';
 import type { GrpcClient } from './grpc';
 
 /** The first possible key. As the end of a range, it means that there is no end. */

@@ -1,6 +1,6 @@
 import type { SnapshotReport, UndoOutcome } from '../../../core/ports';
-import { keyOfPath } from '../../shared/etcd/keyValue';
-import type { KeyValue } from '../../shared/etcd/keyValue';
+import { keyOfPath } from '../database/keyValue';
+import type { KeyValue } from '../database/keyValue';
 import { failureOf, isUnreachable, outcomeOf } from '../../shared/objects/outcomes';
 import type { EtcdCluster, Member } from '../api/cluster';
 import { isLeaseAlive, readRange, writeKey } from '../api/keys';

@@ -3,9 +3,9 @@ import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
 import { blocker, warning } from '../../../core/planLines';
 import type { EncryptedTempFile, ItemisedAdapter } from '../../../core/ports';
-import { readKeys } from '../../shared/etcd/keyReader';
-import { pathOfKey } from '../../shared/etcd/keyValue';
-import type { KeyValue } from '../../shared/etcd/keyValue';
+import { readKeys } from '../database/keyReader';
+import { pathOfKey } from '../database/keyValue';
+import type { KeyValue } from '../database/keyValue';
 import { compareCodeUnits } from '../../shared/jsonValues';
 import {
   CONFLICT_POLICIES,

@@ -3,7 +3,7 @@ import type { PlanLine } from '../../../core/plan';
 import { applicableLines, blocker, blockerOf, warning } from '../../../core/planLines';
 import type { WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
-import { Message } from '../../shared/etcd/protobuf';
+import { Message } from '../database/protobuf';
 import type { EtcdCluster } from '../api/cluster';
 import { etcdConnectionSchema } from '../api/fields';
 import { etcdErrors } from '../errors';

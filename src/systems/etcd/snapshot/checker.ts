@@ -1,8 +1,8 @@
 import type { SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { applicableEntries } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
-import { SnapshotReader } from '../../shared/etcd/snapshotReader';
-import type { Snapshot } from '../../shared/etcd/snapshotReader';
+import { SnapshotReader } from '../database/snapshotReader';
+import type { Snapshot } from '../database/snapshotReader';
 import type { EtcdFacts } from './facts';
 
 /** Each Kubernetes cluster has this namespace. */

@@ -1,6 +1,6 @@
 import type { FormatInfo } from '../../../core/ports';
-import { isBolt } from '../../shared/etcd/bolt/meta';
-import { unzippedHead } from '../../shared/etcd/zip';
+import { isBolt } from '../database/bolt/meta';
+import { unzippedHead } from '../database/zip';
 
 const USUAL_PAGE_BYTES = 4096;
 

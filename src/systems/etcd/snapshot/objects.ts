@@ -2,15 +2,15 @@ import { hash } from 'node:crypto';
 import { generatedKind } from '../../../core/contents/compare';
 import type { WalkedObject } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
-import { pathOfKey } from '../../shared/etcd/keyValue';
-import type { KeyValue } from '../../shared/etcd/keyValue';
-import { EncryptionKeys } from '../../shared/etcd/kubernetes/encryptionKeys';
-import { objectOfKey } from '../../shared/etcd/kubernetes/storedObject';
-import type { DecodedObject, UnreadableObject } from '../../shared/etcd/kubernetes/storedObject';
+import { pathOfKey } from '../database/keyValue';
+import type { KeyValue } from '../database/keyValue';
+import { EncryptionKeys } from '../kubernetes/encryptionKeys';
+import { objectOfKey } from '../kubernetes/storedObject';
 import type { Environment } from '../../shared/http/settings';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
-import { walkedObject } from '../../shared/kubernetesObjects/walkedObject';
+import { pathOf } from '../../kubernetes/objects/paths';
+import { walkedObject } from '../../kubernetes/objects/walkedObject';
 import { SECRET_PATH } from '../../shared/secretNames';
+import type { DecodedObject, UnreadableObject } from '../../kubernetes/objects/objectFormat';
 
 /** The API servers keep changing these. */
 const BOOKKEEPING = /^key\/(compact_rev_key$|\/registry\/(masterleases|peerserverleases|ranges)\/)/;

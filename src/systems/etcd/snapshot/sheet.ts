@@ -2,8 +2,8 @@ import { pathName } from '../../../core/contents/pathName';
 import type { Description, KeysQuery, ReadBackup, RecordStat } from '../../../core/ports';
 import type { Notice, Table } from '../../../core/sheet';
 import { listText } from '../../../text/figures';
-import type { Revision } from '../../shared/etcd/database';
-import { ENCRYPTION_CONFIG_ADVICE } from '../../shared/etcd/keyValue';
+import type { Revision } from '../database/database';
+import { ENCRYPTION_CONFIG_ADVICE } from '../database/keyValue';
 import {
   damagedNotice,
   figure,

@@ -1,5 +1,5 @@
 import type { ObjectVisitor, ObjectWalker, WalkSettings } from '../../../core/ports';
-import { KeyReader } from '../../shared/etcd/keyReader';
+import { KeyReader } from '../database/keyReader';
 import { tempFileOpener } from '../../shared/tempFileOpener';
 
 export function etcdWalker(visitor: ObjectVisitor, settings?: WalkSettings): ObjectWalker {

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { textAt } from '../../shared/jsonValues';
 import type { KubernetesClient } from '../connection/client';
-import { parseObject } from '../../shared/kubernetesObjects/object';
+import { parseObject } from '../objects/object';
 import { getJson, responseError } from './responses';
 
 /** What tells one cluster from another, as far as the user may read it. */

@@ -3,11 +3,11 @@ import * as z from 'zod';
 import { backOffMs } from '../../../core/util/retry';
 import type { ApiRequest, KubernetesClient } from '../connection/client';
 import { kubernetesErrors } from '../errors';
-import { MAX_OBJECT_BYTES, parseObject } from '../../shared/kubernetesObjects/object';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
+import { MAX_OBJECT_BYTES, parseObject } from '../objects/object';
+import type { KubernetesObject } from '../objects/object';
 import { ListSplitter } from './listSplitter';
-import { urlOf } from '../../shared/kubernetesObjects/resource';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
+import { urlOf } from '../objects/resource';
+import type { Resource } from '../objects/resource';
 import { badResponseError, parseAs } from './responses';
 import type { ApiResponse } from './responses';
 

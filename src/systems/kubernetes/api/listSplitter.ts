@@ -1,4 +1,4 @@
-import { MAX_OBJECT_BYTES } from '../../shared/kubernetesObjects/object';
+import { MAX_OBJECT_BYTES } from '../objects/object';
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;

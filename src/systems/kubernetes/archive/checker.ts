@@ -1,8 +1,8 @@
 import { parseSelector } from '../../../core/model';
 import type { InspectOptions, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { defined } from '../../../core/util/defined';
-import { describeGaps } from '../backup/gaps';
-import { Overview } from '../view/overview';
+import { describeGaps } from './gaps';
+import { Overview } from './overview';
 import { ArchiveReader } from './reader';
 
 /** They come first in the counts, because a summary shows only the first few. */

@@ -1,5 +1,5 @@
 import type { SnapshotFormat } from '../../../core/ports';
-import { describeBackup } from '../view/sheet';
+import { describeBackup } from './sheet';
 import { KubernetesChecker } from './checker';
 import { kubernetesWalker } from './walker';
 

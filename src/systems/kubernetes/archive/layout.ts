@@ -1,10 +1,10 @@
 import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { identitySchema } from '../api/identity';
-import { storedDataSchema } from '../data/storedData';
-import { resourceSchema } from '../../shared/kubernetesObjects/resource';
-import { folderOf } from '../../shared/kubernetesObjects/paths';
-import type { ObjectRef } from '../../shared/kubernetesObjects/paths';
+import { storedDataSchema } from './storedData';
+import { resourceSchema } from '../objects/resource';
+import { folderOf } from '../objects/paths';
+import type { ObjectRef } from '../objects/paths';
 
 /* A gzipped tar: the header, one JSON file for each object, and the summary. See docs/reference/kubernetes-format.md. */
 

@@ -5,10 +5,10 @@ import { Gunzip } from '../../shared/gunzip';
 import { assertKnownVersion, snapshotErrors } from '../../shared/snapshotErrors';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
+import type { Resource } from '../objects/resource';
 import { parseAs } from '../api/responses';
-import { MAX_OBJECT_BYTES, parseObject } from '../../shared/kubernetesObjects/object';
-import type { StoredObject } from '../../shared/kubernetesObjects/walkedObject';
+import { MAX_OBJECT_BYTES, parseObject } from '../objects/object';
+import type { StoredObject } from '../objects/walkedObject';
 import { HEADER_FILE } from './formatInfo';
 import {
   checksumLine,

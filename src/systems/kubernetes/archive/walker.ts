@@ -1,7 +1,7 @@
 import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
-import { coverageOf } from '../backup/selection';
-import { walkedObject } from '../../shared/kubernetesObjects/walkedObject';
-import { dataCoverage, walkedDataOf } from '../data/storedData';
+import { coverageOf } from './selection';
+import { walkedObject } from '../objects/walkedObject';
+import { dataCoverage, walkedDataOf } from './storedData';
 import { ArchiveReader } from './reader';
 
 export function kubernetesWalker(visitor: ObjectVisitor): ObjectWalker {

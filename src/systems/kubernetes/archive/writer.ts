@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
-import type { ObjectRef } from '../../shared/kubernetesObjects/paths';
+import type { ObjectRef } from '../objects/paths';
 import { HEADER_FILE } from './formatInfo';
 import { checksumLine, fileOf, SUMMARY_FILE } from './layout';
 import type { Header, Summary } from './layout';

@@ -9,33 +9,33 @@ import type {
 import { incrementalSettingsOf } from '../../../core/incremental/settings';
 import { defined } from '../../../core/util/defined';
 import { listAt, valueAt } from '../../shared/jsonValues';
-import { isRestoreRecord } from '../../shared/kubernetesObjects/generated';
+import { isRestoreRecord } from '../objects/generated';
 import { stringifyExact } from '../../shared/exactJson';
 import { discover, isStored } from '../api/discovery';
 import type { Discovery } from '../api/discovery';
 import { isSameCluster, readIdentity, readVersion } from '../api/identity';
 import type { TakeObject } from '../api/list';
-import { resourceSchema } from '../../shared/kubernetesObjects/resource';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
+import { resourceSchema } from '../objects/resource';
+import type { Resource } from '../objects/resource';
 import { FORMAT_NAME, FORMAT_VERSION } from '../archive/layout';
 import type { Header } from '../archive/layout';
 import { writeArchive } from '../archive/writer';
 import type { AddObject } from '../archive/writer';
 import { kubernetesCapabilities } from '../capabilities';
 import type { KubernetesConnections } from '../connections';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
+import type { KubernetesObject } from '../objects/object';
+import { pathOf } from '../objects/paths';
 
-import { savesData, WantedData } from '../data/backup/wantedData';
-import { isHelper } from '../data/pods';
-import { dataCoverage } from '../data/storedData';
-import { asStarted } from '../restore/mark';
-import { describeGaps, emptyError, gapId, momentNotes } from './gaps';
+import { savesData, WantedData } from './wantedData';
+import { isHelper } from '../objects/pods';
+import { dataCoverage } from '../archive/storedData';
+import { describeGaps, emptyError, gapId, momentNotes } from '../archive/gaps';
 import { MomentLostError, readObjects } from './readObjects';
 import { safetySettings } from './safety';
-import { coverageOf, isSelected, namedNamespaces, passes, selectionOf } from './selection';
-import { NAMESPACES, survey } from './survey';
-import type { Survey } from './survey';
+import { coverageOf, isSelected, namedNamespaces, passes, selectionOf } from '../archive/selection';
+import { NAMESPACES, survey } from '../cluster/survey';
+import type { Survey } from '../cluster/survey';
+import { asStarted } from '../objects/marks';
 
 /** After that many, each resource is read as it is when its turn comes. */
 const ATTEMPTS_AT_ONE_MOMENT = 3;

@@ -1,14 +1,14 @@
 import pLimit from 'p-limit';
 import { listObjects } from '../api/list';
 import type { TakeObject } from '../api/list';
-import { urlOf } from '../../shared/kubernetesObjects/resource';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
+import { urlOf } from '../objects/resource';
+import type { Resource } from '../objects/resource';
 import { reasonOf } from '../api/responses';
 import type { Gap } from '../archive/layout';
 import type { KubernetesClient } from '../connection/client';
-import { parseObject } from '../../shared/kubernetesObjects/object';
-import { gapOf, NAMESPACES, PARALLEL_LISTS } from './survey';
-import type { Survey } from './survey';
+import { parseObject } from '../objects/object';
+import { gapOf, NAMESPACES, PARALLEL_LISTS } from '../cluster/survey';
+import type { Survey } from '../cluster/survey';
 
 /** The cluster no longer has the state that the backup was reading. */
 export class MomentLostError extends Error {

@@ -1,5 +1,5 @@
 import type { BackupScope } from '../../../core/model';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
+import { parsePath } from '../objects/paths';
 import type { Settings } from '../settings';
 
 type Writes = NonNullable<BackupScope['writes']>;

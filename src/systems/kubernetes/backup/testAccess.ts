@@ -1,8 +1,8 @@
 import { discover } from '../api/discovery';
 import type { KubernetesConnections } from '../connections';
-import { emptyError } from './gaps';
-import { selectionOf } from './selection';
-import { survey } from './survey';
+import { emptyError } from '../archive/gaps';
+import { selectionOf } from '../archive/selection';
+import { survey } from '../cluster/survey';
 
 /** Fails if nothing can be listed. With fewer rights than needed, a backup is still made, and names its gaps. */
 export async function testAccess(

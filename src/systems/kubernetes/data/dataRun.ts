@@ -7,18 +7,18 @@ import {
   readInterruptedJournals,
   removeJournal,
 } from '../../shared/journal';
-import { nameSchema } from '../../shared/kubernetesObjects/object';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
-import { resourceSchema, urlOf } from '../../shared/kubernetesObjects/resource';
+import { nameSchema } from '../objects/object';
+import { pathOf } from '../objects/paths';
+import { resourceSchema, urlOf } from '../objects/resource';
 import type { KubernetesConnections } from '../connections';
 import { kubernetesErrors } from '../errors';
-import { Cluster, Refusal } from '../restore/cluster';
-import { isHalfFilled, isUnfinishedNewClaim } from '../restore/mark';
-import { StepError, waitFor } from '../restore/write/waitFor';
+import { Cluster, Refusal } from '../cluster/cluster';
+import { StepError, waitFor } from '../cluster/waitFor';
 import type { Settings } from '../settings';
-import { hasEnded, HELPER_LABEL, JOBS, PODS } from './pods';
+import { hasEnded, HELPER_LABEL, JOBS, PODS } from '../objects/pods';
 import type { HelperPool } from './helper/helperPool';
 import { start } from './site/holding';
+import { isHalfFilled, isUnfinishedNewClaim } from '../objects/marks';
 
 const PARALLEL = 4;
 const CLEANUP_MS = 180_000;

@@ -1,12 +1,12 @@
 import { isIP } from 'node:net';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
-import { NAMESPACES } from '../backup/survey';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
-import { isBeingDeleted } from '../restore/cluster';
-import type { Located } from '../restore/cluster';
+import type { Resource } from '../objects/resource';
+import { NAMESPACES } from '../cluster/survey';
+import { pathOf } from '../objects/paths';
+import { isBeingDeleted } from '../cluster/cluster';
+import type { Located } from '../cluster/cluster';
 import { ACCOUNT_NAME, ACCOUNTS } from '../restore/resources/accounts';
-import { CRDS } from '../restore/resources/known';
+import { CRDS } from '../objects/known';
 import type { SourceObject } from '../restore/step';
 
 /** The largest range that every version allows, around an address of each family that the Services have. */

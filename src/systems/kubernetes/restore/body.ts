@@ -1,10 +1,11 @@
 import { listAt, objectAt, pickKeys, textAt } from '../../shared/jsonValues';
 import type { JsonObject } from '../../shared/jsonValues';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import { MARK, markField, markOf } from './mark';
+import type { KubernetesObject } from '../objects/object';
+import { markField, markOf } from './mark';
 import { withJobSelector } from './resources/jobs';
-import { isCustom } from './resources/known';
+import { isCustom } from '../objects/known';
 import type { Step } from './step';
+import { MARK } from '../objects/marks';
 
 /**
  * The first write of a step. It names no owner of the backup, because the garbage collector deletes an object whose

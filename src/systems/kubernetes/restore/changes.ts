@@ -3,9 +3,9 @@ import type { ChangeAction, PlannedChange } from '../../../core/plan';
 import { selectingPaths, selectorPath } from '../../../core/restoreChoices';
 import type { Selectable } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
-import type { ObjectRef } from '../../shared/kubernetesObjects/paths';
-import { differencesOf, versionOf } from './differences';
+import { pathOf } from '../objects/paths';
+import type { ObjectRef } from '../objects/paths';
+import { differencesOf, versionOf } from '../cluster/differences';
 import { isWritten } from './step';
 import type { Action, SourceObject, Step } from './step';
 

@@ -1,6 +1,6 @@
 import { coreErrors } from '../../../core/errors';
 import type { RestoreChoices } from '../../../core/model';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
+import { parsePath } from '../objects/paths';
 import { JOBS_ANSWER } from './resources/jobs';
 import { VOLUMES_ANSWER } from './resources/volumes';
 

@@ -4,16 +4,15 @@ import type { PlanLine } from '../../../core/plan';
 import { applicableLines, blocker, warning } from '../../../core/planLines';
 import { selectorPath } from '../../../core/restoreChoices';
 import { truncatedListText } from '../../../text/figures';
-import { readKeys } from '../../shared/etcd/keyReader';
-import { EncryptionKeys } from '../../shared/etcd/kubernetes/encryptionKeys';
-import { objectOfKey } from '../../shared/etcd/kubernetes/storedObject';
-import { pathOf } from '../../shared/kubernetesObjects/paths';
-import { isSelected, selectionOf } from '../backup/selection';
+import { pathOf } from '../objects/paths';
+import { isSelected, selectionOf } from '../archive/selection';
 import type { KubernetesConnections } from '../connections';
-import { uidOf } from './cluster';
+import { uidOf } from '../cluster/cluster';
 import type { ObjectSource } from './sources';
 import { isWritten } from './step';
 import type { Step } from './step';
+import { formatById } from '../../formats';
+import { isObjectFormat } from '../objects/objectFormat';
 
 const UNREADABLE = 'kubernetes.unreadable';
 const UNKNOWN_FIELDS = 'kubernetes.unknownFields';
@@ -30,15 +29,13 @@ export class EtcdSource {
   ) {}
 
   readonly read: ObjectSource = async (take) => {
-    const keys = await EncryptionKeys.read(this.connections.env).catch((error: unknown) => {
-      this.stream.destroy();
-      throw error;
-    });
+    // etcd builds on this type, so its reader is looked up instead of imported.
+    const format = await formatById('etcd');
+    if (!isObjectFormat(format)) throw new Error(`A ${format.title} has no Kubernetes objects.`);
     const usual = selectionOf({}, []);
     let uid: string | undefined;
-    for await (const stored of readKeys(this.stream, this.connections.openTempFile())) {
-      const found = objectOfKey(stored, keys);
-      if (found === undefined || !isSelected(usual, found.ref)) continue;
+    for await (const found of format.kubernetesObjects(this.stream, this.connections)) {
+      if (!isSelected(usual, found.ref)) continue;
       const path = pathOf(found.ref);
       if ('problem' in found) {
         this.#problems.set(path, found.problem);

@@ -1,4 +1,4 @@
-import { CLAIMS, CRDS, isCustom, VOLUMES } from './resources/known';
+import { CLAIMS, CRDS, isCustom, VOLUMES } from '../objects/known';
 import type { Step } from './step';
 
 const admission = (...names: string[]) =>

@@ -1,5 +1,5 @@
 import type { Readable } from 'node:stream';
-import type { StoredObject } from '../../shared/kubernetesObjects/walkedObject';
+import type { StoredObject } from '../objects/walkedObject';
 import type { Header, Summary } from '../archive/layout';
 import { ArchiveReader } from '../archive/reader';
 

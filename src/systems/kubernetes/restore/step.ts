@@ -1,7 +1,7 @@
 import type { JsonObject } from '../../shared/jsonValues';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import type { ObjectRef } from '../../shared/kubernetesObjects/paths';
+import type { Resource } from '../objects/resource';
+import type { KubernetesObject } from '../objects/object';
+import type { ObjectRef } from '../objects/paths';
 
 /** An object that a restore or an undo should bring back. */
 export interface SourceObject {

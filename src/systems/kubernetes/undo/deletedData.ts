@@ -1,18 +1,18 @@
 import type { PlannedData } from '../../../core/ports';
 import type { User } from '../../../core/restoreRecord';
 import { textAt } from '../../shared/jsonValues';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
-import { isBound } from '../data/backup/chosenClaims';
-import { controllerOf } from '../data/pods';
+import { parsePath } from '../objects/paths';
+import { isBound } from '../data/chosenClaims';
+import { controllerOf } from '../objects/pods';
 import { stop } from '../data/site/holding';
 import { assertMayRecord } from '../data/site/recordMaps';
 import { distinctUsers, usersOf } from '../data/site/workloads';
-import { volumeId } from '../data/storedData';
-import { isBeingDeleted, Refusal } from '../restore/cluster';
-import type { Cluster } from '../restore/cluster';
-import { CLAIMS } from '../restore/resources/known';
-import { CLAIM_RESOURCE, volumeOfClaim } from '../restore/resources/volumes';
-import { StepError } from '../restore/write/waitFor';
+import { volumeId } from '../archive/storedData';
+import { isBeingDeleted, Refusal } from '../cluster/cluster';
+import type { Cluster } from '../cluster/cluster';
+import { CLAIMS, CLAIM_RESOURCE } from '../objects/known';
+import { volumeOfClaim } from '../restore/resources/volumes';
+import { StepError } from '../cluster/waitFor';
 
 /** The files that an undo saves before it deletes their claims. */
 export interface DeletedData extends Omit<PlannedData, 'records'> {

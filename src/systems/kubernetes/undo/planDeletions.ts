@@ -1,13 +1,13 @@
 import pLimit from 'p-limit';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
-import { NAMESPACES } from '../backup/survey';
-import { parsePath, pathOf } from '../../shared/kubernetesObjects/paths';
-import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../restore/cluster';
-import type { Cluster } from '../restore/cluster';
-import { CLAIMS, CRDS, VOLUMES } from '../restore/resources/known';
+import { NAMESPACES } from '../cluster/survey';
+import { parsePath, pathOf } from '../objects/paths';
+import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster/cluster';
+import type { Cluster } from '../cluster/cluster';
+import { CLAIMS, CRDS, VOLUMES } from '../objects/known';
 import { claimOfVolume } from '../restore/resources/volumes';
 import type { SourceObject, Step } from '../restore/step';
-import { onPlannedVersion } from '../restore/write/plannedVersion';
+import { onPlannedVersion } from '../cluster/plannedVersion';
 import { lossesOf, readCascades } from './cascade';
 import type { Cascade } from './cascade';
 

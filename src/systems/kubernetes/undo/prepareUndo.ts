@@ -10,11 +10,11 @@ import { defined } from '../../../core/util/defined';
 import { counted, truncatedListText } from '../../../text/figures';
 import { safetyScopeOf } from '../backup/safety';
 import type { KubernetesClient } from '../connection/client';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
-import { Cluster, isBeingDeleted, Refusal } from '../restore/cluster';
-import { differingFields, isSame } from '../restore/differences';
-import { readAll } from '../restore/plan/planning';
-import type { Found } from '../restore/plan/planning';
+import { parsePath } from '../objects/paths';
+import { Cluster, isBeingDeleted, Refusal } from '../cluster/cluster';
+import { differingFields, isSame } from '../cluster/differences';
+import { readAll } from '../restore/planning';
+import type { Found } from '../restore/planning';
 import { planSteps } from '../restore/plan/planSteps';
 import { endOf, JOBS_ANSWER } from '../restore/resources/jobs';
 import { isOpen, isWritten } from '../restore/step';
@@ -22,15 +22,15 @@ import type { Step } from '../restore/step';
 import { writeSteps } from '../restore/write/writeSteps';
 import type { Outcome } from '../restore/write/writeSteps';
 import type { KubernetesConnections } from '../connections';
-import { guardStarts } from '../data/restore/startGuard';
+import { guardStarts } from '../restore/data/startGuard';
 import { heldVersion } from '../data/site/holding';
-import { asHeld } from '../restore/mark';
 import { DeletionRun } from './deleteObjects';
 import { undoLines } from './lines';
 import { planDeletions } from './planDeletions';
 import type { Deletion } from './planDeletions';
 import { headerOf, isUnchanged, sourceOf } from './stored';
 import { planDeletedData } from './deletedData';
+import { asHeld } from '../objects/marks';
 
 /** Creates and replaces as a restore does, and then deletes, so that nothing that is kept still needs a deleted object. */
 export async function prepareUndo(

@@ -1,7 +1,7 @@
 import { coreErrors } from '../../../core/errors';
 import { parseSelector } from '../../../core/model';
 import { selectorPath } from '../../../core/restoreChoices';
-import { parsePath, pathOf } from '../../shared/kubernetesObjects/paths';
+import { parsePath, pathOf } from '../objects/paths';
 
 /** @throws `core.unsupported` for a selector that only a restore accepts */
 export function assertPath(text: string): void {

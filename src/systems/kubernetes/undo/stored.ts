@@ -1,10 +1,10 @@
 import { coreErrors } from '../../../core/errors';
 import type { Contents, ContentsObject } from '../../../core/ports';
 import type { Header } from '../archive/layout';
-import { parseObject } from '../../shared/kubernetesObjects/object';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
-import { versionOf } from '../restore/differences';
+import { parseObject } from '../objects/object';
+import type { KubernetesObject } from '../objects/object';
+import { parsePath } from '../objects/paths';
+import { versionOf } from '../cluster/differences';
 import type { SourceObject } from '../restore/step';
 
 export function headerOf({ model }: Pick<Contents, 'model'>): Header {

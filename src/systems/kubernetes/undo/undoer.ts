@@ -2,16 +2,17 @@ import { isDeepStrictEqual } from 'node:util';
 import type { ContentsObject, Undoer, UndoWrite } from '../../../core/ports';
 import { textAt } from '../../shared/jsonValues';
 import type { KubernetesConnections } from '../connections';
-import { parsePath } from '../../shared/kubernetesObjects/paths';
-import { isBeingDeleted, uidOf } from '../restore/cluster';
-import { isSame, versionOf } from '../restore/differences';
-import { isUnfinished, MARK } from '../restore/mark';
+import { parsePath } from '../objects/paths';
+import { isBeingDeleted, uidOf } from '../cluster/cluster';
+import { isSame, versionOf } from '../cluster/differences';
+import { isUnfinished } from '../restore/mark';
 import { isEmptyDefaultAccount } from '../restore/resources/accounts';
 import { isMadeByCluster } from '../restore/resources/clusterOwn';
 import type { SourceObject, Step } from '../restore/step';
 import { prepareUndo } from './prepareUndo';
 import { assertPath } from './spelling';
 import { sourceOf } from './stored';
+import { MARK } from '../objects/marks';
 
 export function createUndoer(connections: KubernetesConnections): Undoer {
   return {

@@ -3,10 +3,10 @@ import { applicableEntries } from '../../../core/sheet';
 import { defined } from '../../../core/util/defined';
 import { countText } from '../../../text/figures';
 import { compareCodeUnits } from '../../shared/jsonValues';
-import type { Resource } from '../../shared/kubernetesObjects/resource';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import { folderOf, pathOf } from '../../shared/kubernetesObjects/paths';
-import { readinessOf } from '../../shared/kubernetesObjects/readiness';
+import type { Resource } from '../objects/resource';
+import type { KubernetesObject } from '../objects/object';
+import { folderOf, pathOf } from '../objects/paths';
+import { readinessOf } from '../objects/readiness';
 import { iconOf } from './icons';
 
 export function namespaceItem(name: string): ContentsItem {

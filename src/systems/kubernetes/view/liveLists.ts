@@ -2,10 +2,10 @@ import { toErrorInfo } from '../../../core/errors';
 import { countText, truncatedListText } from '../../../text/figures';
 import { listObjects, probeList } from '../api/list';
 import type { ListRequest } from '../api/list';
-import { groupOf } from '../../shared/kubernetesObjects/resource';
+import { groupOf } from '../objects/resource';
 import type { KubernetesClient } from '../connection/client';
-import type { KubernetesObject } from '../../shared/kubernetesObjects/object';
-import { hasReadiness } from '../../shared/kubernetesObjects/readiness';
+import type { KubernetesObject } from '../objects/object';
+import { hasReadiness } from '../objects/readiness';
 
 /** Of each resource in a namespace. The tree is loaded again and again, so it reads only one page. */
 export const MAX_SHOWN = 500;

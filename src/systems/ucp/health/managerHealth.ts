@@ -9,7 +9,6 @@ import type { UcpConnections } from '../api/connections';
 import { isInstalled, readInstallation } from '../installed';
 import { pingController, type PingResult } from './ping';
 import { listUcpImages, repositoryFor } from '../images';
-import type { Membership, SwarmManager } from '../restore/restoreFacts';
 import { collectAuthorities } from './authorities';
 
 /** A manager without a leader takes 20 seconds to report that. */
@@ -215,3 +214,23 @@ async function findUcpNodes(
   const ids = [...tasks.flatMap((one) => one ?? []).map(({ NodeID }) => NodeID), ...found];
   return new Set(ids.filter((id): id is string => typeof id === 'string' && id !== ''));
 }
+
+/** A manager as its swarm reports it. */
+export interface SwarmManager {
+  name: string;
+  address: string;
+  /** Ready and reachable. */
+  isUp: boolean;
+}
+
+/** The role of the target engine in its swarm. */
+export type Membership =
+  | { state: 'none' }
+  /** Waits for its unlock key. */
+  | { state: 'locked' }
+  | { state: 'worker' }
+  /** A manager that finds no leader. */
+  | { state: 'noQuorum' }
+  | { state: 'pending'; error?: string | undefined }
+  | { state: 'manager'; id: string; autolock: boolean; managers: readonly SwarmManager[] };
+

@@ -2,14 +2,9 @@ import { defined } from '../../../core/util/defined';
 import type { PlanLine, PlanQuestion } from '../../../core/plan';
 import { blocker, warning, info } from '../../../core/planLines';
 import { isAtLeast } from '../images';
-import {
-  chosenHostAddress,
-  isHostAddress,
-  type RestoreFacts,
-  type SwarmManager,
-} from './restoreFacts';
-import type { Membership } from './restoreFacts';
+import { chosenHostAddress, isHostAddress, type RestoreFacts } from './restoreFacts';
 import { chooseRestoreImage } from './chooseImage';
+import type { SwarmManager, Membership } from '../health/managerHealth';
 
 /** Returns the plan lines about the target: a manager, or an engine that becomes one. */
 export function membershipLines(facts: RestoreFacts): PlanLine[] {

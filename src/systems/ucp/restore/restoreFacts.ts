@@ -1,25 +1,7 @@
 import { isIP } from 'node:net';
 import type { UcpInstallation } from '../installed';
 import type { UcpImage } from '../images';
-
-/** A manager as its swarm reports it. */
-export interface SwarmManager {
-  name: string;
-  address: string;
-  /** Ready and reachable. */
-  isUp: boolean;
-}
-
-/** The role of the target engine in its swarm. */
-export type Membership =
-  | { state: 'none' }
-  /** Waits for its unlock key. */
-  | { state: 'locked' }
-  | { state: 'worker' }
-  /** A manager that finds no leader. */
-  | { state: 'noQuorum' }
-  | { state: 'pending'; error?: string | undefined }
-  | { state: 'manager'; id: string; autolock: boolean; managers: readonly SwarmManager[] };
+import type { Membership } from '../health/managerHealth';
 
 /** Everything that the restore plan is derived from. */
 export interface RestoreFacts {

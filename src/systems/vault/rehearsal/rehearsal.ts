@@ -10,7 +10,7 @@ import { hasHttpStatus } from '../../shared/http/jsonApi';
 import { compareVersions } from '../../shared/raft/versions';
 import type { VaultClient } from '../api/client';
 import { vaultErrors } from '../errors';
-import { KvMount, mountSchema } from '../secrets/kv';
+import { KvMount, mountSchema } from '../api/kv';
 import { vaultFactsOf } from '../snapshot/facts';
 import type { VaultFacts } from '../snapshot/facts';
 import { askSnapshotKeys, usesAutoUnseal } from './keys';

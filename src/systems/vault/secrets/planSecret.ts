@@ -6,7 +6,7 @@ import { conflictPolicyOf, isChosen } from '../../../core/restoreChoices';
 import { defined } from '../../../core/util/defined';
 import { stringifyExact } from '../../shared/exactJson';
 import { readCapabilities } from '../api/sys';
-import type { KvMount, KvSecret } from './kv';
+import type { KvMount, KvSecret } from '../api/kv';
 import type { SavedSecret } from './savedSecrets';
 
 /** A secret in the cluster, and what it should become. */

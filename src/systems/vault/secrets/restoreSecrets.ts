@@ -14,7 +14,7 @@ import { vaultErrors } from '../errors';
 import { askSnapshotKeys, usesAutoUnseal } from '../rehearsal/keys';
 import { checkServerHost } from '../rehearsal/server';
 import { vaultFactsOf } from '../snapshot/facts';
-import { KvMount } from './kv';
+import { KvMount } from '../api/kv';
 import { differingParts, impossibleChange, planSecret } from './planSecret';
 import type { SecretStep } from './planSecret';
 import { readSavedSecrets } from './savedSecrets';

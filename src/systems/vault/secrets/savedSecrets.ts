@@ -10,8 +10,8 @@ import { loadSnapshot } from '../rehearsal/loadSnapshot';
 import { openSnapshot } from '../rehearsal/openSnapshot';
 import { TemporaryServer } from '../rehearsal/server';
 import type { ServerHost } from '../rehearsal/server';
-import { KvMount } from './kv';
-import type { KvSecret } from './kv';
+import { KvMount } from '../api/kv';
+import type { KvSecret } from '../api/kv';
 
 export interface SavedSecret extends KvSecret {
   wasDeleted: boolean;

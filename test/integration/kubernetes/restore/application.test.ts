@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { RestorePlan } from '../../../../src/core/plan';
-import { MARK } from '../../../../src/systems/kubernetes/restore/mark';
 import { listAt, textAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import type { ApiObject } from '../../../programs/kubernetes/api';
 import { sharedKubernetes, startKubernetes } from '../../../programs/kubernetes/cluster';
@@ -27,6 +26,7 @@ import {
   url,
 } from './support/application';
 import { hasCondition, itemsAt, ownerUidsOf, patch } from './support/workloads';
+import { MARK } from '../../../../src/systems/kubernetes/objects/marks';
 
 const choices = only(`namespace:${NAMESPACE}`);
 const PREFIX = `namespace/${NAMESPACE}/`;

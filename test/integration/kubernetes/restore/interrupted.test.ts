@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { RestoreChoices } from '../../../../src/core/model';
-import { MARK } from '../../../../src/systems/kubernetes/restore/mark';
 import { listAt, textAt, valueAt } from '../../../../src/systems/shared/jsonValues';
 import { removeFolder } from '../../../programs/folders';
 import type { ApiObject } from '../../../programs/kubernetes/api';
@@ -38,6 +37,7 @@ import {
   volumeOf,
   workloadSpec,
 } from './support/workloads';
+import { MARK } from '../../../../src/systems/kubernetes/objects/marks';
 
 const NAME = 'interrupted';
 const GROUP = 'interrupted.test';

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { findEtcd } from '../../../../src/systems/etcd/find';
 import { loadDecoder } from '../../../../src/systems/etcd/snapshot/objects';
-import { encodeMessage } from '../../../../src/systems/shared/etcd/protobuf';
+import { encodeMessage } from '../../../../src/systems/etcd/database/protobuf';
 import { temporaryFolder } from '../../../programs/folders';
 import { listingOf, storedEtcdSnapshot, zipped } from '../../../support/snapshots/etcd';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { isCovered } from '../../../../src/core/contents/compare';
-import { coverageOf, isSelected } from '../../../../src/systems/kubernetes/backup/selection';
-import { pathOf } from '../../../../src/systems/shared/kubernetesObjects/paths';
-import type { ObjectRef } from '../../../../src/systems/shared/kubernetesObjects/paths';
+import { coverageOf, isSelected } from '../../../../src/systems/kubernetes/archive/selection';
+import { pathOf } from '../../../../src/systems/kubernetes/objects/paths';
+import type { ObjectRef } from '../../../../src/systems/kubernetes/objects/paths';
 
 const NAMESPACES = ['shop', 'shop-test', 'secrets'];
 const NAMESPACED = ['secrets', 'deployments.apps', 'secrets.a.io'];

@@ -3,7 +3,7 @@ import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import { isSameCluster } from '../../../../src/systems/kubernetes/api/identity';
 import type { Gap } from '../../../../src/systems/kubernetes/archive/layout';
-import { describeGaps } from '../../../../src/systems/kubernetes/backup/gaps';
+import { describeGaps } from '../../../../src/systems/kubernetes/archive/gaps';
 
 describe('Gaps of Kubernetes backups', () => {
   const claims = Array.from({ length: 500 }, (_, at): Gap => ({

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { KubernetesObject } from '../../../../src/systems/shared/kubernetesObjects/object';
+import type { KubernetesObject } from '../../../../src/systems/kubernetes/objects/object';
 import { serviceRangesFor } from '../../../../src/systems/kubernetes/rehearsal/needs';
 import { problemOf } from '../../../../src/systems/kubernetes/rehearsal/result';
 import type { Step } from '../../../../src/systems/kubernetes/restore/step';

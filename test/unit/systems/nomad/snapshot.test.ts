@@ -3,7 +3,7 @@ import { compareContents } from '../../../../src/core/contents/compare';
 import type { Contents } from '../../../../src/core/ports';
 import { NomadWalker } from '../../../../src/systems/nomad/contents/walker';
 import { keyRemarks, nomadFactsOf } from '../../../../src/systems/nomad/snapshot/facts';
-import { nomadFormat } from '../../../../src/systems/nomad/snapshot/format';
+import { nomadFormat } from '../../../../src/systems/nomad/format';
 import { RecordType } from '../../../../src/systems/nomad/snapshot/recordTypes';
 import { descriptionOf } from '../../../support/snapshots/describe';
 import type { Value } from '../../../support/snapshots/msgpack';

@@ -5,11 +5,11 @@ import type { WebSocket } from 'ws';
 import { coreErrors } from '../../../../core/errors';
 import type { HelperShell } from '../../../../core/ports';
 import { asError } from '../../../../core/util/catchErrors';
-import { urlOf } from '../../../shared/kubernetesObjects/resource';
+import { urlOf } from '../../objects/resource';
 import { reasonOf } from '../../api/responses';
 import type { KubernetesClient } from '../../connection/client';
 import { kubernetesErrors } from '../../errors';
-import { PODS } from '../pods';
+import { PODS } from '../../objects/pods';
 import { EndMark } from './endMark';
 
 const STDIN = 0;

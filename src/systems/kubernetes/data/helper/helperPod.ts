@@ -3,10 +3,10 @@ import { DATA_ROOT } from '../../../../core/ports';
 import { defined } from '../../../../core/util/defined';
 import type { JsonObject } from '../../../shared/jsonValues';
 import { kubernetesErrors } from '../../errors';
-import { Cluster, orRefusal, Refusal } from '../../restore/cluster';
+import { Cluster, orRefusal, Refusal } from '../../cluster/cluster';
 import type { Settings } from '../../settings';
-import { HELPER_LABEL, PODS } from '../pods';
-import type { ClaimUser } from '../pods';
+import { HELPER_LABEL, PODS } from '../../objects/pods';
+import type { ClaimUser } from '../../objects/pods';
 
 export const MOUNT = `${DATA_ROOT}/volume`;
 export const CONTAINER = 'restic';

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode, messageOf, throwIfCancelled } from '../../../../core/errors';
 import { textAt } from '../../../shared/jsonValues';
-import { orRefusal, Refusal } from '../../restore/cluster';
-import type { Cluster } from '../../restore/cluster';
+import { orRefusal, Refusal } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
 import type { DataRun } from '../dataRun';
-import { claimsOf, claimUserOf, hasEnded, HELPER_LABEL, isHelper, isRunning, PODS } from '../pods';
+import { claimsOf, claimUserOf, hasEnded, HELPER_LABEL, isHelper, isRunning, PODS } from '../../objects/pods';
 import type { ClaimName } from '../site/claimUsers';
 import { workloadsWanting } from '../site/workloads';
-import { volumeId } from '../storedData';
+import { volumeId } from '../../archive/storedData';
 import { startHelper } from './helperJob';
 import { admittedPod } from './helperPod';
 import type { HelperRequest } from './helperPod';

@@ -1,9 +1,9 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import type { Cluster } from '../../restore/cluster';
-import { asStarted, replicasOf } from '../../restore/mark';
-import { claimsOf, hasEnded, isHelper, PODS } from '../pods';
-import { volumeId } from '../storedData';
+import type { KubernetesObject } from '../../objects/object';
+import type { Cluster } from '../../cluster/cluster';
+import { claimsOf, hasEnded, isHelper, PODS } from '../../objects/pods';
+import { volumeId } from '../../archive/storedData';
+import { asStarted, replicasOf } from '../../objects/marks';
 
 /** No cluster runs more, but the API accepts any number of replicas. */
 const MAX_PODS = 150_000;

@@ -2,16 +2,16 @@ import { messageOf } from '../../../../core/errors';
 import type { User } from '../../../../core/restoreRecord';
 import { objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import type { KubernetesObject } from '../../objects/object';
 import { kubernetesErrors } from '../../errors';
-import { orRefusal, Refusal, uidOf } from '../../restore/cluster';
-import type { Cluster, Located } from '../../restore/cluster';
-import { isSame } from '../../restore/differences';
-import { asHeld, asStarted, isHalfFilled, isHeld, replicasOf, STOPPED } from '../../restore/mark';
-import { CLAIM_RESOURCE } from '../../restore/resources/volumes';
-import { StepError, waitFor } from '../../restore/write/waitFor';
+import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster, Located } from '../../cluster/cluster';
+import { isSame } from '../../cluster/differences';
+import { StepError, waitFor } from '../../cluster/waitFor';
 import { podsUsing, wantedClaims } from './claimUsers';
 import { awaitedClaims, workloadOfUser } from './workloads';
+import { asHeld, asStarted, isHalfFilled, isHeld, replicasOf, STOPPED } from '../../objects/marks';
+import { CLAIM_RESOURCE } from '../../objects/known';
 
 const STOP_SECONDS = 600;
 /** Each pause adds to the time for which a workload is stopped. */

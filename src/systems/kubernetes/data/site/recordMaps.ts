@@ -1,9 +1,9 @@
-import { RECORD_LABEL } from '../../../shared/kubernetesObjects/generated';
-import { urlOf } from '../../../shared/kubernetesObjects/resource';
+import { RECORD_LABEL } from '../../objects/generated';
+import { urlOf } from '../../objects/resource';
 import { kubernetesErrors } from '../../errors';
-import { orRefusal, Refusal } from '../../restore/cluster';
-import type { Cluster } from '../../restore/cluster';
-import { StepError } from '../../restore/write/waitFor';
+import { orRefusal, Refusal } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { StepError } from '../../cluster/waitFor';
 
 export const CONFIG_MAPS = {
   id: 'configmaps',

@@ -5,14 +5,14 @@ import type { RecordStore } from '../../../../core/ports';
 import { restoreRecordSchema } from '../../../../core/restoreRecord';
 import type { RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
-import { RECORD_LABEL } from '../../../shared/kubernetesObjects/generated';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import { RECORD_LABEL } from '../../objects/generated';
+import type { KubernetesObject } from '../../objects/object';
 import { parseAs } from '../../api/responses';
-import { passes } from '../../backup/selection';
-import { NAMESPACES } from '../../backup/survey';
+import { passes } from '../../archive/selection';
+import { NAMESPACES } from '../../cluster/survey';
 import type { KubernetesClient } from '../../connection/client';
 import { kubernetesErrors } from '../../errors';
-import { Cluster, Refusal } from '../../restore/cluster';
+import { Cluster, Refusal } from '../../cluster/cluster';
 import type { Settings } from '../../settings';
 import {
   CONFIG_MAPS,

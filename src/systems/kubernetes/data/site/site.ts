@@ -1,7 +1,7 @@
 import type { DataSite, RunContext } from '../../../../core/ports';
 import { localRuns } from '../../../shared/localRuns';
 import type { KubernetesConnections } from '../../connections';
-import { Cluster } from '../../restore/cluster';
+import { Cluster } from '../../cluster/cluster';
 import { hold, release } from './holding';
 
 export function dataSite({ client, records, journals, helpers }: KubernetesConnections): DataSite {

@@ -6,12 +6,12 @@ import { readSmallText } from '../../../../backupFolder/fs/smallFile';
 import { restoreRecordSchema } from '../../../../core/restoreRecord';
 import type { RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
-import { nameSchema } from '../../../shared/kubernetesObjects/object';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import { nameSchema } from '../../objects/object';
+import type { KubernetesObject } from '../../objects/object';
 import { parseAs } from '../../api/responses';
-import { NAMESPACES } from '../../backup/survey';
-import { isBeingDeleted, Refusal, uidOf } from '../../restore/cluster';
-import type { Cluster } from '../../restore/cluster';
+import { NAMESPACES } from '../../cluster/survey';
+import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
 import { deleteMap, orDenial, putMap, TRUSTED } from './recordMaps';
 
 const GONE = 'gone';

@@ -1,12 +1,12 @@
 import type { User } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
-import { type KubernetesObject, nameSchema } from '../../../shared/kubernetesObjects/object';
-import { parsePath, pathOf } from '../../../shared/kubernetesObjects/paths';
-import { isBeingDeleted } from '../../restore/cluster';
-import type { Cluster, Located } from '../../restore/cluster';
-import { StepError } from '../../restore/write/waitFor';
-import { controllerOf, PODS } from '../pods';
-import { volumeId } from '../storedData';
+import { type KubernetesObject, nameSchema } from '../../objects/object';
+import { parsePath, pathOf } from '../../objects/paths';
+import { isBeingDeleted } from '../../cluster/cluster';
+import type { Cluster, Located } from '../../cluster/cluster';
+import { StepError } from '../../cluster/waitFor';
+import { controllerOf, PODS } from '../../objects/pods';
+import { volumeId } from '../../archive/storedData';
 import { podsUsing, wantedClaims, wantedPlaces } from './claimUsers';
 import type { ClaimName } from './claimUsers';
 

@@ -2,15 +2,15 @@ import pLimit from 'p-limit';
 import type { RunContext } from '../../../../core/ports';
 import { truncatedListText } from '../../../../text/figures';
 import { listAt, objectAt, pickKeys } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import type { KubernetesObject } from '../../objects/object';
 import { bodyOf } from '../body';
-import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../cluster';
-import { differingFields, isSame } from '../differences';
+import { orRefusal, PARALLEL_REQUESTS, Refusal } from '../../cluster/cluster';
+import { differingFields, isSame } from '../../cluster/differences';
 import { giveUpRefused } from '../resources/services';
 import { isWritten, note, refuse } from '../step';
 import type { Step } from '../step';
-import { deletionOf, onPlannedVersion } from '../write/plannedVersion';
-import type { Planning } from './planning';
+import { deletionOf, onPlannedVersion } from '../../cluster/plannedVersion';
+import type { Planning } from '../planning';
 
 const IMMUTABLE = /immutable|may not change|cannot change|updates to \w+ spec/i;
 /** A dry run makes up their values. */

@@ -1,6 +1,6 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { isRenamed } from '../rename';
+import type { KubernetesObject } from '../../objects/object';
+import { isRenamed } from '../rename/rename';
 import { note } from '../step';
 import type { Step } from '../step';
 

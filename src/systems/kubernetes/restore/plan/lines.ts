@@ -5,7 +5,7 @@ import { JOBS_ANSWER } from '../resources/jobs';
 import { VOLUMES_ANSWER } from '../resources/volumes';
 import { isWritten } from '../step';
 import type { Step, Topic } from '../step';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 
 const JOBS_QUESTION = {
   answer: JOBS_ANSWER,

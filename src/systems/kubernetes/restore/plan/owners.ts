@@ -1,12 +1,12 @@
 import { listAt, textAt } from '../../../shared/jsonValues';
-import { groupOf } from '../../../shared/kubernetesObjects/resource';
-import { nameSchema } from '../../../shared/kubernetesObjects/object';
-import { isBeingDeleted, Refusal } from '../cluster';
+import { groupOf } from '../../objects/resource';
+import { nameSchema } from '../../objects/object';
+import { isBeingDeleted, Refusal } from '../../cluster/cluster';
 import { isNew, isUnfinished } from '../mark';
 import { isHistory } from '../resources/clusterOwn';
 import { isOpen, note } from '../step';
 import type { Step } from '../step';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 
 /** Finds each object's owners by kind and name, and drops those that neither exist nor are restored. */
 export async function findOwners(planning: Planning): Promise<void> {

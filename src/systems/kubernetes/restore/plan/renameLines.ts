@@ -3,13 +3,13 @@ import { warning } from '../../../../core/planLines';
 import { truncatedListText } from '../../../../text/figures';
 import { stringifyExact } from '../../../shared/exactJson';
 import { listAt, objectAt, omitKeys, textAt } from '../../../shared/jsonValues';
-import { NAMESPACES } from '../../backup/survey';
-import { parsePath } from '../../../shared/kubernetesObjects/paths';
-import { Refusal } from '../cluster';
-import { isRenamed } from '../rename';
+import { NAMESPACES } from '../../cluster/survey';
+import { parsePath } from '../../objects/paths';
+import { Refusal } from '../../cluster/cluster';
+import { isRenamed } from '../rename/rename';
 import { isWritten } from '../step';
 import type { Step } from '../step';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 import { namesDisk } from './storage';
 
 /** What a namespace under another name still shares with the original. */

@@ -1,6 +1,6 @@
-import { isCustom } from '../resources/known';
+import { isCustom } from '../../objects/known';
 import { isWritten, note, refuse } from '../step';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 
 /** A dry run tries only the first write of an object. Jobs and CronJobs check the right to their status themselves. */
 export async function checkLaterWrites(planning: Planning): Promise<void> {

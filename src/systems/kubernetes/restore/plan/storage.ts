@@ -1,10 +1,10 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import { podSpecOf } from '../../data/pods';
-import { CLAIMS, VOLUMES } from '../resources/known';
+import { podSpecOf } from '../../objects/pods';
+import { CLAIMS, VOLUMES } from '../../objects/known';
 import { volumeOfClaim } from '../resources/volumes';
 import { note } from '../step';
 import type { Step } from '../step';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 
 const CLASSES = 'storageclasses.storage.k8s.io';
 const NETWORK_DISKS = ['nfs', 'iscsi', 'fc', 'cephfs', 'rbd', 'azureFile', 'azureDisk'];

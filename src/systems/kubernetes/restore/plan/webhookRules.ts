@@ -1,7 +1,7 @@
 import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import { groupOf } from '../../../shared/kubernetesObjects/resource';
-import type { Resource } from '../../../shared/kubernetesObjects/resource';
+import { groupOf } from '../../objects/resource';
+import type { Resource } from '../../objects/resource';
 
 export interface Write {
   operation: 'CREATE' | 'UPDATE';

@@ -3,12 +3,12 @@ import { blocker, warning } from '../../../../core/planLines';
 import { shellWord } from '../../../../text/escape';
 import { listAt, objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { Json, JsonObject } from '../../../shared/jsonValues';
-import { NAMESPACES } from '../../backup/survey';
-import { Refusal } from '../cluster';
+import { NAMESPACES } from '../../cluster/survey';
+import { Refusal } from '../../cluster/cluster';
 import { isWritten, refuse } from '../step';
 import type { Step } from '../step';
 import { idsText } from './lines';
-import type { Planning } from './planning';
+import type { Planning } from '../planning';
 import { covers } from './webhookRules';
 import type { Write } from './webhookRules';
 

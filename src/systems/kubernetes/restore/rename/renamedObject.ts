@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { listAt, objectAt, textAt } from '../../../shared/jsonValues';
 import type { Json, JsonObject } from '../../../shared/jsonValues';
-import { groupOf } from '../../../shared/kubernetesObjects/resource';
+import { groupOf } from '../../objects/resource';
 
 /** The new names, by the names in the backup. */
 export type Namespaces = ReadonlyMap<string, string>;

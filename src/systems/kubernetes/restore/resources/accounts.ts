@@ -1,8 +1,8 @@
 import { objectAt, omitKeys, pickKeys, textAt } from '../../../shared/jsonValues';
-import { nameSchema } from '../../../shared/kubernetesObjects/object';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { isSame } from '../differences';
-import type { Planning } from '../plan/planning';
+import { nameSchema } from '../../objects/object';
+import type { KubernetesObject } from '../../objects/object';
+import { isSame } from '../../cluster/differences';
+import type { Planning } from '../planning';
 import { isOpen, note, refuse } from '../step';
 import type { Step } from '../step';
 

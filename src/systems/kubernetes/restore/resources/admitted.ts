@@ -1,6 +1,6 @@
 import { listAt, objectAt, pickKeys } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { uidOf } from '../cluster';
+import type { KubernetesObject } from '../../objects/object';
+import { uidOf } from '../../cluster/cluster';
 
 const LIMIT_RANGER = 'kubernetes.io/limit-ranger';
 

@@ -1,12 +1,12 @@
 import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
-import { PODS } from '../../data/pods';
-import { orRefusal, Refusal, uidOf } from '../cluster';
-import type { Cluster } from '../cluster';
-import type { Planning } from '../plan/planning';
+import { PODS } from '../../objects/pods';
+import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import type { Planning } from '../planning';
 import { isWritten, refuse } from '../step';
 import type { Step } from '../step';
-import { deletionOf } from '../write/plannedVersion';
-import { CLAIM_RESOURCE } from './volumes';
+import { deletionOf } from '../../cluster/plannedVersion';
+import { CLAIM_RESOURCE } from '../../objects/known';
 
 /** Refuses the writes after which a controller would delete a claim. */
 export async function guardClaims({ steps, cluster }: Planning): Promise<void> {

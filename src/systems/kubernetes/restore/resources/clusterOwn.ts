@@ -1,10 +1,10 @@
 import { listAt, textAt } from '../../../shared/jsonValues';
-import { isGenerated } from '../../../shared/kubernetesObjects/generated';
-import { pathOf } from '../../../shared/kubernetesObjects/paths';
-import { isHelper } from '../../data/pods';
+import { isGenerated } from '../../objects/generated';
+import { pathOf } from '../../objects/paths';
+import { isHelper } from '../../objects/pods';
 import type { SourceObject } from '../step';
 import { endOf } from './jobs';
-import { CLAIMS } from './known';
+import { CLAIMS } from '../../objects/known';
 
 const OWN_RESOURCES = ['nodes', 'csinodes.storage.k8s.io', 'servicecidrs.networking.k8s.io'];
 

@@ -9,9 +9,9 @@ import {
   valueAt,
 } from '../../../shared/jsonValues';
 import type { Json, JsonObject } from '../../../shared/jsonValues';
-import { isGenerated } from '../../../shared/kubernetesObjects/generated';
+import { isGenerated } from '../../objects/generated';
 import { isNew } from '../mark';
-import type { Planning } from '../plan/planning';
+import type { Planning } from '../planning';
 import { note, omit } from '../step';
 import type { Step } from '../step';
 import { keepAdmitted } from './admitted';

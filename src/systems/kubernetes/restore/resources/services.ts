@@ -1,8 +1,8 @@
 import { deleteKey, listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import type { Refusal } from '../cluster';
-import { isInRange } from '../plan/addressRanges';
-import type { Planning } from '../plan/planning';
+import type { Refusal } from '../../cluster/cluster';
+import { isInRange } from './addressRanges';
+import type { Planning } from '../planning';
 import { note } from '../step';
 import type { Step } from '../step';
 

@@ -8,15 +8,16 @@ import {
   textAt,
 } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { pathOf } from '../../../shared/kubernetesObjects/paths';
-import type { ObjectRef } from '../../../shared/kubernetesObjects/paths';
-import { isBeingDeleted, Refusal, uidOf } from '../cluster';
-import { isUnfinished, FILLING } from '../mark';
-import type { Planning } from '../plan/planning';
+import type { KubernetesObject } from '../../objects/object';
+import { pathOf } from '../../objects/paths';
+import type { ObjectRef } from '../../objects/paths';
+import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
+import { isUnfinished } from '../mark';
+import type { Planning } from '../planning';
 import { isOpen, note, omit } from '../step';
 import type { SourceObject, Step } from '../step';
-import { CLAIMS, VOLUMES } from './known';
+import { CLAIMS, VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
+import { FILLING } from '../../objects/marks';
 
 /*
  * The cluster releases a volume whose `claimRef` has a UID that is gone, and then applies its reclaim policy. So a
@@ -26,13 +27,6 @@ import { CLAIMS, VOLUMES } from './known';
 export const VOLUMES_ANSWER = 'volumes';
 export const STORAGE_CLASS_ANSWER = 'storageClass';
 export const POLICY = 'persistentVolumeReclaimPolicy';
-
-export const CLAIM_RESOURCE = {
-  id: CLAIMS,
-  apiVersion: 'v1',
-  kind: 'PersistentVolumeClaim',
-  namespaced: true,
-};
 
 const BINDING_ANNOTATIONS = [
   'pv.kubernetes.io/bind-completed',

@@ -2,13 +2,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseExact, stringifyExact } from '../../../shared/exactJson';
 import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../../shared/jsonValues';
 import type { Json } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../cluster';
-import type { Cluster } from '../cluster';
-import { MARK, markField } from '../mark';
+import type { KubernetesObject } from '../../objects/object';
+import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { markField } from '../mark';
 import type { Step } from '../step';
 import { writeHeldFields } from './heldFields';
-import { StepError } from './waitFor';
+import { StepError } from '../../cluster/waitFor';
+import { MARK } from '../../objects/marks';
 
 /** Gives a written object its owners, the rest of its spec and its field managers, and then removes its mark. */
 export async function finishObject(

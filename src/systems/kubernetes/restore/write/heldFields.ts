@@ -1,13 +1,13 @@
 import { listAt, objectAt, pickKeys, textAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../cluster';
-import type { Cluster } from '../cluster';
+import type { KubernetesObject } from '../../objects/object';
+import { isBeingDeleted, orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
 import { endOf } from '../resources/jobs';
-import { VOLUMES } from '../resources/known';
-import { CLAIM_RESOURCE, claimOfVolume } from '../resources/volumes';
+import { VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
+import { claimOfVolume } from '../resources/volumes';
 import type { Step } from '../step';
-import { StepError, waitFor } from './waitFor';
+import { StepError, waitFor } from '../../cluster/waitFor';
 import { readAgain, writeStatus } from './writeObject';
 
 /** Writes a reclaim policy or a quota, or resumes a Job or CronJob, on the very version for which that was found to be safe. */

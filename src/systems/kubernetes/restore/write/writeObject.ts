@@ -1,18 +1,18 @@
 import { listAt, textAt } from '../../../shared/jsonValues';
 import type { JsonObject } from '../../../shared/jsonValues';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
+import type { KubernetesObject } from '../../objects/object';
 import { bodyOf } from '../body';
-import { orRefusal, Refusal, uidOf } from '../cluster';
-import type { Cluster } from '../cluster';
-import { isSame } from '../differences';
+import { orRefusal, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { isSame } from '../../cluster/differences';
 import { isEmptyDefaultAccount } from '../resources/accounts';
 import { endOf } from '../resources/jobs';
-import { CRDS } from '../resources/known';
+import { CRDS } from '../../objects/known';
 import { isEnforced } from '../resources/quotas';
 import { giveUpRefused } from '../resources/services';
 import type { Step } from '../step';
-import { changedRefusal, deletionOf, onPlannedVersion } from './plannedVersion';
-import { waitFor } from './waitFor';
+import { changedRefusal, deletionOf, onPlannedVersion } from '../../cluster/plannedVersion';
+import { waitFor } from '../../cluster/waitFor';
 
 /**
  * Writes an object with its mark. Returns undefined if a controller has made it in the meantime.

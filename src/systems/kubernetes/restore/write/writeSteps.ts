@@ -2,13 +2,13 @@ import pLimit from 'p-limit';
 import { throwIfCancelled, toErrorInfo } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import type { KubernetesClient } from '../../connection/client';
-import type { KubernetesObject } from '../../../shared/kubernetesObjects/object';
-import { Cluster, PARALLEL_REQUESTS, Refusal } from '../cluster';
+import type { KubernetesObject } from '../../objects/object';
+import { Cluster, PARALLEL_REQUESTS, Refusal } from '../../cluster/cluster';
 import { CLAIMS_STAGE, inStages, interceptsWrites } from '../order';
 import { isWritten } from '../step';
 import type { Step } from '../step';
 import { finishObject } from './finishObject';
-import { StepError } from './waitFor';
+import { StepError } from '../../cluster/waitFor';
 import { settleObject, writeObject } from './writeObject';
 
 export interface Outcome {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import { describeGaps } from '../../../../../src/systems/kubernetes/backup/gaps';
+import { describeGaps } from '../../../../../src/systems/kubernetes/archive/gaps';
 import {
   assertMountable,
   wantsData,
-} from '../../../../../src/systems/kubernetes/data/backup/chosenClaims';
+} from '../../../../../src/systems/kubernetes/data/chosenClaims';
 
 const claim = (metadata: object = {}, spec: object = {}) => ({
   metadata: { namespace: 'shop', name: 'db', ...metadata },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { compareRestored } from '../../../../../src/systems/kubernetes/restore/check/checkRestored';
-import { workloadCause } from '../../../../../src/systems/kubernetes/restore/check/notReady';
+import { compareRestored } from '../../../../../src/systems/kubernetes/restore/checkRestored';
+import { workloadCause } from '../../../../../src/systems/kubernetes/restore/notReady';
 
 describe('The check after a Kubernetes restore', () => {
   const secret = (data: Record<string, string>) => ({

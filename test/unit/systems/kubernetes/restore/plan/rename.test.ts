@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { gunzipSync, gzipSync } from 'node:zlib';
-import { MAX_OBJECT_BYTES } from '../../../../../../src/systems/shared/kubernetesObjects/object';
-import { renamed } from '../../../../../../src/systems/kubernetes/restore/rename';
+import { MAX_OBJECT_BYTES } from '../../../../../../src/systems/kubernetes/objects/object';
+import { renamed } from '../../../../../../src/systems/kubernetes/restore/rename/rename';
 import { textAt } from '../../../../../../src/systems/shared/jsonValues';
 import { stepOf } from './steps';
 

@@ -1,5 +1,5 @@
-import type { KubernetesObject } from '../../../../../../src/systems/shared/kubernetesObjects/object';
-import { pathOf } from '../../../../../../src/systems/shared/kubernetesObjects/paths';
+import type { KubernetesObject } from '../../../../../../src/systems/kubernetes/objects/object';
+import { pathOf } from '../../../../../../src/systems/kubernetes/objects/paths';
 import type { Step } from '../../../../../../src/systems/kubernetes/restore/step';
 import { objectOf, resourceOf } from '../../../../../support/kubernetes/archives';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { reasonOf } from '../../../../../../src/systems/kubernetes/api/responses';
-import { differencesOf } from '../../../../../../src/systems/kubernetes/restore/differences';
-import { maskedResponse } from '../../../../../../src/systems/kubernetes/restore/maskedResponse';
+import { differencesOf } from '../../../../../../src/systems/kubernetes/cluster/differences';
+import { maskedResponse } from '../../../../../../src/systems/kubernetes/cluster/maskedResponse';
 import { stepOf } from './steps';
 
 describe('The differences of a Kubernetes object', () => {

@@ -1,0 +1,121 @@
+// What etcd stores in its Bolt file: etcd-io/etcd server/storage/{mvcc,schema}.
+import * as z from 'zod';
+import { tryParse } from '../../../core/util/catchErrors';
+import { otherProductError } from '../../shared/otherProducts';
+import { snapshotErrors } from '../../shared/snapshotErrors';
+import type { Meta } from './bolt/meta';
+import type { LeafValue, Page } from './bolt/pageScanner';
+import { PageTree } from './bolt/pageTree';
+import { ENCRYPTED_PREFIX } from './keyValue';
+import { readVarint } from './protobuf';
+
+/** Eight bytes of the revision, `_`, eight bytes of a counter, and `t` for a deletion. */
+const REVISION_KEY = /^[^]{8}_[^]{8}t?$/;
+const MAX_SETTING_BYTES = 4096;
+const KEY_TAG = 0x0a;
+const VALUE_TAG = 0x2a;
+
+/** One revision of a key. Texts have one character for each byte. */
+export interface Revision {
+  key: string;
+  name: string;
+  /** Where its `KeyValue` is in the file. */
+  at: number;
+  size: number;
+  /** The provider and the key with which Kubernetes has encrypted it: `aescbc:key1`. */
+  encryptedWith: string | undefined;
+}
+
+export type Entry = Revision | { key: string; value: string | undefined };
+
+const memberSchema = z.object({
+  name: z.string().default(''),
+  peerURLs: z.array(z.string()),
+  isLearner: z.boolean().default(false),
+});
+
+export interface Database {
+  /** The newest revision of each key that exists, oldest first. */
+  keys: Revision[];
+  revision: number;
+  revisionCount: number;
+  members: z.infer<typeof memberSchema>[];
+  version: string | undefined;
+  /** The version of the users and roles. Undefined if authentication is off. */
+  authRevision: number | undefined;
+  hasAlarms: boolean;
+  usedBytes: number;
+}
+
+/** A page does not name its bucket, so the form of the key decides. */
+export function sumUpEntry(key: string, value: LeafValue): Entry {
+  const revision = REVISION_KEY.test(key) ? tryParse(() => readRecordStart(value)) : undefined;
+  const { at, size } = value;
+  if (revision === undefined)
+    return { key, value: size > MAX_SETTING_BYTES ? undefined : value.keep(0, size) };
+  const { from, length, encryptedWith } = revision;
+  return { key, name: value.keep(from, length), at, size, encryptedWith };
+}
+
+/** etcd writes the fields in order: the key, three numbers, and the value. */
+function readRecordStart(value: LeafValue) {
+  const [keySize, from] = readVarint(value.head(11), 1);
+  const length = Number(keySize);
+  const head = value.head(from + length + 320);
+  let at = from + length;
+  if (head[0] !== KEY_TAG || at > head.length) return undefined;
+  for (let tag = 0; tag !== VALUE_TAG && at < head.length;) {
+    tag = head.readUInt8(at);
+    [, at] = readVarint(head, at + 1);
+  }
+  const encryptedWith = ENCRYPTED_PREFIX.exec(head.toString('latin1', at))?.slice(1).join(':');
+  return { from, length, encryptedWith };
+}
+
+/** @throws `snapshot.badPage`, `badRecord`, `otherProduct` */
+export function readDatabase(meta: Meta, pages: ReadonlyMap<number, Page<Entry>>): Database {
+  const tree = new PageTree(pages);
+  const buckets = new Map(
+    tree.read(meta.root).map((one) => [one.key, 'root' in one ? tree.read(one.root) : []]),
+  );
+  const revisions = buckets.get('key');
+  if (revisions === undefined) {
+    throw otherProductError({
+      title: "Bolt database without etcd's keys",
+      next: 'Use the program that wrote it. For Consul, Nomad or Vault, save a snapshot instead.',
+    });
+  }
+  const keys = new Map<string, Revision>();
+  for (const one of revisions) {
+    // A restore with --bump-revision adds an empty record.
+    if ('value' in one && one.value === '') continue;
+    if (!('name' in one))
+      throw snapshotErrors.badRecord({ message: "A key in the snapshot can't be decoded." });
+    keys.delete(one.name);
+    if (one.key.length === 17) keys.set(one.name, one);
+  }
+  const settings = (bucket: string) =>
+    new Map(buckets.get(bucket)?.map((one) => [one.key, 'value' in one ? one.value : '']));
+  const auth = settings('auth');
+  // A compaction can remove the last revisions, if they were deletions.
+  const newest = [revisions.at(-1)?.key, settings('meta').get('scheduledCompactRev')];
+  return {
+    keys: [...keys.values()],
+    revision: Math.max(...newest.map(revisionOf)),
+    revisionCount: revisions.length,
+    members: [...settings('members').values()].flatMap(
+      (json = '') =>
+        tryParse(() => memberSchema.parse(JSON.parse(Buffer.from(json, 'latin1').toString()))) ??
+        [],
+    ),
+    version: /^\d+\.\d+/.exec(settings('cluster').get('clusterVersion') ?? '')?.[0],
+    authRevision:
+      auth.get('authEnabled') === '\x01' ? revisionOf(auth.get('authRevision')) : undefined,
+    hasAlarms: settings('alarm').size > 0,
+    usedBytes: (tree.usedPages + 2) * meta.pageSize,
+  };
+}
+
+function revisionOf(key = ''): number {
+  return key.length >= 8 ? Number(Buffer.from(key, 'latin1').readBigUInt64BE()) : 1;
+}

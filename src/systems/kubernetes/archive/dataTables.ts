@@ -1,0 +1,45 @@
+import type { Column, Table } from '../../../core/sheet';
+import { browseAction, restoreOnlyAction, tableOf } from '../../shared/sheetParts';
+import { dumpId, volumeId } from './storedData';
+import type { StoredData } from './storedData';
+
+const SIZE: Column = { title: 'Size', figures: 'bytes' };
+const FILES: Column = { title: 'Files', figures: 'count', dropOrder: 1 };
+const IN_USE = { text: 'read while in use', tone: 'warning' } as const;
+
+/** The volumes and dumps with their sizes. Load commands are left out, because they can contain passwords. */
+export function listData(data: StoredData | undefined) {
+  const contents = new Map(data?.incremental.contents.map((one) => [one.id, one]));
+  const sized = (id: string) => ({ id, bytes: contents.get(id)?.bytes ?? 0 });
+  return {
+    volumes: (data?.volumes ?? []).map((one) => ({
+      ...sized(volumeId(one)),
+      files: contents.get(volumeId(one))?.files ?? 0,
+      wasInUse: one.wasInUse,
+    })),
+    dumps: (data?.dumps ?? []).map((one) => sized(dumpId(one))),
+  };
+}
+
+export function dataTables(
+  { volumes, dumps }: ReturnType<typeof listData>,
+  isIntact: boolean,
+): Table[] {
+  const nameOf = (id: string) => id.slice(id.indexOf('/') + 1);
+  const buttons = (id: string, folder: string) =>
+    isIntact
+      ? [browseAction(nameOf(id), folder), restoreOnlyAction(nameOf(id), id.replace('/', ':'))]
+      : [];
+  const volumeRows = volumes.map(({ id, files, bytes, wasInUse }) => ({
+    cells: [nameOf(id), files, bytes, wasInUse ? IN_USE : 'not in use'],
+    actions: buttons(id, id),
+  }));
+  const dumpRows = dumps.map(({ id, bytes }) => ({
+    cells: [nameOf(id), bytes],
+    actions: buttons(id, id.slice(0, id.lastIndexOf('/'))),
+  }));
+  return [
+    { ...tableOf('volume', ['Claim', FILES, SIZE, 'Consistency'], volumeRows), sortBy: 0 },
+    { ...tableOf('dump', ['Dump', SIZE], dumpRows), sortBy: 0 },
+  ];
+}

@@ -1,0 +1,62 @@
+import * as z from 'zod';
+import { incrementalDataSchema } from '../../../core/incremental/incrementalData';
+import type { CoverageRule, WalkedData } from '../../../core/ports';
+import { nameSchema } from '../objects/object';
+import { filesOfTar } from '../../shared/tar/filesOfTar';
+import { claimUserSchema } from '../objects/pods';
+
+const volumeSchema = z.object({
+  namespace: nameSchema,
+  claim: nameSchema,
+  user: claimUserSchema.optional(),
+  wasInUse: z.boolean(),
+});
+
+const dumpSchema = z.object({
+  namespace: nameSchema,
+  /** As `lastingNameOf`. */
+  workload: nameSchema,
+  name: nameSchema,
+  container: z.string(),
+  load: z.string().optional(),
+});
+
+/** What a backup has in repositories. */
+export const storedDataSchema = z.object({
+  incremental: incrementalDataSchema,
+  volumes: z.array(volumeSchema),
+  dumps: z.array(dumpSchema),
+});
+
+export type StoredVolume = z.infer<typeof volumeSchema>;
+export type StoredDump = z.infer<typeof dumpSchema>;
+export type StoredData = z.infer<typeof storedDataSchema>;
+
+export const volumeId = ({ namespace, claim }: Pick<StoredVolume, 'namespace' | 'claim'>) =>
+  `volume/${namespace}/${claim}`;
+export const dumpId = ({ namespace, workload, name }: StoredDump) =>
+  `dump/${namespace}/${workload}/${name}`;
+
+/** A backup says nothing about the files of other claims. */
+export function dataCoverage(data: StoredData | undefined): CoverageRule[] {
+  const covered = [
+    ...(data?.volumes.map((one) => `${volumeId(one)}/`) ?? []),
+    ...(data?.dumps.map(dumpId) ?? []),
+  ];
+  return [...covered, 'volume/', 'dump/'].map((prefix, at) => ({
+    prefix,
+    depth: 0,
+    isCovered: at < covered.length,
+  }));
+}
+
+export function walkedDataOf({ incremental }: StoredData): WalkedData {
+  return {
+    contents: incremental.contents.map((stored) => ({
+      stored,
+      name: stored.id,
+      form: stored.id.startsWith('dump/') ? 'stream' : 'folder',
+    })),
+    filesOfTar: (tar) => filesOfTar(tar, 'The tar from restic'),
+  };
+}

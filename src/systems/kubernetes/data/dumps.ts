@@ -1,0 +1,89 @@
+import { Readable } from 'node:stream';
+import { maskSharePasswords } from '../../../core/util/redact';
+import { listAt, objectAt, textAt } from '../../shared/jsonValues';
+import type { KubernetesObject } from '../objects/object';
+import { kubernetesErrors } from '../errors';
+import { isBeingDeleted } from '../cluster/cluster';
+import type { DataRun } from './dataRun';
+import { shellIn } from './helper/exec';
+import { isRunning, lastingNameOf, PODS } from '../objects/pods';
+import { dumpId } from '../archive/storedData';
+import type { StoredDump } from '../archive/storedData';
+
+const DUMP = /^cluster-backup\.dump(\.(\w.*))?$/;
+const STALL_MINUTES = 30;
+/** Without pipefail, `dump | gzip` succeeds although the dump fails. Not every shell has it. */
+const SCRIPT = '(set -o pipefail) 2>/dev/null && set -- -o pipefail; sh "$@" -c "$0" </dev/null';
+
+export type Dump = StoredDump & { command: string };
+
+/** The dumps that a pod's annotations name. */
+export function dumpsOf(pod: KubernetesObject): Dump[] {
+  const annotations = objectAt(pod.metadata, 'annotations');
+  return Object.entries(annotations).flatMap(([key, command]) => {
+    const [found, suffix = '', name = 'dump'] = DUMP.exec(key) ?? [];
+    if (found === undefined || typeof command !== 'string') return [];
+    const container =
+      textAt(annotations, 'cluster-backup.container') ??
+      textAt(annotations, 'kubectl.kubernetes.io/default-container') ??
+      textAt(listAt(pod, 'spec', 'containers')[0], 'name') ??
+      '';
+    const load = textAt(annotations, `cluster-backup.load${suffix}`);
+    return {
+      namespace: pod.metadata.namespace ?? '',
+      workload: lastingNameOf(pod),
+      name,
+      container,
+      command,
+      load,
+    };
+  });
+}
+
+export async function runningPodOf(
+  { cluster }: Pick<DataRun, 'cluster'>,
+  { namespace, workload }: StoredDump,
+): Promise<KubernetesObject | undefined> {
+  return (
+    await cluster.list(
+      PODS,
+      namespace,
+      (pod) => lastingNameOf(pod) === workload && isRunning(pod) && !isBeingDeleted(pod),
+    )
+  )[0];
+}
+
+/** Ends only if the command has succeeded, and all of its output has arrived. */
+export async function* dumpOutput(run: DataRun, dump: Dump): AsyncGenerator<Buffer> {
+  const failure = (message: string) => kubernetesErrors.commandFailed({ message });
+  const pod = (await runningPodOf(run, dump))?.metadata.name;
+  if (pod === undefined) throw failure(`No pod of ${dump.workload} is running.`);
+  const { signal, progress } = run.context;
+  const shell = shellIn(run.cluster.client, { ...dump, pod }, 'confirmed');
+  const running = await shell({
+    command: ['sh', '-c', SCRIPT, dump.command],
+    input: Readable.from([]),
+    signal,
+  });
+  const stall = setTimeout(
+    () =>
+      running.output.destroy(failure(`Its command printed nothing for ${STALL_MINUTES} minutes.`)),
+    STALL_MINUTES * 60_000,
+  );
+  let done = 0;
+  try {
+    for await (const chunk of running.output as AsyncIterable<Buffer>) {
+      stall.refresh();
+      progress({ phase: `Reading ${dumpId(dump)}`, done: (done += chunk.length), unit: 'bytes' });
+      yield chunk;
+    }
+  } finally {
+    clearTimeout(stall);
+  }
+  const { code, errors } = await running.end();
+  // The message goes into the manifest, which is not encrypted.
+  if (code !== 0 && errors !== '')
+    run.context.log.warn(`${dumpId(dump)}: ${maskSharePasswords(errors)}`);
+  if (code !== 0 || done === 0)
+    throw failure(code === 0 ? 'Its command printed nothing.' : `Its command exited with ${code}.`);
+}

@@ -1,0 +1,76 @@
+import * as z from 'zod';
+import { listAt, objectAt, pickKeys, textAt, valueAt } from '../../shared/jsonValues';
+import type { JsonObject } from '../../shared/jsonValues';
+import type { KubernetesObject } from './object';
+
+export const PODS = { id: 'pods', apiVersion: 'v1', kind: 'Pod', namespaced: true };
+export const JOBS = { id: 'jobs.batch', apiVersion: 'batch/v1', kind: 'Job', namespaced: true };
+export const HELPER_LABEL = 'cluster-backup/helper';
+
+export const isHelper = (object: JsonObject): boolean =>
+  textAt(object, 'metadata', 'labels', HELPER_LABEL) !== undefined;
+export const isRunning = (pod: JsonObject): boolean => textAt(pod, 'status', 'phase') === 'Running';
+export const isReady = (pod: JsonObject): boolean =>
+  listAt(pod, 'status', 'conditions').some(
+    (one) => textAt(one, 'type') === 'Ready' && textAt(one, 'status') === 'True',
+  );
+export const hasEnded = (pod: JsonObject): boolean =>
+  ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
+
+/** Of a pod, or of a workload's pods. */
+export function podSpecOf(object: JsonObject): JsonObject {
+  const workload = valueAt(object, 'spec', 'jobTemplate') ?? object;
+  return objectAt(valueAt(workload, 'spec', 'template') ?? workload, 'spec');
+}
+
+export function claimsOf(object: JsonObject): string[] {
+  return listAt(podSpecOf(object), 'volumes').flatMap(
+    (one) => textAt(one, 'persistentVolumeClaim', 'claimName') ?? [],
+  );
+}
+
+export function controllerOf({ metadata }: KubernetesObject): JsonObject {
+  return objectAt(
+    listAt(metadata, 'ownerReferences').find((owner) => valueAt(owner, 'controller') === true),
+  );
+}
+
+/** A name that outlasts the pod. A StatefulSet's pods have their own data, and keep their names. */
+export function lastingNameOf(pod: KubernetesObject): string {
+  const { kind, name } = controllerOf(pod);
+  if (kind !== 'ReplicaSet' || typeof name !== 'string') return pod.metadata.name;
+  return name.replace(`-${textAt(pod.metadata, 'labels', 'pod-template-hash') ?? '/'}`, '');
+}
+
+const json = z.record(z.string(), z.json());
+
+/** What a helper takes from the pod that uses a claim. */
+export const claimUserSchema = z.object({
+  pod: z.string(),
+  runAsUser: z.int().optional(),
+  runAsGroup: z.int().optional(),
+  fsGroup: z.int().optional(),
+  supplementalGroups: z.array(z.int()).optional(),
+  seLinuxOptions: z.object({ level: z.string().default('') }).optional(),
+  nodeSelector: json.optional(),
+  nodeAffinity: json.optional(),
+  tolerations: z.array(json).optional(),
+});
+export type ClaimUser = z.infer<typeof claimUserSchema>;
+
+export function claimUserOf(pod: KubernetesObject, claim: string): ClaimUser {
+  const spec = podSpecOf(pod);
+  const volume = listAt(spec, 'volumes').find(
+    (one) => textAt(one, 'persistentVolumeClaim', 'claimName') === claim,
+  );
+  const container = listAt(spec, 'containers').find((one) =>
+    listAt(one, 'volumeMounts').some((mount) => textAt(mount, 'name') === textAt(volume, 'name')),
+  );
+  return claimUserSchema.parse({
+    pod: pod.metadata.name,
+    ...objectAt(spec, 'securityContext'),
+    ...objectAt(container, 'securityContext'),
+    ...objectAt(spec, 'affinity'),
+    ...pickKeys(spec, 'nodeSelector', 'tolerations'),
+  });
+}

@@ -1,0 +1,41 @@
+import { parseSelector } from '../../../../core/model';
+import type { ItemSelector, RestoreChoices } from '../../../../core/model';
+import { selectorPath } from '../../../../core/restoreChoices';
+import { CLAIMS } from '../../objects/known';
+
+const isWithin = (path: string, folder: string) => `${path}/`.startsWith(`${folder}/`);
+
+/** Which volumes, files and dumps the user has named. */
+export class DataSelection {
+  readonly #named: string[];
+  readonly #excepted: string[];
+
+  constructor({ only = [], except = [] }: RestoreChoices) {
+    this.#named = only.map(selectorPath);
+    this.#excepted = except.flatMap((text) => parseSelector(text) ?? []).map(selectorPath);
+  }
+
+  /** The claims that the named volumes and files need. */
+  get claims(): ItemSelector[] {
+    return this.#named.flatMap((path) => {
+      const [kind, namespace = '', claim = ''] = path.split('/');
+      return kind === 'volume'
+        ? { kind: 'namespace', name: `${namespace}/${CLAIMS}/${claim}` }
+        : [];
+    });
+  }
+
+  isNamed(id: string): boolean {
+    return this.#named.some((path) => isWithin(id, path));
+  }
+
+  isExcepted(id: string): boolean {
+    return this.#excepted.some((path) => isWithin(id, path));
+  }
+
+  /** A claim brings all its data, unless it is only there for single files. */
+  pathsIn(volume: string, isClaimChosen: boolean): string[] {
+    if (isClaimChosen || this.isNamed(volume)) return [volume];
+    return [...new Set(this.#named.filter((path) => isWithin(path, volume)))];
+  }
+}

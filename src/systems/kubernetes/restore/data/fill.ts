@@ -1,0 +1,65 @@
+import { toErrorInfo } from '../../../../core/errors';
+import type { DataContent } from '../../../../core/incremental/incrementalData';
+import type { RestoreChoices } from '../../../../core/model';
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import type { DataReader, Place, UnpackRequest } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import type { User } from '../../../../core/restoreRecord';
+import { Refusal } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import type { Step } from '../step';
+import { StepError } from '../../cluster/waitFor';
+import type { DataRun } from '../../data/dataRun';
+import { MOUNT } from '../../data/helper/helperPod';
+import type { ClaimUser } from '../../objects/pods';
+import type { ClaimName } from '../../data/site/claimUsers';
+
+/** Writes a volume, or files and folders in it. */
+export interface Fill extends ClaimName {
+  /** That of the volume, or one for each chosen path. */
+  changes: PlannedChange[];
+  /** That of the claim. */
+  step: Step;
+  content: DataContent;
+  /** As `UnpackRequest.include`. */
+  paths?: string[] | undefined;
+  user: ClaimUser | undefined;
+  users: User[];
+  space?: Place['space'];
+  lines: PlanLine[];
+}
+
+export interface DataPlanning {
+  /** For dry runs. */
+  cluster: Cluster;
+  /** For the helpers that look at claims. */
+  run: DataRun;
+  choices: RestoreChoices;
+  data: DataReader;
+}
+
+export const isActive = ({ changes }: Fill): boolean => changes.some(isActiveChange);
+
+export const replacesData = ({ chosen, action }: PlannedChange): boolean =>
+  chosen && action === 'update';
+
+export function unpackRequest(
+  { content, paths }: Pick<Fill, 'content' | 'paths'>,
+  verb: string,
+): UnpackRequest {
+  const { id, repository, snapshot } = content;
+  return {
+    repository,
+    snapshot,
+    path: MOUNT,
+    include: paths,
+    exclude: ['lost+found'],
+    phase: `${verb} ${id}`,
+  };
+}
+
+export function problemText(error: unknown): string {
+  if (error instanceof StepError || error instanceof Refusal) return error.message;
+  const { message, next } = toErrorInfo(error);
+  return `${message} ${next}`;
+}

@@ -1,0 +1,101 @@
+import { Readable } from 'node:stream';
+import type { DataContent } from '../../../../core/incremental/incrementalData';
+import type { PlannedChange } from '../../../../core/plan';
+import type { DataReader } from '../../../../core/ports';
+import { maskSharePasswords } from '../../../../core/util/redact';
+import { parsePath } from '../../objects/paths';
+import { StepError, waitFor } from '../../cluster/waitFor';
+import { dumpsOf, runningPodOf } from '../../data/dumps';
+import type { DataRun } from '../../data/dataRun';
+import { runScript, shellIn } from '../../data/helper/exec';
+import { isReady } from '../../objects/pods';
+import type { StoredDump } from '../../archive/storedData';
+import type { DataPlanning } from './fill';
+
+const READY_SECONDS = 300;
+
+/** Loads a dump into a running pod. */
+export interface Load {
+  change: PlannedChange;
+  content: DataContent;
+  /** In the namespace that it goes to. */
+  dump: StoredDump;
+  /** This restore creates or restarts its pod. */
+  isStarted: boolean;
+}
+
+/** @param path of a workload or a pod */
+export function isDumpOf(path: string, { namespace, workload }: StoredDump): boolean {
+  const ref = parsePath(path);
+  return (
+    ref?.namespace === namespace &&
+    [workload, workload.replace(/-\d+$/, '')].includes(ref.name ?? '')
+  );
+}
+
+/** Completes the change, which shows the command, so that the user confirms it with the plan. */
+export async function planLoad(
+  { change, content, dump, isStarted }: Load,
+  planning: DataPlanning,
+): Promise<void> {
+  const answer = `load:${change.id.replace(/^dump\//, '')}`;
+  const pod = await runningPodOf(planning, dump);
+  const current = pod && dumpsOf(pod).find(({ name }) => name === dump.name);
+  dump.load = planning.choices.answers?.[answer] ?? current?.load ?? dump.load;
+  const refuse = (reason: string) =>
+    Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason });
+  if (pod === undefined && !isStarted)
+    refuse(`No pod of ${dump.workload} is running. Restore or start it first.`);
+  else if (dump.load === undefined)
+    refuse(
+      `Nothing says how to load it. Add the annotation cluster-backup.load to the pod, or --answer '${answer}=COMMAND'.`,
+    );
+  else {
+    await planning.data.assertPresent(content, planning.cluster.signal);
+    const reason = `It is loaded ${pod ? `in the pod ${pod.metadata.name}` : 'when its pod is ready, without a safety backup,'} with: ${dump.load}`;
+    Object.assign(change, {
+      action: pod ? 'update' : 'create',
+      destructive: true,
+      bytes: content.bytes,
+      version: dump.load,
+      reason,
+    });
+  }
+}
+
+export async function writeLoad(
+  run: DataRun,
+  data: DataReader,
+  { change, content, dump, isStarted }: Load,
+): Promise<void> {
+  const { signal, progress } = run.context;
+  progress({ phase: `Waiting for ${dump.workload}` });
+  const readyPod = async () => {
+    const found = await runningPodOf(run, dump);
+    return found && (!isStarted || isReady(found)) && found.metadata.name;
+  };
+  const pod = await waitFor(`no pod of ${dump.workload} was ready`, readyPod, READY_SECONDS);
+  let done = 0;
+  async function* bytes() {
+    for await (const chunk of data.dump(content, signal)) {
+      progress({
+        phase: `Loading ${change.id}`,
+        done: (done += chunk.length),
+        total: content.bytes,
+        unit: 'bytes',
+      });
+      yield chunk;
+    }
+  }
+  const script = `head -c ${content.bytes} | { sh -c "$0" >/dev/null && [ $(wc -c) = 0 ]; }`;
+  const { code, errors } = await runScript(
+    shellIn(run.cluster.client, { ...dump, pod }),
+    [script, dump.load ?? ''],
+    signal,
+    Readable.from(bytes()),
+  );
+  if (code !== 0 || done < content.bytes)
+    throw new StepError(
+      `its command failed or did not read all of it (exit code ${code}). ${maskSharePasswords(errors)}`.trim(),
+    );
+}

@@ -1,0 +1,216 @@
+import pLimit from 'p-limit';
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import { applicableLines, info, warning } from '../../../../core/planLines';
+import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
+import { truncatedListText } from '../../../../text/figures';
+import type { Place, PlannedData } from '../../../../core/ports';
+import { pathOf } from '../../objects/paths';
+import { newNamespaces } from '../choices';
+import { CLAIMS } from '../../objects/known';
+import { STORAGE_CLASS_ANSWER } from '../resources/volumes';
+import { isWritten } from '../step';
+import type { SourceObject, Step } from '../step';
+import { podSpecOf } from '../../objects/pods';
+import { dumpId, volumeId } from '../../archive/storedData';
+import type { StoredData, StoredVolume } from '../../archive/storedData';
+import { distinctUsers } from '../../data/site/workloads';
+import { DataSelection } from './dataSelection';
+import { planLoad, isDumpOf } from './loads';
+import type { Load } from './loads';
+import { planFill } from './planFill';
+import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
+import { startedPlaces } from './startGuard';
+
+export interface DataPlan {
+  fills: Fill[];
+  loads: Load[];
+  items: PlanLine[];
+}
+
+const claimPathOf = ({ namespace, claim }: StoredVolume) =>
+  pathOf({ resource: CLAIMS, namespace, name: claim });
+
+/** Tells the plan of the objects which claims need no old volume. */
+export function markFilledClaims(
+  sources: readonly SourceObject[],
+  { volumes }: StoredData,
+  selection: DataSelection,
+): void {
+  const filled = new Set(
+    volumes.filter((one) => !selection.isExcepted(volumeId(one))).map(claimPathOf),
+  );
+  for (const source of sources) source.isFilled = filled.has(source.id);
+}
+
+/** Plans the data of the claims among the steps, and the dumps that the user has named. */
+export async function planData(
+  stored: StoredData,
+  steps: readonly Step[],
+  planning: DataPlanning,
+): Promise<DataPlan> {
+  const selection = new DataSelection(planning.choices);
+  const targetOf = (namespace: string) =>
+    newNamespaces(planning.choices).get(namespace) ?? namespace;
+  const contents = new Map(stored.incremental.contents.map((one) => [one.id, one]));
+  const changeOf = (id: string): PlannedChange => {
+    const [kind = '', group = '', ...rest] = id.split('/');
+    const name = rest.join('/');
+    const target = [targetOf(group), ...rest].join('/');
+    const path = `${kind}/${target}`;
+    return {
+      id,
+      path,
+      kind,
+      name,
+      group,
+      groupKind: 'namespace',
+      ...(path !== id && { target }),
+      action: 'leave',
+      chosen: !selection.isExcepted(id),
+      revertedBy: 'restore',
+    };
+  };
+  const fills: Fill[] = [];
+  for (const volume of stored.volumes) {
+    const content = contents.get(volumeId(volume));
+    const step = steps.find(({ id }) => id === claimPathOf(volume));
+    if (content === undefined || step === undefined) continue;
+    fills.push({
+      claim: volume.claim,
+      namespace: targetOf(volume.namespace),
+      user: volume.user,
+      changes: selection.pathsIn(content.id, step.isDependency !== true).map(changeOf),
+      step,
+      content,
+      users: [],
+      lines: [],
+    });
+  }
+  await planFills(fills, stored, planning);
+  const active = fills.filter(isActive);
+  const loads: Load[] = [];
+  const started = [
+    ...steps
+      .filter((step) => isWritten(step) && 'containers' in podSpecOf(step.wanted))
+      .map(({ ref }) => pathOf(ref)),
+    ...active.flatMap(({ users }) => users.map(({ id }) => id)),
+  ];
+  for (const dump of stored.dumps.filter((one) => selection.isNamed(dumpId(one)))) {
+    const content = contents.get(dumpId(dump));
+    if (content === undefined) continue;
+    const namespace = targetOf(dump.namespace);
+    const isStarted = started.some((path) => isDumpOf(path, { ...dump, namespace }));
+    const load = { change: changeOf(content.id), content, dump: { ...dump, namespace }, isStarted };
+    if (load.change.chosen) await planLoad(load, planning);
+    loads.push(load);
+  }
+  const restored = new Set(
+    steps.filter(({ action }) => action === 'create').map(({ ref }) => ref.namespace),
+  );
+  for (const { namespace } of active) restored.add(namespace);
+  const unloaded = stored.dumps.filter(
+    (one) => restored.has(targetOf(one.namespace)) && !selection.isNamed(dumpId(one)),
+  );
+  return { fills, loads, items: linesOf(stored, active, unloaded.map(dumpId).map(changeOf)) };
+}
+
+/** Ends only when no helper is left, also after a failure. */
+async function planFills(
+  fills: readonly Fill[],
+  { incremental }: StoredData,
+  planning: DataPlanning,
+): Promise<void> {
+  const limit = pLimit(planning.run.parallel);
+  const all = fills.map((fill) => {
+    const repository = incremental.repositories.find(
+      ({ name }) => name === fill.content.repository,
+    );
+    return limit(() => planFill(fill, repository?.address, planning));
+  });
+  await Promise.all(all).finally(() => Promise.allSettled(all));
+}
+
+/** @param steps tell which claims belong together before their workload exists */
+export function placesOf(
+  fills: readonly Fill[],
+  steps: readonly Step[],
+): Omit<PlannedData, 'records'> {
+  const active = fills.filter(isActive);
+  const workloads = steps.filter((step) => startedPlaces(step).length > 0);
+  const places = active.map((fill): Place => {
+    const { paths, space, content, changes } = fill;
+    const id = volumeId(fill);
+    const isReplaced = changes.some(replacesData);
+    const applications = workloads
+      .filter((step) => startedPlaces(step).includes(id))
+      .map(({ ref }) => pathOf(ref));
+    return {
+      id,
+      paths,
+      space,
+      isReplaced,
+      applications,
+      change: paths ? undefined : content.id,
+      savedAs: isReplaced ? id : undefined,
+    };
+  });
+  return { places, users: distinctUsers(active.flatMap(({ users }) => users)) };
+}
+
+/** What the safety backup must contain. */
+export function replacedData({ fills, loads }: DataPlan): string[] {
+  return [
+    ...fills.filter(({ changes }) => changes.some(replacesData)).map(volumeId),
+    ...loads.filter(({ change }) => replacesData(change)).map(({ dump }) => dumpId(dump)),
+  ];
+}
+
+function linesOf(
+  { volumes }: StoredData,
+  fills: readonly Fill[],
+  unloaded: readonly PlannedChange[],
+): PlanLine[] {
+  const live = volumes
+    .filter(({ wasInUse }) => wasInUse)
+    .map(volumeId)
+    .filter((id) => fills.some(({ content }) => content.id === id));
+  const changes = fills.flatMap((fill) => fill.changes).filter(isActiveChange);
+  const stops = [...new Set(changes.flatMap((change) => change.stops ?? []))];
+  const question = {
+    answer: STORAGE_CLASS_ANSWER,
+    title: 'Another storage class for the new claims',
+  };
+  // A second restore without the new name would load the dumps into the original.
+  const isRenamed = unloaded.some(({ target }) => target !== undefined);
+  return applicableLines(
+    ...fills.flatMap(({ lines }) => lines),
+    stops.length > 0 &&
+      warning(
+        'kubernetes.stops',
+        `Stopped, and started again: ${truncatedListText(stops)}`,
+        'If the restore does not finish, they stay stopped. Pause Argo CD or Flux first.',
+      ),
+    live.length > 0 &&
+      warning(
+        'kubernetes.readLive',
+        'Some volumes were read while they were in use',
+        `${truncatedListText(live)}. The files of a database may not match each other: load its dump.`,
+      ),
+    unloaded.length > 0 &&
+      warning(
+        'kubernetes.dumps',
+        'Dumps are not loaded',
+        `${isRenamed ? 'To load them into the new namespace, also select' : 'When the database runs, restore'} ${truncatedListText(unloaded.map(({ id }) => id))}.`,
+        isRenamed ? {} : { afterwards: { action: 'Load Dumps…', only: unloaded.map(selectorOf) } },
+      ),
+    changes.some(({ target }) => target !== undefined) &&
+      info(
+        'kubernetes.otherNamespace',
+        "The helper in the new namespace gets the password of the original namespace's repository",
+      ),
+    changes.some(({ action }) => action === 'create') &&
+      info('kubernetes.newClaims', 'New claims are filled before they are used', undefined, {
+        questions: [question],
+      }),
+  );
+}

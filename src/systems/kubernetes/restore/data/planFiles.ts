@@ -1,0 +1,75 @@
+import { isUtf8 } from 'node:buffer';
+import { posix } from 'node:path';
+import { pathBytes } from '../../../../core/contents/pathName';
+import type { DataContent } from '../../../../core/incremental/incrementalData';
+import {
+  databaseFolderLines,
+  mainFileOf,
+  relatedFiles,
+} from '../../../../core/operations/replace/relatedFiles';
+import type { PlannedChange } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
+import { StepError } from '../../cluster/waitFor';
+import { volumeId } from '../../archive/storedData';
+import type { DataPlanning, Fill } from './fill';
+
+/** As in `Fill.paths`. Empty for the whole volume. */
+export function pathIn(content: DataContent, { id }: PlannedChange): string {
+  return pathBytes(id.slice(content.id.length + 1)).toString('latin1');
+}
+
+/** @throws StepError if the snapshot lacks the path, which a restore would then delete */
+export async function bytesOf(
+  { content }: Fill,
+  change: PlannedChange,
+  { data, cluster }: DataPlanning,
+): Promise<number> {
+  const name = Buffer.from(pathIn(content, change), 'latin1');
+  if (name.length === 0) return content.bytes;
+  if (!isUtf8(name)) throw new StepError('Its name is not UTF-8. Restore the folder above it.');
+  const path = `${content.path}/${name.toString()}`;
+  let bytes = 0;
+  let isFound = false;
+  for await (const entry of data.entries({ ...content, path }, cluster.signal)) {
+    isFound ||= entry.path === path;
+    if (entry.type === 'file') bytes += entry.size;
+  }
+  if (!isFound) throw new StepError('The backup does not contain it. Check the path.');
+  return bytes;
+}
+
+/** Sets the paths of a fill: the chosen ones, and those that belong with them. */
+export async function planFiles(
+  fill: Fill,
+  changes: readonly PlannedChange[],
+  { data, cluster }: DataPlanning,
+): Promise<void> {
+  const chosen = changes.map((change) => pathIn(fill.content, change));
+  const mains = new Set(chosen.map(mainFileOf));
+  const listed = new Set<string>();
+  const types = new Map<string, string>();
+  const typeOf = async (path: string) => {
+    const { dir } = posix.parse(path);
+    if (!listed.has(dir)) {
+      listed.add(dir);
+      for await (const { name, type } of data.children(fill.content, dir, cluster.signal))
+        types.set(posix.join(dir, name), type);
+    }
+    return types.get(path);
+  };
+  const paths = [...chosen];
+  for (const main of mains) if ((await typeOf(main)) === 'file') paths.push(...relatedFiles(main));
+  fill.paths = [...new Set(paths)];
+  fill.lines = await databaseFolderLines(
+    volumeId(fill),
+    chosen,
+    async (path) => (await typeOf(path)) !== undefined,
+  );
+  if (fill.paths.length > chosen.length)
+    fill.lines.push(
+      info(
+        'kubernetes.relatedFiles',
+        `If a selected file of ${volumeId(fill)} has a -wal, -shm or -journal, that is replaced or deleted too`,
+      ),
+    );
+}

@@ -1,0 +1,156 @@
+import { hasCode } from '../../../../core/errors';
+import type { PlannedChange } from '../../../../core/plan';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
+import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
+import { Refusal, uidOf } from '../../cluster/cluster';
+import { StepError } from '../../cluster/waitFor';
+import { isBound, isExclusive } from '../../data/chosenClaims';
+import { admittedPod } from '../../data/helper/helperPod';
+import type { HelperRequest } from '../../data/helper/helperPod';
+import type { Helper } from '../../data/helper/helperPool';
+import { afterOtherHelpers, readerOf, withHelper } from '../../data/helper/withHelper';
+import { stop } from '../../data/site/holding';
+import { assertMayRecord } from '../../data/site/recordMaps';
+import { usersOf, workloadOfUser } from '../../data/site/workloads';
+import { problemText, unpackRequest } from './fill';
+import type { DataPlanning, Fill } from './fill';
+import { bytesOf, planFiles } from './planFiles';
+import { survey, UNTIL_BOUND, UNTIL_STOPPED } from './space';
+import { isHalfFilled } from '../../objects/marks';
+
+const isProblem = (error: unknown) =>
+  error instanceof StepError ||
+  error instanceof Refusal ||
+  hasCode(error, /^(restic\.|kubernetes\.(helper|command))/);
+
+/** Completes the changes. @param bucket that of the content's repository */
+export async function planFill(
+  fill: Fill,
+  bucket: string | undefined,
+  planning: DataPlanning,
+): Promise<void> {
+  const open = () => fill.changes.filter(({ chosen, action }) => chosen && action === 'leave');
+  const block = (changes: readonly PlannedChange[], error: unknown) => {
+    if (!isProblem(error)) throw error;
+    for (const change of changes)
+      Object.assign(change, { action: 'cannot', code: 'dataBlocked', reason: problemText(error) });
+  };
+  for (const change of open())
+    await checkChange(fill, change, planning).catch((error: unknown) => block([change], error));
+  const changes = open();
+  if (changes.length === 0) return;
+  try {
+    await planning.data.assertUnpackable(fill.content, bucket, planning.cluster.signal);
+    const decision = await decide(fill, changes, planning);
+    for (const change of changes) Object.assign(change, decision);
+  } catch (error) {
+    block(changes, error);
+  }
+}
+
+/** Only the storage tells whether a claim has files. No mark or record does. */
+async function checkChange(
+  fill: Fill,
+  change: PlannedChange,
+  planning: DataPlanning,
+): Promise<void> {
+  const { live, object, code, action } = fill.step;
+  const isWhole = change.id === fill.content.id;
+  if (code === 'terminating' || (!live && action !== 'create'))
+    throw new StepError("Its claim can't be restored.");
+  if (!isBound(live) && !isWhole)
+    throw new StepError(
+      `Its claim ${live ? 'has no volume' : 'does not exist'}. Restore the whole volume.`,
+    );
+  if (live && isHalfFilled(live) && !isWhole)
+    throw new StepError('Its claim is half restored. Restore the whole volume.');
+  const bytes = await bytesOf(fill, change, planning);
+  const isKept =
+    live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
+  // Looking takes a pod, so it is done only for a claim that was made again.
+  if (!isKept || (isWhole && uidOf(live) !== uidOf(object) && (await isEmpty(fill, planning)))) {
+    change.bytes = bytes;
+    return;
+  }
+  const state = isHalfFilled(live)
+    ? 'An interrupted restore has written a part of its files'
+    : 'The claim exists, and its files were not compared';
+  Object.assign(change, {
+    action: 'conflict',
+    reason: `${state}. They are kept unless you replace them.`,
+  });
+}
+
+/** Also surveys an empty claim, which saves another helper. */
+async function isEmpty(fill: Fill, planning: DataPlanning): Promise<boolean> {
+  const { cluster } = planning;
+  try {
+    const found = await inspect(fill, await readerOf(cluster, fill), planning, async (helper) => {
+      const state = await lookAt(helper.shell, unpackRequest(fill, 'Checking'), cluster.signal);
+      if (state === 'empty') await survey(fill, helper, planning);
+      return state;
+    });
+    return found === 'empty';
+  } catch (error) {
+    if (!isProblem(error)) throw error;
+    return false;
+  }
+}
+
+async function decide(
+  fill: Fill,
+  changes: readonly PlannedChange[],
+  planning: DataPlanning,
+): Promise<Partial<PlannedChange>> {
+  const { cluster, choices, run } = planning;
+  const { live } = fill.step;
+  await assertMayRecord(cluster, fill.namespace);
+  const reader = await readerOf(cluster, fill);
+  fill.user = reader.user ?? fill.user;
+  fill.users = await usersOf(cluster, fill);
+  for (const user of fill.users) await stop(cluster, user);
+  const stops = fill.users.filter(workloadOfUser).map(({ name }) => name);
+  const common = stops.length > 0 ? { stops } : {};
+  if (
+    !live ||
+    !isBound(live) ||
+    changes.some(({ id }) => conflictPolicyOf(choices, id) !== 'replace')
+  ) {
+    fill.space ??= UNTIL_BOUND;
+    return {
+      ...common,
+      action: 'create',
+      reason: 'It is filled before its workloads start, unless its volume has files.',
+    };
+  }
+  if (changes[0]?.id !== fill.content.id) await planFiles(fill, changes, planning);
+  fill.space = UNTIL_STOPPED;
+  const { isRoot } = await afterOtherHelpers(run, fill.namespace, () =>
+    admittedPod(cluster, { ...fill, access: 'write' }, run.settings),
+  );
+  await inspect(fill, reader, planning, (helper) => survey(fill, helper, planning));
+  const effect = fill.paths
+    ? 'It is replaced. In a folder, newer files are deleted.'
+    : 'Its files are replaced, and newer ones are deleted.';
+  const owner = isRoot ? '' : " The helper may not run as root, so the files get the pod's user.";
+  return {
+    ...common,
+    action: 'update',
+    destructive: true,
+    version: uidOf(live),
+    reason: `${effect}${owner}`,
+  };
+}
+
+/** Returns undefined if no second pod may mount the claim. */
+async function inspect<T>(
+  fill: Fill,
+  reader: HelperRequest,
+  { run }: DataPlanning,
+  work: (helper: Helper) => Promise<T>,
+): Promise<T | undefined> {
+  if (reader.node !== undefined && isExclusive(fill.step.live)) return undefined;
+  return afterOtherHelpers(run, fill.namespace, () =>
+    withHelper(run, { ...reader, user: reader.user ?? fill.user }, work),
+  );
+}

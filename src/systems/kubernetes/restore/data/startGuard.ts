@@ -1,0 +1,78 @@
+import type { RestoreChoices } from '../../../../core/model';
+import { overwrites } from '../../../../core/operations/replace/marks';
+import type { PlannedData } from '../../../../core/ports';
+import { pathOf } from '../../objects/paths';
+import { orRefusal, Refusal } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { endOf } from '../resources/jobs';
+import { isWritten, note, refuse } from '../step';
+import type { Step } from '../step';
+import { wantedPlaces } from '../../data/site/claimUsers';
+import type { NamespaceRecords } from '../../data/site/records';
+import { volumeId } from '../../archive/storedData';
+import { asHeld, isHalfFilled, isHeld } from '../../objects/marks';
+import { CLAIM_RESOURCE } from '../../objects/known';
+
+const UNKNOWN_CODE = 'marksUnknown';
+
+/** The claims on which a pod starts when this step is written. */
+export function startedPlaces(step: Step): string[] {
+  const starts =
+    isWritten(step) && !isHeld(step.wanted) && endOf(step.status && step.wanted) === undefined;
+  return starts ? wantedPlaces(step.wanted) : [];
+}
+
+/**
+ * Keeps held workloads stopped when they are written, and refuses the other steps that would start a pod on a claim
+ * that stays half restored, or may be.
+ */
+export async function guardStarts(
+  cluster: Cluster,
+  store: NamespaceRecords,
+  steps: readonly Step[],
+  { places, users }: Omit<PlannedData, 'records'>,
+  { accept }: Pick<RestoreChoices, 'accept'>,
+): Promise<PlannedData> {
+  const using = steps.filter((step) => startedPlaces(step).length > 0);
+  for (const step of steps.filter(isWritten)) {
+    const isUser = users.some(({ id }) => id === pathOf(step.ref));
+    if (!isUser && !(step.live && isHeld(step.live))) continue;
+    step.wanted = asHeld(step.wanted);
+    if (!isUser) note(step, 'An unfinished restore has stopped it, and it stays stopped.');
+  }
+  const namespaces = new Set([
+    ...using.map(({ ref }) => ref.namespace ?? ''),
+    ...places.map(({ id }) => id.split('/')[1] ?? ''),
+  ]);
+  if (namespaces.size === 0) return { places, users, records: [] };
+  const { records, denied } = await store.find(cluster.signal, [...namespaces]);
+  const unknown = new Map(denied.map((name) => [name, 'this user may not list ConfigMaps']));
+  const marks = records.flatMap((record) => record.marks);
+  for (const namespace of namespaces) {
+    const claims = await orRefusal(cluster.list(CLAIM_RESOURCE, namespace, isHalfFilled));
+    if (claims instanceof Refusal) unknown.set(namespace, claims.message);
+    else
+      marks.push(
+        ...claims.map(({ metadata }) => ({ id: volumeId({ namespace, claim: metadata.name }) })),
+      );
+  }
+  const staying = marks.filter((mark) => !places.some((place) => overwrites(place, mark)));
+  for (const step of using) {
+    const mark = staying.find(({ id }) => startedPlaces(step).includes(id));
+    const because = unknown.get(step.ref.namespace ?? '');
+    if (because !== undefined) {
+      const text = `It is not known whether its claims are half restored, because ${because}.`;
+      Object.assign(step, { code: UNKNOWN_CODE, acceptable: true });
+      if (accept?.includes(UNKNOWN_CODE)) note(step, text);
+      else refuse(step, UNKNOWN_CODE, `${text} Accept this if no restore of them is unfinished.`);
+    }
+    if (mark === undefined) continue;
+    step.acceptable = false;
+    refuse(
+      step,
+      'halfRestored',
+      `It would start on ${mark.id}, which is half restored. Restore that volume too, and replace it.`,
+    );
+  }
+  return { places, users, records };
+}

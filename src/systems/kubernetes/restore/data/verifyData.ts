@@ -1,0 +1,61 @@
+import { Readable } from 'node:stream';
+import { finished } from 'node:stream/promises';
+import { relatedFiles } from '../../../../core/operations/replace/relatedFiles';
+import type { PlannedChange } from '../../../../core/plan';
+import type { ItemisedRequest, WithShell } from '../../../../core/ports';
+import { destructiveChanges, isActiveChange } from '../../../../core/restoreChoices';
+import type { DataRun } from '../../data/dataRun';
+import { startHelper } from '../../data/helper/helperJob';
+import { afterOtherHelpers, readerOf } from '../../data/helper/withHelper';
+import type { ClaimName } from '../../data/site/claimUsers';
+import { volumeId } from '../../archive/storedData';
+import { unpackRequest } from './fill';
+import { pathIn } from './planFiles';
+
+function targetOf({ id, path = id }: PlannedChange): ClaimName {
+  const [, namespace = '', claim = ''] = path.split('/');
+  return { namespace, claim };
+}
+
+/** Reads what will replace existing data. It is the first step of a confirmed restore. */
+export async function verifyData(
+  run: DataRun,
+  {
+    content: { incremental },
+    changes,
+    data,
+  }: ItemisedRequest & { changes: readonly PlannedChange[] },
+): Promise<void> {
+  const { context } = run;
+  const volumes = changes.filter((one) => one.kind === 'volume' && isActiveChange(one));
+  run.helpers.keepFor(volumes.map(targetOf).map(volumeId));
+  for (const content of incremental?.contents ?? []) {
+    const own = destructiveChanges(changes).filter(({ id }) =>
+      `${id}/`.startsWith(`${content.id}/`),
+    );
+    const [first] = own;
+    if (first === undefined || data === undefined) continue;
+    context.progress({ phase: `Verifying ${content.id}` });
+    if (first.kind === 'dump') {
+      await finished(Readable.from(data.dump(content, context.signal)).resume());
+      continue;
+    }
+    const paths =
+      first.id === content.id
+        ? undefined
+        : own.flatMap((one) => relatedFiles(pathIn(content, one)));
+    await data.assertReadable(
+      shellNextTo(run, targetOf(first)),
+      unpackRequest({ content, paths }, 'Verifying'),
+      context,
+    );
+  }
+}
+
+function shellNextTo(run: DataRun, claim: ClaimName): WithShell {
+  return async (work) => {
+    const request = { ...(await readerOf(run.cluster, claim)), isUnmounted: true };
+    const helper = await afterOtherHelpers(run, claim.namespace, () => startHelper(run, request));
+    await work(helper.shell).finally(() => helper.stop());
+  };
+}

@@ -1,0 +1,115 @@
+import { hasCode } from '../../../../core/errors';
+import type { ChangeResult, RestoreChoices } from '../../../../core/model';
+import type { DataReader, PlaceAccess, Replacement } from '../../../../core/ports';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
+import { lookAt } from '../../../../restic/read/inPlace/helperFiles';
+import { textAt } from '../../../shared/jsonValues';
+import { uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { StepError } from '../../cluster/waitFor';
+import { isBound } from '../../data/chosenClaims';
+import { deleteJob } from '../../data/dataRun';
+import type { DataRun } from '../../data/dataRun';
+import type { Helper } from '../../data/helper/helperPool';
+import { afterOtherHelpers, withHelper } from '../../data/helper/withHelper';
+import { claimsOf, HELPER_LABEL, JOBS, PODS } from '../../objects/pods';
+import { podsUsing } from '../../data/site/claimUsers';
+import { volumeId } from '../../archive/storedData';
+import { unpackRequest } from './fill';
+import type { Fill } from './fill';
+import { assertFits, UNTIL_BOUND } from './space';
+import { FILLING, isHalfFilled } from '../../objects/marks';
+
+export interface DataWriting {
+  run: DataRun;
+  choices: RestoreChoices;
+  data: DataReader;
+  replacement: Replacement;
+}
+
+export const podOf = (fill: Fill): string =>
+  `${fill.namespace}/${fill.user?.pod ?? volumeId(fill)}`;
+
+/** @param nodes by pod. The new volumes of one pod must be where one node reaches them all */
+export function withWriter<T>(
+  run: DataRun,
+  fill: Fill,
+  nodes: Map<string, string | undefined>,
+  work: (helper: Helper) => Promise<T>,
+): Promise<T> {
+  const node = isBound(fill.step.live) ? undefined : nodes.get(podOf(fill));
+  return afterOtherHelpers(run, fill.namespace, () =>
+    withHelper(run, { ...fill, access: 'write', node }, (helper) => {
+      nodes.set(podOf(fill), helper.node);
+      return work(helper);
+    }),
+  );
+}
+
+/** @param later the fills that follow */
+export async function writeFill(
+  helper: Helper,
+  writing: DataWriting,
+  fill: Fill,
+  later: readonly Fill[],
+): Promise<Omit<ChangeResult, 'id'>> {
+  const { shell, isRoot, job } = helper;
+  const { run, choices, data, replacement } = writing;
+  const { cluster, context } = run;
+  const { step } = fill;
+  const request = { ...unpackRequest(fill, 'Writing'), keepsTop: !isRoot };
+  const claim = await cluster.get(step);
+  if (claim === undefined || (step.live && uidOf(claim) !== uidOf(step.live)))
+    throw new StepError('its claim was deleted after the plan was made');
+  await deleteOtherWriters(cluster, fill, job);
+  let found: unknown;
+  const access: PlaceAccess = {
+    look: async () => (found = await lookAt(shell, request, context.signal)),
+    runningUsers: async () =>
+      (await podsUsing(cluster, fill)).map(({ metadata }) => `Pod ${metadata.name}`),
+  };
+  const write = await replacement.begin(volumeId(fill), access).catch((error: unknown) => {
+    if (!hasCode(error, 'core.placeHasFiles') || found !== 'hasData' || isBound(step.live))
+      throw error;
+  });
+  if (!write) {
+    if (conflictPolicyOf(choices, fill.content.id) === 'replace')
+      throw new StepError(
+        'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
+      );
+    replacement.skip(volumeId(fill));
+    return {
+      result: 'left',
+      warning:
+        'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
+    };
+  }
+  // It is marked by now, so no workload starts on a volume that stays empty.
+  if (fill.space === UNTIL_BOUND) await assertFits(fill, later, helper, writing);
+  await data.unpack(shell, request, context);
+  if (fill.paths === undefined && isHalfFilled(claim))
+    await cluster.patch(step, { metadata: { annotations: { [FILLING]: null } } });
+  await write.complete();
+  return {
+    result: 'done',
+    ...(!isRoot && {
+      message: "The helper may not run as root, so the files have the pod's user.",
+    }),
+  };
+}
+
+/** The helper of a restore that was killed on another machine can go on writing until its deadline. */
+async function deleteOtherWriters(
+  cluster: Cluster,
+  { namespace, claim }: Fill,
+  own: string,
+): Promise<void> {
+  const pods = await cluster.list(
+    PODS,
+    namespace,
+    (pod) => claimsOf(pod).includes(claim),
+    `${HELPER_LABEL}=write,job-name!=${own}`,
+  );
+  for (const name of pods.flatMap(({ metadata }) => textAt(metadata, 'labels', 'job-name') ?? []))
+    await deleteJob(cluster, { resource: JOBS, ref: { resource: JOBS.id, namespace, name } });
+}
