@@ -76,9 +76,13 @@ export function collectCounts(runner: Mocha.Runner): TestCounts {
   return counts;
 }
 
-/** An error from a parallel worker has lost its class. */
+/** An error from a parallel worker arrives as a plain object. */
+function isError(error: unknown): error is Error {
+  return typeof error === 'object' && error !== null && 'message' in error;
+}
+
 function isMissingPart(error: unknown): error is MissingPart {
-  return error instanceof Error && error.name === 'MissingPart';
+  return isError(error) && error.name === 'MissingPart';
 }
 
 /** Counts a failure, or records the missing program that caused it. */
@@ -93,7 +97,7 @@ export function recordFailure(counts: TestCounts, title: string, error: unknown)
 
 /** Returns the indented first lines of the error's stack. */
 function formatFailure(error: unknown): string {
-  const stack = error instanceof Error ? (error.stack ?? error.message) : String(error);
+  const stack = isError(error) ? (error.stack ?? error.message) : String(error);
   const lines = stack.split('\n').slice(0, MAX_STACK_LINES);
   return lines.map((line) => `    ${line}`).join('\n');
 }

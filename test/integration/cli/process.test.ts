@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { mkdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { sharedConsul } from '../../programs/consul/shared';
+import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
 import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';
@@ -30,7 +30,7 @@ describe('The command line as a process', function () {
   let places = 0;
 
   before(async () => {
-    consul = await sharedConsul();
+    consul = await startConsul();
     proxy = await startFaultProxy(consul.address);
     folder = await temporaryFolder('cli');
     await seed(async (path, body) => {
@@ -40,6 +40,7 @@ describe('The command line as a process', function () {
   });
   after(async () => {
     await proxy.close();
+    await consul.stop();
     await folder.remove();
   });
   beforeEach(async () => {

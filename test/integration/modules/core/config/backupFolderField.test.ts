@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import Ajv from 'ajv';
-import { backupFolderFieldFor } from '../../../../src/core/config/backupFolderField';
-import { addCluster } from '../../../../src/core/config/edit';
-import { fieldOffset, readPolicy } from '../../../../src/core/config/editPolicy';
-import { parseConfig } from '../../../../src/core/config/parse';
-import { configJsonSchema } from '../../../../src/core/config/schema';
-import { systems } from '../../../../src/systems/registry';
+import { backupFolderFieldFor } from '../../../../../src/core/config/backupFolderField';
+import { addCluster } from '../../../../../src/core/config/edit';
+import { fieldOffset, readPolicy } from '../../../../../src/core/config/editPolicy';
+import { parseConfig } from '../../../../../src/core/config/parse';
+import { configJsonSchema } from '../../../../../src/core/config/schema';
+import { systems } from '../../../../../src/systems/registry';
 
 const textOf = (file: object, entry: object = {}) =>
   JSON.stringify({ ...file, clusters: { prod: { system: 'consul', ...entry } } });

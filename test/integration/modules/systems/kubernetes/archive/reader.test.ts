@@ -3,14 +3,18 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
-import { toErrorInfo } from '../../../../../src/core/errors';
-import { autoDetectingFormat } from '../../../../../src/systems/formatDetection';
-import { kubernetesFormat } from '../../../../../src/systems/kubernetes/archive/format';
-import { repositoryRoot } from '../../../../programs/folders';
-import { expectError } from '../../../../support/expectError';
-import { kubernetesArchive, objectOf, readArchive } from '../../../../support/kubernetes/archives';
-import { SeededRandom } from '../../../../support/random/seededRandom';
-import { firstSeed } from '../../../../support/seed';
+import { toErrorInfo } from '../../../../../../src/core/errors';
+import { autoDetectingFormat } from '../../../../../../src/systems/formatDetection';
+import { kubernetesFormat } from '../../../../../../src/systems/kubernetes/archive/format';
+import { repositoryRoot } from '../../../../../programs/folders';
+import { expectError } from '../../../../../support/expectError';
+import {
+  kubernetesArchive,
+  objectOf,
+  readArchive,
+} from '../../../../../support/kubernetes/archives';
+import { SeededRandom } from '../../../../../support/random/seededRandom';
+import { firstSeed } from '../../../../../support/seed';
 
 /** Reads the bytes as a file without a manifest. Returns the error's code. */
 async function outcomeOf(bytes: Buffer): Promise<string> {

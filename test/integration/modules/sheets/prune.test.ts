@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { PruneItem, PrunePlan } from '../../../src/core/operations/prune/prune';
-import type { RetentionStop } from '../../../src/core/retention/guards';
+import type { PruneItem, PrunePlan } from '../../../../src/core/operations/prune/prune';
+import type { RetentionStop } from '../../../../src/core/retention/guards';
 import {
   withNamesAsLabels,
   narrowPrunePlan,
@@ -9,8 +9,8 @@ import {
   pruneResultText,
   pruneSummary,
   itemsToDelete,
-} from '../../../src/sheets/prune';
-import { utcTimeText } from '../../../src/text/terminal';
+} from '../../../../src/sheets/prune';
+import { utcTimeText } from '../../../../src/text/terminal';
 
 const STOP: RetentionStop = {
   code: 'newestUnverified',

@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
-import { decideRetention } from '../../../../src/core/retention/decide';
-import type { FolderRetention } from '../../../../src/core/config/policy';
+import type { PolicyBackup } from '../../../../../src/core/policy/policyBackup';
+import { decideRetention } from '../../../../../src/core/retention/decide';
+import type { FolderRetention } from '../../../../../src/core/config/policy';
 import {
   forecastBackupFolder,
   presentInBackupFolder,
   estimateBackupSize,
   storageAt,
-} from '../../../../src/core/retention/forecastBackupFolder';
-import type { FolderForecastBackup } from '../../../../src/core/retention/forecastBackupFolder';
-import { keepReasonsAt } from '../../../../src/core/retention/forecast';
-import { backupDueOf } from '../../../../src/core/schedule/backupDue';
-import type { ScheduleSettings } from '../../../../src/core/schedule/scheduledTimes';
-import { backups, moments, policies } from './policies';
+} from '../../../../../src/core/retention/forecastBackupFolder';
+import type { FolderForecastBackup } from '../../../../../src/core/retention/forecastBackupFolder';
+import { keepReasonsAt } from '../../../../../src/core/retention/forecast';
+import { backupDueOf } from '../../../../../src/core/schedule/backupDue';
+import type { ScheduleSettings } from '../../../../../src/core/schedule/scheduledTimes';
+import { backups, moments, policies } from '../../../../unit/core/retention/policies';
 
 const HOUR = 3_600_000;
 const DAY = 24 * HOUR;

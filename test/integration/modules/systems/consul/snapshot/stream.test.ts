@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { gzipSync } from 'node:zlib';
-import { consulFormat } from '../../../../../src/systems/consul/snapshotFormat';
-import { expectError } from '../../../../support/expectError';
-import { metaFor, metaJson, snapOf, tarHeader } from '../../../../support/snapshots/archives';
-import { inspect } from '../../../../support/snapshots/inspect';
-import { encodeRecord, kv, stateBin } from '../../../../support/snapshots/records';
+import { consulFormat } from '../../../../../../src/systems/consul/snapshotFormat';
+import { expectError } from '../../../../../support/expectError';
+import { metaFor, metaJson, snapOf, tarHeader } from '../../../../../support/snapshots/archives';
+import { inspect } from '../../../../../support/snapshots/inspect';
+import { encodeRecord, kv, stateBin } from '../../../../../support/snapshots/records';
 
 describe('the streaming checker of a snapshot', () => {
   let snap: Buffer = Buffer.alloc(0);

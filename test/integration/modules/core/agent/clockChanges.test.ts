@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import { sampleOf } from '../../../support/random/rounds';
-import { backupDueOf } from '../../../../src/core/schedule/backupDue';
-import { MockAgentWorld, failure } from './mockAgent';
+import { sampleOf } from '../../../../support/random/rounds';
+import { backupDueOf } from '../../../../../src/core/schedule/backupDue';
+import { MockAgentWorld, failure } from '../../../../unit/core/agent/mockAgent';
 
 const SECOND = 1000;
 const MINUTE = 60 * SECOND;
