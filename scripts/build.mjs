@@ -32,8 +32,14 @@ async function buildOut() {
     if (changedAt(output) <= Math.max(sourceAt, optionsAt)) await rm(join(root, output));
   }
   const isMissing = (source) => changedAt(`out/${source.replace(/ts$/, 'js')}`) === undefined;
+  const sources = find('{src,test}/**/*.ts').filter((source) => watch || isMissing(source));
+  // Tests get dockerode as it is packaged. The packages in `LEFT_OUT` would slow down each process.
+  const dockerode = 'src/systems/docker/engine/dockerode.ts';
+  if (sources.includes(dockerode)) {
+    await build({ ...forNode, entryPoints: [dockerode], outdir: 'out', outbase: '.' });
+  }
   await build({
-    entryPoints: find('{src,test}/**/*.ts').filter((source) => watch || isMissing(source)),
+    entryPoints: sources.filter((source) => source !== dockerode),
     outdir: 'out',
     outbase: '.',
     format: 'cjs',

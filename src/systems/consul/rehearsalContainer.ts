@@ -3,6 +3,7 @@ import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
 import { removeEngineObject, RUN_LABEL } from '../docker/cluster/helperContainers';
 import { createdSchema, imagesSchema } from '../docker/cluster/apiSchemas';
+import { callEngine } from '../docker/engine/callEngine';
 import { openEngine } from '../docker/engine/client';
 import { Demultiplexer } from '../docker/engine/demultiplex';
 import type { DockerEngine } from '../docker/engine/engine';
@@ -66,11 +67,10 @@ export async function startConsulContainer(
       ports: { http: HTTP_PORT },
     };
     const write = `printf %s "$1" >${DATA_DIR}.json && exec consul agent -config-file=${DATA_DIR}.json`;
-    const { Id } = await engine.json(
-      '/containers/create',
-      {
-        method: 'POST',
-        body: {
+    const { Id } = await callEngine(
+      engine,
+      (docker) =>
+        docker.createContainer({
           Image: image.name,
           Entrypoint: ['/bin/sh', '-c', RUN_UNTIL_STDIN_CLOSES, ''],
           Cmd: ['/bin/sh', '-c', write, 'consul', JSON.stringify(config)],
@@ -84,33 +84,39 @@ export async function startConsulContainer(
           HostConfig: {
             AutoRemove: true,
             PortBindings: { [PORT]: [{ HostIp: '127.0.0.1', HostPort: '' }] },
-            LogConfig: { Type: 'none' },
+            LogConfig: { Type: 'none', Config: {} },
           },
-        },
+        }),
+      {
         purpose: 'create a container for a rehearsal',
         // Not cancellable, because the ID of the new container would be lost.
         signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
       },
       createdSchema,
     );
-    const path = `/containers/${Id}`;
     const stop = async (): Promise<void> => {
-      await removeEngineObject(engine, path, { force: true, v: true }).catch((error: unknown) => {
-        // The container is already being removed.
-        if (!isStatus(error, 409)) throw error;
-      });
+      await removeEngineObject(engine, 'container', Id, { force: true, v: true }).catch(
+        (error: unknown) => {
+          // The container is already being removed.
+          if (!isStatus(error, 409)) throw error;
+        },
+      );
       const timeout = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
       const request = { purpose: 'check that a container is removed', signal: timeout };
-      const isGone = async () => !(await isFound(engine.json(`${path}/json`, request)));
+      const isGone = async () =>
+        !(await isFound(
+          callEngine(engine, (docker) => docker.getContainer(Id).inspect(), request),
+        ));
       await waitOrExplainFailure(isGone, () => undefined, timeout);
       await engine.close();
     };
     try {
-      const ended = await attachToContainer(engine, path);
+      const ended = await attachToContainer(engine, Id);
       const purpose = 'start a Consul for a rehearsal';
-      await engine.json(`${path}/start`, { method: 'POST', purpose, signal });
-      const { NetworkSettings } = await engine.json(
-        `${path}/json`,
+      await callEngine(engine, (docker) => docker.getContainer(Id).start(), { purpose, signal });
+      const { NetworkSettings } = await callEngine(
+        engine,
+        (docker) => docker.getContainer(Id).inspect(),
         { purpose, signal },
         startedSchema,
       );
@@ -129,9 +135,9 @@ export async function startConsulContainer(
 /** Keeps the container's stdin open, which keeps it running, and collects its output. */
 async function attachToContainer(
   engine: DockerEngine,
-  path: string,
+  id: string,
 ): Promise<RehearsalProgram['ended']> {
-  const connection = await engine.attach(`${path}/attach`, {
+  const connection = await engine.attach(`/containers/${id}/attach`, {
     query: { stream: true, stdin: true, stdout: true, stderr: true },
     purpose: 'read the log of a rehearsal container',
     signal: new AbortController().signal,
@@ -181,8 +187,9 @@ async function findImage(
   version: string | undefined,
   signal: AbortSignal,
 ): Promise<Image> {
-  const listed = await engine.json(
-    '/images/json',
+  const listed = await callEngine(
+    engine,
+    (docker) => docker.listImages(),
     { purpose: 'list images', signal },
     imagesSchema,
   );

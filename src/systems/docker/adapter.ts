@@ -7,6 +7,7 @@ import type {
   ItemisedAdapter,
   RunContext,
 } from '../../core/ports';
+import { callEngine } from './engine/callEngine';
 import type { Environment, ReachedEngines } from './cluster/engines';
 import { stoppedServiceWarnings } from './cluster/stoppedServices';
 import { readInterruptedRuns } from './cluster/runJournal';
@@ -157,9 +158,14 @@ export async function readStatus(
   try {
     const request = { purpose: 'say how its swarm is', signal, timeout: NO_LEADER_TIMEOUT_SECONDS };
     const [nodeList, swarm, services] = await Promise.all([
-      manager.engine.json('/nodes', request, nodesSchema),
-      manager.engine.json('/swarm', request, swarmSchema),
-      manager.engine.json('/services', request, z.array(serviceSchema).nullable()),
+      callEngine(manager.engine, (docker) => docker.listNodes(), request, nodesSchema),
+      callEngine(manager.engine, (docker) => docker.swarmInspect(), request, swarmSchema),
+      callEngine(
+        manager.engine,
+        (docker) => docker.listServices(),
+        request,
+        z.array(serviceSchema).nullable(),
+      ),
     ]);
     if (swarm.Spec.EncryptionConfig?.AutoLockManagers === true) {
       warnings.push(

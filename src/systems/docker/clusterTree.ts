@@ -4,6 +4,7 @@ import type { RunContext } from '../../core/ports';
 import type { Definition } from './archive/layout';
 import { containerFacts, containerState, containerUserLabels } from './containers/facts';
 import { containerVolumes } from './containers/references';
+import { callEngine } from './engine/callEngine';
 import type { ReachedEngines } from './cluster/engines';
 import { readCurrentDefinitions } from './readDefinitions';
 import { STOPPED_LABEL } from './cluster/stoppedServices';
@@ -96,8 +97,13 @@ async function serviceStates(
   signal: AbortSignal,
 ): Promise<Map<string, SwarmService>> {
   if (manager === undefined) return new Map();
-  const request = { purpose: 'list its services', query: { status: true }, signal };
-  const list = await manager.engine.json('/services', request, z.array(serviceSchema).nullable());
+  const request = { purpose: 'list its services', signal };
+  const list = await callEngine(
+    manager.engine,
+    (docker) => docker.listServices({ status: true }),
+    request,
+    z.array(serviceSchema).nullable(),
+  );
   return new Map((list ?? []).map((service) => [service.ID, service]));
 }
 

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../core/util/defined';
 import type { RestoreRecord } from '../../core/restoreRecord';
+import { callEngine, type EngineCall } from './engine/callEngine';
 import { isNewerEngineVersion, type NodeEngine, type ReachedEngines } from './cluster/engines';
 import { nodeNames } from './cluster/nodes';
 import {
@@ -187,16 +188,24 @@ async function readSwarmObjects(engine: DockerEngine, signal: AbortSignal) {
       next: 'Update the engine to Docker 17.06 or newer.',
     });
   }
-  const runtimes = { filters: JSON.stringify({ runtime: ['container', 'plugin'] }) };
-  const list = (path: string, purpose: string, query: Record<string, string> = {}) =>
-    engine.json(path, { purpose, query, signal }, listSchema).then((values) => values ?? []);
+  // dockerode's types lack this filter.
+  const runtimes: object = isOlderApiVersion(api, PLUGIN_API)
+    ? {}
+    : { filters: { runtime: ['container', 'plugin'] } };
+  const list = (call: EngineCall, purpose: string) =>
+    callEngine(engine, call, { purpose, signal }, listSchema).then((values) => values ?? []);
   const [swarm, nodeList, networks, secrets, configs, services] = await Promise.all([
-    engine.json('/swarm', { purpose: 'describe its swarm', signal }, objectSchema),
-    list('/nodes', 'list its nodes'),
-    list('/networks', 'list its networks', { filters: JSON.stringify({ scope: ['swarm'] }) }),
-    list('/secrets', 'list its secrets'),
-    list('/configs', 'list its configs'),
-    list('/services', 'list its services', isOlderApiVersion(api, PLUGIN_API) ? {} : runtimes),
+    callEngine(
+      engine,
+      (docker) => docker.swarmInspect(),
+      { purpose: 'describe its swarm', signal },
+      objectSchema,
+    ),
+    list((docker) => docker.listNodes(), 'list its nodes'),
+    list((docker) => docker.listNetworks({ filters: { scope: ['swarm'] } }), 'list its networks'),
+    list((docker) => docker.listSecrets(), 'list its secrets'),
+    list((docker) => docker.listConfigs(), 'list its configs'),
+    list((docker) => docker.listServices(runtimes), 'list its services'),
   ]);
   const unlisted = await unlistedNetworks(engine, services, networks, signal);
   const nodes = nodeNames(nodesSchema.parse(nodeList));
@@ -242,9 +251,10 @@ async function unlistedNetworks(
   const found = await Promise.all(
     [...new Set(unlistedIds)].map(async (id) => {
       const request = { purpose: 'describe a network', signal };
-      const path = `/networks/${encodeURIComponent(id)}`;
       // The network may have just been deleted, leaving the service with an unknown ID.
-      return unlessNotFound(engine.json(path, request, objectSchema));
+      return unlessNotFound(
+        callEngine(engine, (docker) => docker.getNetwork(id).inspect(), request, objectSchema),
+      );
     }),
   );
   return uniqueNetworks(found.filter((network) => network !== undefined));
@@ -256,7 +266,12 @@ function isPredefined(value: Value): boolean {
 
 async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
   const request = { purpose: 'list its volumes', signal };
-  const { Volumes } = await engine.engine.json('/volumes', request, volumesSchema);
+  const { Volumes } = await callEngine(
+    engine.engine,
+    (docker) => docker.listVolumes(),
+    request,
+    volumesSchema,
+  );
   return { engine, values: Volumes ?? [] };
 }
 

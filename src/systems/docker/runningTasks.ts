@@ -1,3 +1,4 @@
+import { callEngine } from './engine/callEngine';
 import type { ReachedEngines } from './cluster/engines';
 import { tasksSchema } from './cluster/apiSchemas';
 import type { DockerEngine } from './engine/engine';
@@ -41,12 +42,13 @@ export async function listRunningTasks(
   const { engine: manager, info } = managerNode;
   const engines = new Map(all.map(({ nodeId, engine }) => [nodeId, engine]));
   const controller = UCP_CONTROLLER_VERSION.test(info.ServerVersion ?? '') ? manager : undefined;
-  const request = {
-    purpose: 'list its tasks',
-    query: { filters: JSON.stringify({ 'desired-state': ['running'] }) },
-    signal,
-  };
-  const tasks = await manager.json('/tasks', request, tasksSchema);
+  const request = { purpose: 'list its tasks', signal };
+  const tasks = await callEngine(
+    manager,
+    (docker) => docker.listTasks({ filters: { 'desired-state': ['running'] } }),
+    request,
+    tasksSchema,
+  );
   return tasks.flatMap(({ ServiceID, NodeID, Status, Spec }) => {
     const container = Status?.ContainerStatus?.ContainerID;
     if (Status?.State !== 'running' || !container) return [];

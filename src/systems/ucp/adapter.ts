@@ -3,6 +3,7 @@ import { defined } from '../../core/util/defined';
 import type { ClusterStatus, Inventory } from '../../core/model';
 import type { AdapterFolders, ConnectedCluster, RunContext, WholeAdapter } from '../../core/ports';
 import { capitalised } from '../../text/figures';
+import { callEngine } from '../docker/engine/callEngine';
 import type { Environment } from '../docker/cluster/engines';
 import { swarmHealth } from '../docker/cluster/nodes';
 import { startUcpBackup } from './startBackup';
@@ -109,13 +110,14 @@ async function countInventory(
   // Later versions write dumps instead of whole volumes, so there is nothing to compare.
   if (!backsUpAllVolumes(found.version)) return { counts: {} };
   const { engine } = backupCandidates(found)[0] ?? { engine: found.reached.main };
-  const filters = JSON.stringify({ name: ['ucp-'] });
-  const request = {
-    query: { filters },
-    purpose: 'count the volumes of UCP',
-    signal: context.signal,
-  };
-  const { Volumes } = await engine.engine.json('/volumes', request, volumesSchema);
+  const filters = { name: ['ucp-'] };
+  const request = { purpose: 'count the volumes of UCP', signal: context.signal };
+  const { Volumes } = await callEngine(
+    engine.engine,
+    (docker) => docker.listVolumes({ filters }),
+    request,
+    volumesSchema,
+  );
   const names = (Volumes ?? []).map(({ Name }) => Name);
   return {
     counts: {

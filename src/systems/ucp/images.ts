@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import type { RunContext } from '../../core/ports';
+import { callEngine } from '../docker/engine/callEngine';
 import type { DockerEngine } from '../docker/engine/engine';
 
 /** The parts of a UCP version. */
@@ -73,8 +74,9 @@ export async function listUcpImages(
   repositoryOf: (version: string) => string | undefined,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<UcpImage[]> {
-  const images = await engine.json(
-    '/images/json',
+  const images = await callEngine(
+    engine,
+    (docker) => docker.listImages(),
     { purpose: 'list its images', signal },
     imagesSchema,
   );

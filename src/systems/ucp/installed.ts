@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../core/util/defined';
 import type { RunContext } from '../../core/ports';
+import { callEngine } from '../docker/engine/callEngine';
 import type { DockerEngine } from '../docker/engine/engine';
 import { UCP_VOLUMES } from './archive/layout';
 
@@ -96,12 +97,18 @@ export async function readInstallation(
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<UcpInstallation> {
   const [containers, volumes] = await Promise.all([
-    engine.json(
-      '/containers/json',
-      { query: { all: true }, purpose: 'list its containers', signal },
+    callEngine(
+      engine,
+      (docker) => docker.listContainers({ all: true }),
+      { purpose: 'list its containers', signal },
       containerListSchema,
     ),
-    engine.json('/volumes', { purpose: 'list its volumes', signal }, volumesSchema),
+    callEngine(
+      engine,
+      (docker) => docker.listVolumes(),
+      { purpose: 'list its volumes', signal },
+      volumesSchema,
+    ),
   ]);
   const ucpContainers = containers.flatMap(({ Names, Labels }) => {
     const name = (Names ?? []).map((n) => n.replace(/^\//, '')).find((n) => n.startsWith('ucp-'));

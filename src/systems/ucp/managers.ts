@@ -1,5 +1,6 @@
 import type { RunContext } from '../../core/ports';
 import { listText } from '../../text/figures';
+import { callEngine } from '../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../docker/cluster/engines';
 import { nodeNames, isLeaderlessError } from '../docker/cluster/nodes';
 import type { SwarmNode } from '../docker/cluster/apiSchemas';
@@ -194,9 +195,14 @@ async function readController(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<Controller | undefined> {
-  const filters = JSON.stringify({ name: [CONTROLLER] });
-  const request = { query: { all: true, filters }, purpose: 'look for UCP', signal };
-  const list = await engine.json('/containers/json', request, containerListSchema);
+  const filters = { name: [CONTROLLER] };
+  const request = { purpose: 'look for UCP', signal };
+  const list = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true, filters }),
+    request,
+    containerListSchema,
+  );
   const found = list.find((one) => containerNameOf(one) === CONTROLLER);
   if (found === undefined) {
     assertNotBundleAddress(engine, list);

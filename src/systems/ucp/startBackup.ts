@@ -3,6 +3,7 @@ import { coreErrors, isCancellation } from '../../core/errors';
 import type { PlanLine } from '../../core/plan';
 import { info, blocker } from '../../core/planLines';
 import type { BackupRequest, BackupSource, RunContext, SnapshotReport } from '../../core/ports';
+import { callEngine } from '../docker/engine/callEngine';
 import type { NodeEngine } from '../docker/cluster/engines';
 import { isStatus } from '../docker/engine/errors';
 import { LEGACY_VOLUMES } from './archive/layout';
@@ -113,8 +114,10 @@ async function hasImage(
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
-    const path = `/images/${encodeURIComponent(image)}/json`;
-    await engine.json(path, { purpose: `look for the image ${image}`, signal });
+    await callEngine(engine, (docker) => docker.getImage(encodeURIComponent(image)).inspect(), {
+      purpose: `look for the image ${image}`,
+      signal,
+    });
     return true;
   } catch (error) {
     if (isStatus(error, 404)) return false;

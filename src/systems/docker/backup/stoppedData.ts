@@ -10,6 +10,7 @@ import { isWithin, machinePathOf } from '../data/folders/folder';
 import { PathReader } from '../data/folders/pathReader';
 import { isLeftOutOf } from '../data/folders/pathRules';
 import type { BackupPlan } from './backupPlan';
+import { callEngine } from '../engine/callEngine';
 
 /** Whether a backup is planned to contain a place: `volume/node1/data`, `folder/node1/srv/app`, or a project's file. */
 export function containsPlace(plan: BackupPlan, place: string): boolean {
@@ -45,7 +46,9 @@ export async function isDataInUse(plan: BackupPlan, signal: AbortSignal): Promis
   const contents = plan.groups.flatMap(({ volumes }) => volumes);
   for (const engine of new Set(contents.map(plan.engineOf))) {
     const request = { purpose: 'see who uses its volumes', signal };
-    const mounts = (await engine.json('/containers/json', request, containersSchema))
+    const mounts = (
+      await callEngine(engine, (docker) => docker.listContainers(), request, containersSchema)
+    )
       .filter(({ Labels }) => !isHelperContainer(Labels))
       .flatMap(({ Mounts }) => Mounts ?? []);
     const isMounted = (one: Definition) =>

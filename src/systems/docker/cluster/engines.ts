@@ -1,5 +1,6 @@
 import { isCancellation, messageOf } from '../../../core/errors';
 import type { ConnectedCluster, Log } from '../../../core/ports';
+import { callEngine } from '../engine/callEngine';
 import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
 import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/connectionFields';
@@ -190,7 +191,12 @@ export class ClusterEngines {
 }
 
 async function identifyNode(engine: DockerEngine, signal: AbortSignal): Promise<NodeEngine> {
-  const info = await engine.json('/info', { purpose: 'ask for its state', signal }, infoSchema);
+  const info = await callEngine(
+    engine,
+    (docker) => docker.info(),
+    { purpose: 'ask for its state', signal },
+    infoSchema,
+  );
   const swarm = info.Swarm;
   const states = ['pending', 'active', 'error', 'locked'] as const;
   const state = states.find((known) => known === swarm?.LocalNodeState) ?? 'inactive';

@@ -6,6 +6,8 @@ import * as z from 'zod';
 import { isClusterBackupError } from '../../../core/errors';
 import type { Log } from '../../../core/ports';
 import { retry } from '../../../core/util/retry';
+import { callEngine } from '../engine/callEngine';
+import type { ObjectKind } from '../engine/dockerode';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
 import { readFirstTarFile } from '../engine/readFirstFile';
@@ -142,7 +144,7 @@ export class HelperContainers {
 
   async remove(container: string): Promise<void> {
     const v = this.#withOwnVolume.delete(container);
-    await removeEngineObject(this.engine, `/containers/${container}`, { force: true, v });
+    await removeEngineObject(this.engine, 'container', container, { force: true, v });
   }
 
   /** Removes everything that this run created on the engine. */
@@ -184,8 +186,7 @@ export class HelperContainers {
     }
     if (lost[0] === undefined) return Id;
     await this.remove(Id);
-    for (const name of lost)
-      await removeEngineObject(this.engine, `/volumes/${encodeURIComponent(name)}`, {});
+    for (const name of lost) await removeEngineObject(this.engine, 'volume', name);
     throw volumeLostError(this.engine, lost[0]);
   }
 
@@ -207,19 +208,21 @@ export class HelperContainers {
     this.#isUsed = true;
     const program = settings ?? { Image: await this.#emptyImage(), Cmd: ['/nothing'] };
     signal.throwIfAborted();
-    const body = {
+    const body: object = {
       ...program,
       Labels: { [RUN_LABEL]: this.run, ...labels },
       HostConfig: { Mounts: mounts, NetworkMode: 'none', ...settings?.HostConfig },
     };
     // Not cancellable, because the ID of the new container would be lost.
-    const request = {
-      method: 'POST',
-      body,
-      purpose,
-      signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
-    } as const;
-    return (await this.engine.json('/containers/create', request, createdSchema)).Id;
+    const request = { purpose, signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS) };
+    return (
+      await callEngine(
+        this.engine,
+        (docker) => docker.createContainer(body),
+        request,
+        createdSchema,
+      )
+    ).Id;
   }
 
   async #importEmptyImage(): Promise<string> {
@@ -250,9 +253,15 @@ export class HelperContainers {
     signal: AbortSignal,
   ): Promise<VolumeLabels | undefined> {
     if (!('volume' in mount)) return {};
-    const path = `/volumes/${encodeURIComponent(mount.volume)}`;
     const request = { purpose: `look at volume ${mount.volume}`, signal };
-    const volume = await unlessNotFound(this.engine.json(path, request, labelledSchema));
+    const volume = await unlessNotFound(
+      callEngine(
+        this.engine,
+        (docker) => docker.getVolume(mount.volume).inspect(),
+        request,
+        labelledSchema,
+      ),
+    );
     return volume && (volume.Labels ?? {});
   }
 }
@@ -288,13 +297,18 @@ export async function removeHelpersAt(
   volume: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const filters = JSON.stringify({ label: [RUN_LABEL], volume: [volume] });
-  const request = { purpose: 'look for what was left', query: { all: true, filters }, signal };
-  const helpers = await engine.json('/containers/json', request, z.array(containerSchema));
+  const filters = { label: [RUN_LABEL], volume: [volume] };
+  const request = { purpose: 'look for what was left', signal };
+  const helpers = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true, filters }),
+    request,
+    z.array(containerSchema),
+  );
   for (const { Id, Mounts } of helpers) {
     // An engine that does not support the filter returns all helpers.
     if (Mounts?.some(({ Name }) => Name === volume) !== true) continue;
-    await removeEngineObject(engine, `/containers/${Id}`, { force: true, v: false });
+    await removeEngineObject(engine, 'container', Id, { force: true, v: false });
   }
 }
 
@@ -304,23 +318,32 @@ export async function removeLeftovers(
   run: string,
   log: Log,
 ): Promise<{ containers: number; images: number }> {
-  const filters = JSON.stringify({ label: [`${RUN_LABEL}=${run}`] });
+  const filters = { label: [`${RUN_LABEL}=${run}`] };
   const request = () => ({
-    query: { all: true, filters },
     purpose: 'look for what was left',
     signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
   });
   const done = { containers: 0, images: 0 };
   try {
     const containers = z.array(containerSchema);
-    for (const { Id, Labels } of await engine.json('/containers/json', request(), containers)) {
+    for (const { Id, Labels } of await callEngine(
+      engine,
+      (docker) => docker.listContainers({ all: true, filters }),
+      request(),
+      containers,
+    )) {
       if (Labels?.[PAUSED_LABEL] !== undefined) continue;
       const v = Labels?.[OWN_VOLUME_LABEL] !== undefined;
-      await removeEngineObject(engine, `/containers/${Id}`, { force: true, v });
+      await removeEngineObject(engine, 'container', Id, { force: true, v });
       done.containers++;
     }
-    for (const { Id } of await engine.json('/images/json', request(), z.array(createdSchema))) {
-      await removeEngineObject(engine, `/images/${encodeURIComponent(Id)}`, { force: true });
+    for (const { Id } of await callEngine(
+      engine,
+      (docker) => docker.listImages({ all: true, filters }),
+      request(),
+      z.array(createdSchema),
+    )) {
+      await removeEngineObject(engine, 'image', Id, { force: true });
       done.images++;
     }
   } catch (error) {
@@ -334,13 +357,19 @@ export async function removeLeftovers(
 /** Deletes an object, even after a cancellation. An object that is already gone is not an error. */
 export async function removeEngineObject(
   engine: DockerEngine,
-  path: string,
+  kind: ObjectKind,
+  name: string,
   query: Record<string, boolean> = {},
 ): Promise<void> {
   const signal = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
   await retry(
     () =>
-      unlessNotFound(engine.json(path, { method: 'DELETE', query, purpose: 'clean up', signal })),
+      unlessNotFound(
+        callEngine(engine, (docker) => docker.getObject(kind, name).remove(query), {
+          purpose: 'clean up',
+          signal,
+        }),
+      ),
     // A container may be removing itself.
     (error) =>
       isStatus(error, 409) && error.engineMessage.includes('already in progress') ? 100 : undefined,

@@ -3,6 +3,7 @@ import { tryParse } from '../../../core/util/catchErrors';
 import { fixedPauses, retry } from '../../../core/util/retry';
 import { counted } from '../../../text/figures';
 import { textAt } from '../../shared/jsonValues';
+import { callEngine } from '../engine/callEngine';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
 import { swarmErrors } from './errors';
@@ -183,22 +184,33 @@ async function updateService(
   change: SpecChange,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const path = `/services/${encodeURIComponent(id)}`;
   const update = async () => {
     const request = { purpose: 'look at a service', signal };
-    const value = await engine.json(path, request, objectSchema);
+    const value = await callEngine(
+      engine,
+      (docker) => docker.getService(id).inspect(),
+      request,
+      objectSchema,
+    );
     const { Version } = serviceSchema.parse(value);
     const spec = change(value.Spec as JsonObject, value);
     if (spec === undefined) return false;
-    await engine.json(`${path}/update`, {
-      method: 'POST',
+    await callEngine(
+      engine,
       // Reuse the registry credentials of the existing spec.
-      query: { version: String(Version.Index), registryAuthFrom: 'spec' },
-      body: spec,
-      purpose: 'change how many of a service run',
-      // Not cancellable, because the result would be unknown.
-      signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
-    });
+      (docker) =>
+        docker
+          .getService(id)
+          .update({
+            _query: { version: String(Version.Index), registryAuthFrom: 'spec' },
+            _body: spec,
+          }),
+      {
+        purpose: 'change how many of a service run',
+        // Not cancellable, because the result would be unknown.
+        signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
+      },
+    );
     return true;
   };
   const isOutdated = (error: unknown) =>

@@ -1,3 +1,4 @@
+import { callEngine } from '../engine/callEngine';
 import type { DockerEngine } from '../engine/engine';
 import { unlessNotFound } from '../engine/errors';
 import { objectAt, textAt, type JsonObject } from '../../shared/jsonValues';
@@ -24,8 +25,9 @@ export async function takenAddressText(
   for (const { network, fixed } of endpointsOf(container)) {
     if (fixed.length === 0) continue;
     const request = { purpose: `look at the network ${network}`, signal };
-    const path = `/networks/${encodeURIComponent(network)}`;
-    const found = await unlessNotFound(engine.json<JsonObject>(path, request));
+    const found = await unlessNotFound(
+      callEngine<JsonObject>(engine, (docker) => docker.getNetwork(network).inspect(), request),
+    );
     for (const user of Object.values(objectAt(found, 'Containers'))) {
       const holder = textAt(user, 'Name') ?? '';
       const address = fixed.find((one) =>

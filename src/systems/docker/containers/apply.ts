@@ -1,4 +1,5 @@
 import type { PlannedChange } from '../../../core/plan';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import { removeEngineObject, type RunHelpers } from '../cluster/helperContainers';
 import { createdSchema } from '../cluster/apiSchemas';
@@ -37,17 +38,16 @@ export async function applyLocalNetwork(work: NodeChangeTask): Promise<string> {
   const name = change.target ?? change.name;
   if (change.action === 'update') {
     const current = findReplacedObject(work);
-    await removeEngineObject(on.engine, `/networks/${textAt(current?.value, 'Id') ?? name}`);
+    await removeEngineObject(on.engine, 'network', textAt(current?.value, 'Id') ?? name);
   }
   const freeAddresses = change.code === BLOCKER_CODES.subnetTaken;
   const { body } = buildCreateRequest(definition, source.names, NO_IDS, { name, freeAddresses });
-  await on.engine.json('/networks/create', {
-    method: 'POST',
+  await callEngine(
+    on.engine,
     // Without this, engines before 25 create a second network with the same name.
-    body: { ...body, CheckDuplicate: true },
-    purpose: `create the network ${name}`,
-    signal: context.signal,
-  });
+    (docker) => docker.createNetwork({ ...body, CheckDuplicate: true }),
+    { purpose: `create the network ${name}`, signal: context.signal },
+  );
   await reconnectStopped(work, name);
   return 'Created.';
 }
@@ -59,13 +59,11 @@ async function reconnectStopped({ live, on, context }: NodeChangeTask, network: 
     if (kind !== 'container' || live.engines.get(node) !== on || endpoint === undefined) continue;
     const id = textAt(value, 'Id') ?? name;
     const EndpointConfig = endpointBody(endpoint, id.slice(0, 12));
-    await on.engine
-      .json(`/networks/${encodeURIComponent(network)}/connect`, {
-        method: 'POST',
-        body: { Container: id, EndpointConfig },
-        purpose: `connect the container ${name} to ${network}`,
-        signal: context.signal,
-      })
+    await callEngine(
+      on.engine,
+      (docker) => docker.getNetwork(network).connect({ Container: id, EndpointConfig }),
+      { purpose: `connect the container ${name} to ${network}`, signal: context.signal },
+    )
       // It may be about to be replaced. If not, its start reports the problem.
       .catch((error: unknown) => context.log.info(messageOf(error)));
   }
@@ -110,7 +108,7 @@ export async function applyContainer(work: NodeChangeTask, starts: boolean): Pro
       await startContainer(engine, id, name);
     } catch (error) {
       // Delete the container, so that the next run recreates it instead of finding one that never ran.
-      await removeEngineObject(engine, `/containers/${id}`, { force: true, v: false });
+      await removeEngineObject(engine, 'container', id, { force: true, v: false });
       throw error;
     }
     return 'Created and started.';
@@ -129,7 +127,7 @@ export async function applyContainer(work: NodeChangeTask, starts: boolean): Pro
   try {
     id = await createContainer(work, entry.made, body, extraNetworks);
   } catch (error) {
-    await removeEngineObject(engine, `/containers/${encodeURIComponent(entry.made)}`, {
+    await removeEngineObject(engine, 'container', entry.made, {
       force: true,
     });
     await journal.drop(entry.id);
@@ -151,27 +149,31 @@ async function createContainer(
   const { signal } = context;
   const purpose = `create the container ${name}`;
   const query = { name, platform: recordedImage(definition.value).platform };
-  const request = { method: 'POST', query, body, purpose, signal } as const;
+  const request = { purpose, signal };
   const naming = targetNamesOf(changes, definition);
   const volumes = possiblyEmptyVolumes(definition, source).map((one) => naming.volume(one));
   const resetVolumes =
     volumes.length === 0
       ? undefined
       : await noteEmptyVolumes(volumes, await helpers.on(engine), context);
-  const { Id } = await engine.json('/containers/create', request, createdSchema);
+  const { Id } = await callEngine(
+    engine,
+    (docker) => docker.createContainer({ ...body, ...query }),
+    request,
+    createdSchema,
+  );
   try {
     await resetVolumes?.();
     for (const [network, endpoint] of further) {
-      await engine.json(`/networks/${encodeURIComponent(network)}/connect`, {
-        method: 'POST',
-        body: { Container: Id, ...endpoint },
-        purpose: `connect the container ${name} to ${network}`,
-        signal,
-      });
+      await callEngine(
+        engine,
+        (docker) => docker.getNetwork(network).connect({ Container: Id, ...endpoint }),
+        { purpose: `connect the container ${name} to ${network}`, signal },
+      );
     }
     await writeInlineFiles(engine, Id, { definition, source }, signal);
   } catch (error) {
-    await removeEngineObject(engine, `/containers/${Id}`, { force: true, v: false });
+    await removeEngineObject(engine, 'container', Id, { force: true, v: false });
     throw error;
   }
   return Id;

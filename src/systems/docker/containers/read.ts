@@ -1,4 +1,5 @@
 import { mapLimited } from '../../../backupFolder/fs/files';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import { isHelperContainer } from '../cluster/helperContainers';
 import { containersSchema, listSchema, objectSchema } from '../cluster/apiSchemas';
@@ -26,8 +27,13 @@ export function isStandaloneContainer(
 /** Inspects the containers of an engine that belong to no service. */
 export async function readContainers(on: NodeEngine, signal: AbortSignal): Promise<Value[]> {
   const { engine } = on;
-  const request = { purpose: 'list its containers', query: { all: 1 }, signal };
-  const listed = await engine.json('/containers/json', request, containersSchema);
+  const request = { purpose: 'list its containers', signal };
+  const listed = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true }),
+    request,
+    containersSchema,
+  );
   const ownIds = await findOwnContainerIds();
   const standalone = listed.filter(
     ({ Id, Labels }) => isStandaloneContainer(Labels) && !ownIds.some((id) => Id.startsWith(id)),
@@ -37,7 +43,12 @@ export async function readContainers(on: NodeEngine, signal: AbortSignal): Promi
   await mapLimited(standalone, INSPECT_CONCURRENCY, async ({ Id }) => {
     const inspectRequest = { purpose: 'describe a container', signal };
     const value = await unlessNotFound(
-      engine.json(`/containers/${Id}/json`, inspectRequest, objectSchema),
+      callEngine(
+        engine,
+        (docker) => docker.getContainer(Id).inspect(),
+        inspectRequest,
+        objectSchema,
+      ),
     );
     // It may have been removed a moment ago.
     if (value === undefined) return;
@@ -50,9 +61,11 @@ export async function readContainers(on: NodeEngine, signal: AbortSignal): Promi
 export async function readLocalNetworks(on: NodeEngine, signal: AbortSignal): Promise<Value[]> {
   // Podman has no filter for the scope, and only local networks.
   const filters = isPodman(on) ? {} : { scope: ['local'], type: ['custom'] };
-  const query = { filters: JSON.stringify(filters) };
-  const request = { purpose: 'list its own networks', query, signal };
-  return (await on.engine.json('/networks', request, listSchema)) ?? [];
+  const query = { filters };
+  const request = { purpose: 'list its own networks', signal };
+  return (
+    (await callEngine(on.engine, (docker) => docker.listNetworks(query), request, listSchema)) ?? []
+  );
 }
 
 /** Fields that change with each start, and mean nothing on another engine. */

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { isCancellation, messageOf, rewordError } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
+import { callEngine, type EngineCall } from '../engine/callEngine';
 import type { ClusterEngines } from '../cluster/engines';
 import { removeEngineObject } from '../cluster/helperContainers';
 import {
@@ -24,23 +25,29 @@ const DEFAULT_STOP_SECONDS = 10;
 const retiredName = (name: string) => `${name}-before-restore`;
 
 /** @param extraSeconds added to the usual time limit */
-async function post(
+async function callUncancellable(
   engine: DockerEngine,
-  path: string,
+  call: EngineCall,
   purpose: string,
-  query: Record<string, string | number> = {},
   extraSeconds = 0,
 ): Promise<void> {
   const signal = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS + extraSeconds * 1000);
   const timeout = UNCANCELLABLE_TIMEOUT_MS / 1000 + extraSeconds;
-  const { body } = await engine.stream(path, { method: 'POST', query, purpose, signal, timeout });
-  body.destroy();
+  await callEngine(engine, call, { purpose, signal, timeout });
+}
+
+function rename(engine: DockerEngine, id: string, name: string, purpose: string): Promise<void> {
+  return callUncancellable(engine, (docker) => docker.getContainer(id).rename({ name }), purpose);
 }
 
 /** Starts a container. It is no error if it is already running. */
 export async function startContainer(engine: DockerEngine, id: string, name: string) {
   try {
-    await post(engine, `/containers/${id}/start`, `start the container ${name}`);
+    await callUncancellable(
+      engine,
+      (docker) => docker.getContainer(id).start(),
+      `start the container ${name}`,
+    );
   } catch (error) {
     const port = isStatus(error, 500) ? takenPortIn(error.engineMessage) : undefined;
     if (port === undefined) throw error;
@@ -60,7 +67,7 @@ export async function inspectContainer(
     signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
   };
   return unlessNotFound(
-    engine.json<JsonObject>(`/containers/${encodeURIComponent(id)}/json`, request),
+    callEngine<JsonObject>(engine, (docker) => docker.getContainer(id).inspect(), request),
   );
 }
 
@@ -79,11 +86,9 @@ export async function replaceContainer(
 ): Promise<void> {
   const { id, name, made } = entry;
   try {
-    await post(engine, `/containers/${id}/rename`, `rename the container ${name}`, {
-      name: retiredName(name),
-    });
+    await rename(engine, id, retiredName(name), `rename the container ${name}`);
     await stopContainer(engine, id, name);
-    await post(engine, `/containers/${made}/rename`, `name ${name}`, { name });
+    await rename(engine, made, name, `name ${name}`);
     if (start) await startContainer(engine, made, name);
   } catch (error) {
     await rollBackReplacement(engine, entry);
@@ -91,7 +96,7 @@ export async function replaceContainer(
     throw error;
   }
   await journal.add({ ...entry, done: true });
-  await removeEngineObject(engine, `/containers/${id}`, { force: true, v: false });
+  await removeEngineObject(engine, 'container', id, { force: true, v: false });
   await journal.drop(id);
 }
 
@@ -100,7 +105,12 @@ export async function stopContainer(engine: DockerEngine, id: string, name: stri
   const now = await inspectContainer(engine, id);
   if (objectAt(now, 'State').Running !== true) return;
   const seconds = Number(objectAt(now, 'Config').StopTimeout ?? DEFAULT_STOP_SECONDS);
-  await post(engine, `/containers/${id}/stop`, `stop the container ${name}`, {}, seconds);
+  await callUncancellable(
+    engine,
+    (docker) => docker.getContainer(id).stop(),
+    `stop the container ${name}`,
+    seconds,
+  );
 }
 
 /** Puts the existing container back, and deletes its replacement. @returns false if the existing one is gone */
@@ -108,7 +118,7 @@ async function rollBackReplacement(
   engine: DockerEngine,
   { id, name, running, made }: ReplacedEntry,
 ): Promise<boolean> {
-  await removeEngineObject(engine, `/containers/${encodeURIComponent(made)}`, {
+  await removeEngineObject(engine, 'container', made, {
     force: true,
     v: false,
   });
@@ -116,7 +126,7 @@ async function rollBackReplacement(
   if (old === undefined) return false;
   if (containerNameOf(old) !== name) {
     // If another container has taken the name meanwhile, the engine refuses and both are kept.
-    await post(engine, `/containers/${id}/rename`, `name ${name} again`, { name });
+    await rename(engine, id, name, `name ${name} again`);
   }
   if (running && objectAt(old, 'State').Running !== true) await startContainer(engine, id, name);
   return true;
@@ -149,7 +159,7 @@ export async function resumeReplacements(
         const on = all.find((one) => one.node === node);
         if (on === undefined) throw new Error(`the engine of ${node} was not reached`);
         if (done) {
-          await removeEngineObject(on.engine, `/containers/${id}`, { force: true, v: false });
+          await removeEngineObject(on.engine, 'container', id, { force: true, v: false });
           messages.push(`Container ${name} had been replaced; the previous one was removed.`);
         } else if (await rollBackReplacement(on.engine, entry)) {
           messages.push(`Container ${name} is as it was before the restore.`);

@@ -1,5 +1,6 @@
 import { textAt, valueAt } from '../../shared/jsonValues';
 import type { ContainerState } from '../data/places/heldState';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import { unlessNotFound } from '../engine/errors';
 import { isContainerRunning } from './createRequest';
@@ -26,13 +27,16 @@ export async function setRestartPolicy(
   { container, name, policy, retries }: ContainerState,
 ): Promise<void> {
   await unlessNotFound(
-    engine.json(`/containers/${container}/update`, {
-      method: 'POST',
-      body: {
-        RestartPolicy: { Name: policy, MaximumRetryCount: policy === 'on-failure' ? retries : 0 },
+    callEngine(
+      engine,
+      (docker) =>
+        docker.getContainer(container).update({
+          RestartPolicy: { Name: policy, MaximumRetryCount: policy === 'on-failure' ? retries : 0 },
+        }),
+      {
+        purpose: `change the restart policy of the container ${name}`,
+        signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
       },
-      purpose: `change the restart policy of the container ${name}`,
-      signal: AbortSignal.timeout(UPDATE_TIMEOUT_MS),
-    }),
+    ),
   );
 }

@@ -1,5 +1,6 @@
 import { defined } from '../../../core/util/defined';
 import { containersSchema } from '../cluster/apiSchemas';
+import { callEngine } from '../engine/callEngine';
 import type { DockerEngine } from '../engine/engine';
 import type { Definition, SwarmManifest } from '../archive/layout';
 import type { EngineOf } from './volumes';
@@ -44,7 +45,12 @@ async function readUnnamedMounts(
   signal: AbortSignal,
 ): Promise<Map<string, MountedBy>> {
   const request = { purpose: 'see which services use unnamed volumes', signal };
-  const containers = await engine.json('/containers/json', request, containersSchema);
+  const containers = await callEngine(
+    engine,
+    (docker) => docker.listContainers(),
+    request,
+    containersSchema,
+  );
   const byMountPoint = new Map<string, { volume: string; mountedBy: MountedBy }>();
   for (const { Labels, Mounts } of containers.sort((a, b) => (a.Created ?? 0) - (b.Created ?? 0))) {
     const service = Labels?.['com.docker.swarm.service.name'];

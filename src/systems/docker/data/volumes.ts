@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { isCancellation, type ClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
 import { RunHelpers } from '../cluster/helperContainers';
 import { serviceSchema, tasksSchema, volumeSchema, type SwarmService } from '../cluster/apiSchemas';
@@ -97,9 +98,9 @@ export function unreachedNodes(
 
 /** Lists the tasks of one or all services, including ended tasks that are still in the swarm's history. */
 export async function listTasks(engine: DockerEngine, signal: AbortSignal, service?: string) {
-  const query = service === undefined ? {} : { filters: JSON.stringify({ service: [service] }) };
-  const request = { purpose: 'list its tasks', query, signal };
-  return engine.json('/tasks', request, tasksSchema);
+  const query = service === undefined ? {} : { filters: { service: [service] } };
+  const request = { purpose: 'list its tasks', signal };
+  return callEngine(engine, (docker) => docker.listTasks(query), request, tasksSchema);
 }
 
 const listSchema = z.array(volumeSchema).nullish();
@@ -139,6 +140,7 @@ export async function readVolumeSizes(
           timeout: timeoutSeconds,
           signal,
         };
+        // dockerode's `df` drops the query.
         const usage = await engine.engine.json('/system/df', request, usageSchema);
         for (const { Name, UsageData } of usage.VolumeUsage?.Items ?? usage.Volumes ?? []) {
           const bytes = Number(UsageData?.Size ?? -1);

@@ -4,7 +4,9 @@ import type { EngineRequest } from './engine';
 /** Appends the query string to a path. */
 export function withQuery(path: string, query: EngineRequest['query']): string {
   const parameters = Object.entries(query ?? {}).flatMap(([name, value]) =>
-    value === undefined ? [] : [[name, String(value)]],
+    value === undefined
+      ? []
+      : [[name, typeof value === 'object' ? JSON.stringify(value) : String(value)]],
   );
   if (parameters.length === 0) return path;
   return `${path}?${new URLSearchParams(parameters).toString()}`;

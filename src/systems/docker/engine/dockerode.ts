@@ -1,30 +1,36 @@
-import { callbackify } from 'node:util';
 import Dockerode from 'dockerode';
-import type * as z from 'zod';
-import type { DockerEngine, EngineRequest } from './engine';
 
-/** The parts of a call that dockerode passes to its modem (`DialOptions` of docker-modem). */
-interface Call {
-  path: string;
-  method: NonNullable<EngineRequest['method']>;
-  /** The JSON body. */
-  options?: object;
-  isStream?: boolean;
-  hijack?: boolean;
-}
+export type SwarmObjectKind = 'service' | 'node' | 'secret' | 'config';
+export type ObjectKind = SwarmObjectKind | 'container' | 'image' | 'volume' | 'network';
 
 /**
- * Creates a modem that sends dockerode's calls through our client. dockerode's own modem follows redirects, reads
- * responses without a limit, and fails if `DOCKER_HOST` or `DOCKER_CERT_PATH` is wrong, also for another engine.
+ * dockerode puts names into paths as they are. Ours may come from a backup, so they are escaped here. `getImage` is the
+ * exception, because the slashes of an image's name are part of the path.
  */
-export function createModem(engine: DockerEngine, request: EngineRequest, schema?: z.ZodType) {
-  const send = ({ path, method, options: body, isStream, hijack }: Call): Promise<unknown> => {
-    const call = { ...request, method, body };
-    if (hijack === true) return engine.attach(path, call);
-    if (isStream === true) return engine.stream(path, call).then((reply) => reply.body);
-    return engine.json(path, call, schema);
-  };
-  return { Promise, dial: callbackify(send) };
-}
+export class Docker extends Dockerode {
+  override getContainer = (name: string) => super.getContainer(encodeURIComponent(name));
+  override getVolume = (name: string) => super.getVolume(encodeURIComponent(name));
+  override getNetwork = (name: string) => super.getNetwork(encodeURIComponent(name));
+  override getService = (name: string) => super.getService(encodeURIComponent(name));
+  override getNode = (name: string) => super.getNode(encodeURIComponent(name));
+  override getSecret = (name: string) => super.getSecret(encodeURIComponent(name));
+  override getConfig = (name: string) => super.getConfig(encodeURIComponent(name));
 
-export const { Container, Exec } = Dockerode;
+  /** Also accepts a definition from a backup, which has no static type. */
+  override createNetwork = (definition: object) =>
+    super.createNetwork(definition as Dockerode.NetworkCreateOptions);
+
+  /** Returns an object whose kind is only known at run time. */
+  getObject<Kind extends ObjectKind>(kind: Kind, name: string) {
+    return {
+      container: this.getContainer(name),
+      image: this.getImage(encodeURIComponent(name)),
+      volume: this.getVolume(name),
+      network: this.getNetwork(name),
+      service: this.getService(name),
+      node: this.getNode(name),
+      secret: this.getSecret(name),
+      config: this.getConfig(name),
+    }[kind];
+  }
+}

@@ -4,7 +4,8 @@ import type { HttpReply } from '../../shared/http/reply';
 
 export interface EngineRequest {
   method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
-  query?: Readonly<Record<string, string | number | boolean | undefined>>;
+  /** Objects, such as `filters`, are sent as JSON. */
+  query?: Readonly<Record<string, string | number | boolean | object | undefined>>;
   /** Sent as JSON; bigints are written as integers. */
   body?: unknown;
   headers?: Readonly<Record<string, string>>;
@@ -19,7 +20,10 @@ export interface EngineRequest {
   minBytes?: number;
 }
 
-/** A client for one engine. Paths are those of the Engine API without the version: `/services`. */
+/**
+ * The connection to one engine. Ordinary calls go through `callEngine`; streams, and what dockerode lacks, use these
+ * methods. Paths are those of the Engine API without the version: `/services`.
+ */
 export interface DockerEngine {
   /** The address for messages: `unix:///var/run/docker.sock`, `tcp://10.0.0.5:2376`, `ssh://ops@node1`. */
   readonly where: string;

@@ -3,6 +3,7 @@ import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { createdSchema } from '../cluster/apiSchemas';
 import { Demultiplexer } from './demultiplex';
+import { callEngine } from './callEngine';
 import type { DockerEngine } from './engine';
 
 /** The number of characters of standard error kept for messages. */
@@ -48,20 +49,25 @@ export async function runInContainer(
   container: string,
   { command, user, purpose, signal, idle = Infinity, input, onErrorOutput }: ContainerCommand,
 ): Promise<RunningCommand> {
-  const { Container, Exec, createModem } = await import('./dockerode');
-  const { id } = await new Container(
-    createModem(engine, { purpose, signal }, createdSchema),
-    encodeURIComponent(container),
-  ).exec({
+  const options = {
     AttachStdin: input !== undefined,
     AttachStdout: true,
     AttachStderr: true,
     Cmd: [...command],
     ...defined({ User: user }),
-  });
-  const modem = createModem(engine, { purpose, signal, idle, minBytes: MIN_PROGRESS_BYTES });
+  };
+  const { Id } = await callEngine(
+    engine,
+    (docker) => docker.getContainer(container).exec(options),
+    { purpose, signal },
+    createdSchema,
+  );
   const hijack = input !== undefined;
-  const body = await new Exec(modem, id).start({ Detach: false, Tty: false, hijack });
+  const body = await callEngine<Duplex>(
+    engine,
+    (docker) => docker.getExec(Id).start({ Detach: false, Tty: false, hijack }),
+    { purpose, signal, idle, minBytes: MIN_PROGRESS_BYTES },
+  );
   if (hijack) pipeInput(body, input);
   let errors = '';
   const output = new Demultiplexer(engine.where, (chunk) => {
@@ -75,8 +81,12 @@ export async function runInContainer(
     output,
     async end() {
       const request = { purpose, signal: AbortSignal.timeout(EXIT_CODE_TIMEOUT_MS) };
-      const exec = new Exec(createModem(engine, request, endSchema), id);
-      const { Running, ExitCode } = await exec.inspect();
+      const { Running, ExitCode } = await callEngine(
+        engine,
+        (docker) => docker.getExec(Id).inspect(),
+        request,
+        endSchema,
+      );
       // The output also ends when the engine is stopped.
       if (Running) return { code: -1, errors: errors || 'it has not ended' };
       return { code: ExitCode ?? -1, errors: errors.trim() };

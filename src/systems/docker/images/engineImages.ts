@@ -2,6 +2,7 @@ import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { isCancellation } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
 import { dockerErrors, isStatus, unlessNotFound } from '../engine/errors';
@@ -62,7 +63,9 @@ export async function inspectImage(
 ): Promise<EngineImage | undefined> {
   if (!isImageName(name)) return undefined;
   const request = { purpose: 'look for an image', signal };
-  const image = await unlessNotFound(engine.json(`/images/${name}/json`, request, imageSchema));
+  const image = await unlessNotFound(
+    callEngine(engine, (docker) => docker.getImage(name).inspect(), request, imageSchema),
+  );
   if (image === undefined) return undefined;
   const createdMs = Date.parse(image.Created ?? '') || 0;
   const labels = objectAt(image, 'Config', 'Labels');
@@ -101,7 +104,12 @@ export async function findImage(
   }
   if (wanted.fingerprint === undefined) return undefined;
   const request = { purpose: 'list its images', signal };
-  for (const { Id, Created } of await engine.json('/images/json', request, listSchema)) {
+  for (const { Id, Created } of await callEngine(
+    engine,
+    (docker) => docker.listImages(),
+    request,
+    listSchema,
+  )) {
     if (Math.max(Created ?? 0, 0) !== Math.max(wanted.created ?? 0, 0)) continue;
     const image = await inspectImage(engine, Id, signal);
     if (image !== undefined && isSameImage(image, wanted)) return image;
@@ -130,7 +138,12 @@ export async function askRegistry(
   const purpose = 'ask the registry for an image';
   const request = { purpose, signal, timeout: REGISTRY_TIMEOUT_SECONDS };
   try {
-    const reply = await engine.json(`/distribution/${name}/json`, request, distributionSchema);
+    const reply = await callEngine(
+      engine,
+      (docker) => docker.getImage(name).distribution(),
+      request,
+      distributionSchema,
+    );
     return reply.Descriptor.digest;
   } catch (error) {
     if (signal.aborted || isCancellation(error)) throw error;
@@ -177,6 +190,6 @@ export async function tagImage(
   signal: AbortSignal,
 ): Promise<void> {
   const { repository: repo, tag = 'latest' } = parseImageName(name);
-  const request = { query: { repo, tag }, purpose: `tag the image ${name}`, signal };
-  await engine.json(`/images/${id}/tag`, { method: 'POST', ...request });
+  const request = { purpose: `tag the image ${name}`, signal };
+  await callEngine(engine, (docker) => docker.getImage(id).tag({ repo, tag }), request);
 }

@@ -1,6 +1,7 @@
 import { mapLimited } from '../../../backupFolder/fs/files';
 import type { RunContext } from '../../../core/ports';
 import { imagesSchema } from '../cluster/apiSchemas';
+import { callEngine } from '../engine/callEngine';
 import type { ReachedEngines } from '../cluster/engines';
 import type { TargetFacts } from '../restore/model';
 import { askRegistry, inspectImage } from './engineImages';
@@ -39,7 +40,12 @@ function listedName(name: string): string {
 async function listImageNames({ all }: ReachedEngines, signal: AbortSignal): Promise<Set<string>> {
   const lists = await Promise.all(
     all.map(({ engine }) =>
-      engine.json('/images/json', { purpose: 'list its images', signal }, imagesSchema),
+      callEngine(
+        engine,
+        (docker) => docker.listImages(),
+        { purpose: 'list its images', signal },
+        imagesSchema,
+      ),
     ),
   );
   const images = lists.flat();

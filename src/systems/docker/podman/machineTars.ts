@@ -11,6 +11,7 @@ import { pack } from 'tar-stream';
 import * as z from 'zod';
 import { createdSchema } from '../cluster/apiSchemas';
 import { removeEngineObject, RUN_LABEL } from '../cluster/helperContainers';
+import { callEngine } from '../engine/callEngine';
 import type { DockerEngine, EngineRequest } from '../engine/engine';
 import { dockerErrors, isStatus } from '../engine/errors';
 
@@ -30,18 +31,23 @@ export function withoutOwnVolumes(list: unknown): unknown {
 
 /** Removes the temporary volumes that a run has left. */
 export async function removeVolumesOf(engine: DockerEngine, run: string, request: EngineRequest) {
-  const query = { filters: JSON.stringify({ label: [`${RUN_LABEL}=${run}`] }) };
+  const query = { filters: { label: [`${RUN_LABEL}=${run}`] } };
   const { purpose, signal } = request;
-  const { Volumes } = await engine.json('/volumes', { query, purpose, signal }, volumesSchema);
+  const { Volumes } = await callEngine(
+    engine,
+    (docker) => docker.listVolumes(query),
+    { purpose, signal },
+    volumesSchema,
+  );
   for (const { Name } of Volumes ?? []) {
-    if (Name.startsWith(VOLUME_PREFIX)) await removeEngineObject(engine, `/volumes/${Name}`);
+    if (Name.startsWith(VOLUME_PREFIX)) await removeEngineObject(engine, 'volume', Name);
   }
 }
 
 /** The temporary volumes and containers of one task. */
 export class MachineTars {
-  /** The API paths of what was created, newest first. */
-  readonly #created: string[] = [];
+  /** What was created, newest first. */
+  readonly #created: { kind: 'volume' | 'container'; name: string }[] = [];
 
   /** @param helper the run's empty image, and the run's ID */
   constructor(
@@ -75,7 +81,7 @@ export class MachineTars {
   /** Creates a volume that shows a folder. @param options of mount(8) */
   async bind(folder: string, options: string) {
     const Name = VOLUME_PREFIX + randomBytes(8).toString('hex');
-    this.#created.unshift(`/volumes/${Name}`);
+    this.#created.unshift({ kind: 'volume', name: Name });
     // With `uid`, which a bind ignores, Podman never changes the folder's owner.
     const DriverOpts = { type: 'none', device: folder, o: `${options},rprivate,uid=0` };
     const body = { Name, DriverOpts, Labels: { [RUN_LABEL]: this.helper.run } };
@@ -98,7 +104,7 @@ export class MachineTars {
       volumes: [{ Name: volume, Dest: '/v', Options: ['ro', 'nocopy'] }],
     };
     const { Id } = await engine.json('/libpod/containers/create', this.#post(body), createdSchema);
-    this.#created.unshift(`/containers/${Id}`);
+    this.#created.unshift({ kind: 'container', name: Id });
     const tar = pack();
     tar.entry({ name: PROGRAM, mode: 0o755 }, '');
     tar.finalize();
@@ -109,8 +115,8 @@ export class MachineTars {
 
   /** Removes what was created. A volume is never removed by force, which could delete the files that it shows. */
   async close(): Promise<void> {
-    for (const path of this.#created.splice(0)) {
-      await removeEngineObject(this.engine, path, { force: path.startsWith('/containers/') });
+    for (const { kind, name } of this.#created.splice(0)) {
+      await removeEngineObject(this.engine, kind, name, { force: kind === 'container' });
     }
   }
 

@@ -44,7 +44,7 @@ export class PodmanAwareEngine implements DockerEngine {
     const raw = escaped?.replace(/%(..)/g, (_, hex: string) =>
       String.fromCharCode(parseInt(hex, 16)),
     );
-    const wanted = raw ?? Buffer.from(String(request.query?.['path'])).toString('latin1');
+    const wanted = raw ?? Buffer.from(request.query?.['path'] as string).toString('latin1');
     return this.#archives.read(id, wanted, request);
   }
 

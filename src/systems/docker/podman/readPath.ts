@@ -2,6 +2,7 @@ import { posix } from 'node:path';
 import * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
 import { decodeRawName, type TarEntry } from '../../shared/tar/tarHeaders';
+import { callEngine } from '../engine/callEngine';
 import type { DockerEngine, EngineRequest } from '../engine/engine';
 import { EngineStatusError, unlessNotFound } from '../engine/errors';
 import type { MachineTars } from './machineTars';
@@ -112,11 +113,22 @@ async function sourcePath(
   request: Request,
 ): Promise<string> {
   if ('folder' in source) return source.folder;
-  const path = `/volumes/${encodeURIComponent(source.volume)}`;
-  const { Mountpoint, Driver, Options } = await engine.json(path, request, volumeSchema);
+  const { Mountpoint, Driver, Options } = await callEngine(
+    engine,
+    (docker) => docker.getVolume(source.volume).inspect(),
+    request,
+    volumeSchema,
+  );
   if (Driver === 'local' && Object.keys(Options ?? {}).length === 0) return Mountpoint;
   await tars.hold(source.volume);
-  return (await engine.json(path, request, volumeSchema)).Mountpoint;
+  return (
+    await callEngine(
+      engine,
+      (docker) => docker.getVolume(source.volume).inspect(),
+      request,
+      volumeSchema,
+    )
+  ).Mountpoint;
 }
 
 function isFolderStat({ headers }: HttpReply): boolean {

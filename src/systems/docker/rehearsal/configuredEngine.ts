@@ -3,6 +3,7 @@ import { setInterval } from 'node:timers';
 import * as z from 'zod';
 import { hasCode, isCancellation } from '../../../core/errors';
 import type { Contents, Log, RehearsalHost, StartRehearsalSystem } from '../../../core/ports';
+import { callEngine } from '../engine/callEngine';
 import { ClusterEngines } from '../cluster/engines';
 import { swarmErrors } from '../cluster/errors';
 import { removeEngineObject, RUN_LABEL } from '../cluster/helperContainers';
@@ -53,7 +54,12 @@ export async function startOnConfiguredEngine(
   const target = await resolveEngineTarget(swarmConnectionSchema.parse(connection), sshEnv);
   const engine = openEngine(target, sshEnv);
   try {
-    const info = await engine.json('/info', { purpose: 'ask for its state', signal }, infoSchema);
+    const info = await callEngine(
+      engine,
+      (docker) => docker.info(),
+      { purpose: 'ask for its state', signal },
+      infoSchema,
+    );
     const { clusterId } = report.facts;
     if (clusterId !== undefined && info.Swarm?.Cluster?.ID === clusterId) {
       throw unsuitableEngineError(engine, 'it belongs to the swarm that the backup is of');
@@ -80,8 +86,9 @@ export async function startOnConfiguredEngine(
       }
     };
     try {
-      const nodes = await engine.json(
-        '/nodes',
+      const nodes = await callEngine(
+        engine,
+        (docker) => docker.listNodes(),
         { purpose: 'see that its node takes no tasks', signal },
         nodesSchema,
       );
@@ -133,7 +140,9 @@ async function assertNotInCluster(
   try {
     const { all, manager } = await cluster.reach(signal, log, { anyMain: true });
     const request = { purpose: 'list its nodes', signal };
-    const nodes = await manager?.engine.json('/nodes', request, nodesSchema);
+    const nodes =
+      manager &&
+      (await callEngine(manager.engine, (docker) => docker.listNodes(), request, nodesSchema));
     const node = info.Swarm?.NodeID;
     // Cloned machines share an engine ID.
     const isEngine = all.some((one) => one.info.ID === info.ID && one.info.Name === info.Name);
@@ -167,7 +176,8 @@ async function cleanUpInterruptedRehearsal(
   const isManager = info.Swarm?.ControlAvailable === true;
   const request = { purpose: 'look whose swarm it is', signal };
   const labels = isManager
-    ? (await engine.json('/swarm', request, swarmLabelsSchema)).Spec.Labels
+    ? (await callEngine(engine, (docker) => docker.swarmInspect(), request, swarmLabelsSchema)).Spec
+        .Labels
     : undefined;
   const leaseEnd = labels?.[LEASE_LABEL];
   if (leaseEnd === undefined) throw unsuitableEngineError(engine, 'it is in a swarm');
@@ -193,13 +203,18 @@ async function assertEngineUnused(
   signal: AbortSignal,
 ): Promise<string[]> {
   const request = { purpose: 'see that it is empty', signal };
-  const { Volumes } = await engine.json('/volumes', request, volumesSchema);
+  const { Volumes } = await callEngine(
+    engine,
+    (docker) => docker.listVolumes(),
+    request,
+    volumesSchema,
+  );
   const [volume] = Volumes ?? [];
   if (volume !== undefined)
     throw unsuitableEngineError(engine, `it has volumes, such as ${volume.Name}`);
-  const existing = (await engine.json('/networks', request, networksSchema)).map(
-    ({ Name }) => Name,
-  );
+  const existing = (
+    await callEngine(engine, (docker) => docker.listNetworks(), request, networksSchema)
+  ).map(({ Name }) => Name);
   const { entries } = contents.list('network/', { limit: Infinity });
   const backupNetworks = entries
     .map(({ path }) => path.slice('network/'.length))
@@ -213,7 +228,7 @@ async function assertEngineUnused(
 /** Returns how many milliseconds the engine's clock is ahead of ours. */
 async function readClockOffset(engine: DockerEngine, signal: AbortSignal): Promise<number> {
   const request = { purpose: 'ask for the time', signal };
-  const { SystemTime } = await engine.json('/info', request, clockSchema);
+  const { SystemTime } = await callEngine(engine, (docker) => docker.info(), request, clockSchema);
   return Date.parse(SystemTime) - Date.now();
 }
 
@@ -221,18 +236,21 @@ async function createRehearsalSwarm(
   engine: DockerEngine,
   labels: Record<string, string>,
 ): Promise<void> {
-  await engine.json('/swarm/init', {
-    method: 'POST',
-    body: {
-      ListenAddr: `${HOST}:2377`,
-      AdvertiseAddr: HOST,
-      Availability: 'drain',
-      Spec: { Labels: labels },
+  await callEngine(
+    engine,
+    (docker) =>
+      docker.swarmInit({
+        ListenAddr: `${HOST}:2377`,
+        AdvertiseAddr: HOST,
+        Availability: 'drain',
+        Spec: { Labels: labels },
+      }),
+    {
+      purpose: 'make a swarm for a rehearsal',
+      // Not cancellable, because it would then be unknown whether the swarm was created.
+      signal: AbortSignal.timeout(2 * UNCANCELLABLE_TIMEOUT_MS),
     },
-    purpose: 'make a swarm for a rehearsal',
-    // Not cancellable, because it would then be unknown whether the swarm was created.
-    signal: AbortSignal.timeout(2 * UNCANCELLABLE_TIMEOUT_MS),
-  });
+  );
 }
 
 async function renewLease(engine: DockerEngine, until: string): Promise<void> {
@@ -240,14 +258,22 @@ async function renewLease(engine: DockerEngine, until: string): Promise<void> {
     purpose: 'say that a rehearsal goes on',
     signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
   };
-  const swarm = await engine.json('/swarm', request, swarmLabelsSchema);
+  const swarm = await callEngine(
+    engine,
+    (docker) => docker.swarmInspect(),
+    request,
+    swarmLabelsSchema,
+  );
   const { Spec } = swarm;
-  await engine.json('/swarm/update', {
-    method: 'POST',
-    query: { version: objectVersion(swarm) },
-    body: { ...Spec, Labels: { ...Spec.Labels, [LEASE_LABEL]: until } },
-    ...request,
-  });
+  await callEngine(
+    engine,
+    (docker) =>
+      docker.swarmUpdate({
+        _query: { version: objectVersion(swarm) },
+        _body: { ...Spec, Labels: { ...Spec.Labels, [LEASE_LABEL]: until } },
+      }),
+    request,
+  );
 }
 
 /**
@@ -257,30 +283,34 @@ async function renewLease(engine: DockerEngine, until: string): Promise<void> {
 async function removeRehearsal(engine: DockerEngine, networks: readonly string[]): Promise<void> {
   const signal = AbortSignal.timeout(2 * UNCANCELLABLE_TIMEOUT_MS);
   const request = { purpose: 'remove what a rehearsal made', signal };
-  const labelQuery = { all: true, filters: JSON.stringify({ label: [RUN_LABEL] }) };
-  for (const kind of ['containers', 'images'] as const) {
-    const path = `/${kind}/json`;
-    const listed = await engine.json(
-      path,
-      { ...request, query: labelQuery },
+  const labelQuery = { all: true, filters: { label: [RUN_LABEL] } };
+  for (const kind of ['container', 'image'] as const) {
+    const listed = await callEngine(
+      engine,
+      (docker) =>
+        kind === 'container' ? docker.listContainers(labelQuery) : docker.listImages(labelQuery),
+      request,
       z.array(createdSchema),
     );
     for (const { Id } of listed) {
-      await removeEngineObject(engine, `/${kind}/${encodeURIComponent(Id)}`, { force: true });
+      await removeEngineObject(engine, kind, Id, { force: true });
     }
   }
-  const { Volumes } = await engine.json('/volumes', request, volumesSchema);
+  const { Volumes } = await callEngine(
+    engine,
+    (docker) => docker.listVolumes(),
+    request,
+    volumesSchema,
+  );
   for (const { Name, Labels } of Volumes ?? []) {
     if (Labels?.[RESTORED_LABEL] === undefined) continue;
-    await removeEngineObject(engine, `/volumes/${encodeURIComponent(Name)}`);
+    await removeEngineObject(engine, 'volume', Name);
   }
-  await engine.json('/swarm/leave', { method: 'POST', query: { force: true }, ...request });
+  await callEngine(engine, (docker) => docker.swarmLeave({ force: true }), request);
   for (const name of networks.filter((one) => one !== '')) {
-    await removeEngineObject(engine, `/networks/${encodeURIComponent(name)}`).catch(
-      (error: unknown) => {
-        // The swarm's networks were deleted with it.
-        if (!isStatus(error, 403, 404)) throw error;
-      },
-    );
+    await removeEngineObject(engine, 'network', name).catch((error: unknown) => {
+      // The swarm's networks were deleted with it.
+      if (!isStatus(error, 403, 404)) throw error;
+    });
   }
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { succeeds } from '../../../core/util/catchErrors';
 import type { StartRehearsalSystem } from '../../../core/ports';
 import { swarmErrors } from '../cluster/errors';
+import { callEngine } from '../engine/callEngine';
 import { openEngine } from '../engine/client';
 import { resolveEngineTarget } from '../engine/target';
 import { waitOrExplainFailure, startRehearsalProgram } from '../../shared/rehearsalProgram';
@@ -80,7 +81,7 @@ export const startRehearsalSystem: StartRehearsalSystem = async (options, contex
       }
       const body = { ListenAddr: `${HOST}:2377`, AdvertiseAddr: HOST };
       const purpose = 'make a swarm of one node';
-      await engine.json('/swarm/init', { method: 'POST', body, purpose, signal });
+      await callEngine(engine, (docker) => docker.swarmInit(body), { purpose, signal });
     } finally {
       await engine.close();
     }

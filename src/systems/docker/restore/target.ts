@@ -3,6 +3,7 @@ import { containersSchema, listedContainerName } from '../cluster/apiSchemas';
 import { listAt, objectAt, textAt } from '../../shared/jsonValues';
 import { definitionId, type Definition } from '../archive/layout';
 import { nameMapOf } from '../archive/portable';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../cluster/engines';
 import { engineNodeName, readDefinitions } from '../readDefinitions';
 import { isHelperContainer } from '../cluster/helperContainers';
@@ -140,8 +141,13 @@ async function containerUsages(
   { engine }: NodeEngine,
   signal: AbortSignal,
 ): Promise<Usage[]> {
-  const request = { purpose: 'list its containers', query: { all: 1 }, signal };
-  const containers = await engine.json('/containers/json', request, containersSchema);
+  const request = { purpose: 'list its containers', signal };
+  const containers = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true }),
+    request,
+    containersSchema,
+  );
   return containers.flatMap(({ Id, Names, State, Labels, Mounts, NetworkSettings }) => {
     if (isHelperContainer(Labels)) return [];
     const service = Labels?.['com.docker.swarm.service.name'];

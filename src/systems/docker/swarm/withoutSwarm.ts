@@ -1,6 +1,7 @@
 import type { RunContext } from '../../../core/ports';
 import type { Recovery } from '../../../core/recovery/quorumRecovery';
 import { containersSchema } from '../cluster/apiSchemas';
+import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
 import { swarmErrors } from '../cluster/errors';
 import { isHelperContainer } from '../cluster/helperContainers';
@@ -27,8 +28,13 @@ export async function runsWithoutSwarm(
   if (isDockerType(connections)) return true;
   const { engines = [], swarmFolder } = connections.connection;
   if (engines.length > 0 || swarmFolder !== undefined) return false;
-  const request = { purpose: 'list its containers', query: { all: 1 }, signal };
-  const listed = await engine.json('/containers/json', request, containersSchema);
+  const request = { purpose: 'list its containers', signal };
+  const listed = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true }),
+    request,
+    containersSchema,
+  );
   const containers = listed.filter(({ Labels }) => !isHelperContainer(Labels));
   return containers.length > 0 && containers.every(({ Labels }) => isStandaloneContainer(Labels));
 }

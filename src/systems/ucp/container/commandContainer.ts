@@ -1,5 +1,6 @@
 import type { Duplex } from 'node:stream';
 import type { Readable } from 'node:stream';
+import { callEngine } from '../../docker/engine/callEngine';
 import { isOlderApiVersion } from '../../docker/engine/apiText';
 import { dockerErrors, isStatus } from '../../docker/engine/errors';
 import { readEngineResponse } from '../../docker/engine/responseText';
@@ -41,12 +42,11 @@ export class UcpCommandContainer {
     const security = securitySchema.parse(info).SecurityOptions ?? [];
     const isSelinux = security.some((option) => /^(name=)?selinux\b/.test(option));
     try {
-      const { Id } = await engine.json(
-        '/containers/create',
-        {
-          method: 'POST',
-          query: { name: CONTAINER_NAME },
-          body: {
+      const { Id } = await callEngine(
+        engine,
+        (docker) =>
+          docker.createContainer({
+            name: CONTAINER_NAME,
             Image: version.image,
             Cmd: [command, ...args],
             // A tty would change the bytes.
@@ -60,10 +60,11 @@ export class UcpCommandContainer {
             HostConfig: {
               Binds: [SOCKET_BIND, ...binds],
               // Its output is the whole backup, and would be written to the manager's disk.
-              LogConfig: { Type: 'none' },
+              LogConfig: { Type: 'none', Config: {} },
               ...(isSelinux && { SecurityOpt: ['label=disable'] }),
             },
-          },
+          }),
+        {
           purpose,
           // Not cancellable, because it would then be unknown whether the container exists.
           signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
@@ -102,7 +103,10 @@ export class UcpCommandContainer {
     // Wait before starting, so that an immediate exit is not missed.
     const begun = early ? await this.#wait('next-exit', signal) : undefined;
     begun?.exit.catch(() => undefined);
-    await engine.json(this.#path('/start'), { method: 'POST', purpose, signal });
+    await callEngine(engine, (docker) => docker.getContainer(this.#id ?? CONTAINER_NAME).start(), {
+      purpose,
+      signal,
+    });
     return begun ?? { exit: this.#wait('not-running', signal).then(({ exit }) => exit) };
   }
 
@@ -132,7 +136,7 @@ export class UcpCommandContainer {
   /** Stops and removes the container, even after a cancellation. */
   async remove(): Promise<void> {
     if (this.#id === undefined) return;
-    await removeEngineObject(this.on.engine, `/containers/${this.#id}`, { force: true, v: true });
+    await removeEngineObject(this.on.engine, 'container', this.#id, { force: true, v: true });
   }
 
   #path(suffix: string): string {
@@ -156,7 +160,12 @@ export async function findCommandContainer(
 ): Promise<InspectedContainer | undefined> {
   try {
     const request = { purpose: 'check whether a UCP command is running', signal };
-    return await engine.json(`/containers/${CONTAINER_NAME}/json`, request, containerSchema);
+    return await callEngine(
+      engine,
+      (docker) => docker.getContainer(CONTAINER_NAME).inspect(),
+      request,
+      containerSchema,
+    );
   } catch (error) {
     if (isStatus(error, 404)) return undefined;
     throw error;

@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { isCancellation, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
+import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
 import { removeEngineObject, removeLeftovers } from '../../docker/cluster/helperContainers';
 import {
@@ -65,9 +66,14 @@ export async function listRunningUcpContainers(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<ContainerEntry[]> {
-  const filters = JSON.stringify({ name: ['ucp-'], status: ['running'] });
-  const request = { query: { filters }, purpose: 'list the containers of UCP', signal };
-  const list = await engine.json('/containers/json', request, containerListSchema);
+  const filters = { name: ['ucp-'], status: ['running'] };
+  const request = { purpose: 'list the containers of UCP', signal };
+  const list = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ filters }),
+    request,
+    containerListSchema,
+  );
   return list
     .filter((one) => UCP_CONTAINER_NAME.test(containerNameOf(one)))
     .filter(({ Labels }) => Labels?.['com.docker.swarm.task.id'] === undefined)
@@ -92,11 +98,19 @@ export async function restartUcpContainers(
       signal: AbortSignal.timeout(REQUEST_TIMEOUT_MS),
     });
     try {
-      const path = `/containers/${id}`;
       const inspectRequest = request(`look at ${name}`);
-      const { State } = await engine.json(`${path}/json`, inspectRequest, containerSchema);
+      const { State } = await callEngine(
+        engine,
+        (docker) => docker.getContainer(id).inspect(),
+        inspectRequest,
+        containerSchema,
+      );
       if (State.Running === true) continue;
-      await engine.json(`${path}/start`, { method: 'POST', ...request(`start ${name}`) });
+      await callEngine(
+        engine,
+        (docker) => docker.getContainer(id).start(),
+        request(`start ${name}`),
+      );
       started.push(name);
       log.info(`Started ${name} on ${engine.where} again.`);
     } catch (error) {
@@ -119,9 +133,9 @@ const SECOND_PHASE_VOLUME = 'ucp-kv-backup';
 /** Removes what a killed backup left behind. */
 export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
   for (const name of SECOND_PHASE_CONTAINERS) {
-    await removeEngineObject(engine, `/containers/${name}`, { force: true, v: true });
+    await removeEngineObject(engine, 'container', name, { force: true, v: true });
   }
-  await removeEngineObject(engine, `/volumes/${SECOND_PHASE_VOLUME}`);
+  await removeEngineObject(engine, 'volume', SECOND_PHASE_VOLUME);
 }
 
 /**
@@ -131,12 +145,15 @@ export async function removeSecondPhase(engine: DockerEngine): Promise<void> {
  */
 export async function clearSecondPhase(engine: DockerEngine, signal: AbortSignal): Promise<void> {
   const request = { purpose: 'look for another backup', signal };
-  const worker = await engine
-    .json(`/containers/${SECOND_PHASE_WORKER}/json`, request, containerSchema)
-    .catch((error: unknown) => {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
-    });
+  const worker = await callEngine(
+    engine,
+    (docker) => docker.getContainer(SECOND_PHASE_WORKER).inspect(),
+    request,
+    containerSchema,
+  ).catch((error: unknown) => {
+    if (isStatus(error, 404)) return undefined;
+    throw error;
+  });
   if (worker?.State.Running === true) {
     throw ucpErrors.busy({
       message: `On ${engine.where} the container ${SECOND_PHASE_WORKER} of another backup runs.`,

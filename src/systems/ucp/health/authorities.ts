@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { decodeText } from '../../../core/config/textFile';
 import type { RunContext } from '../../../core/ports';
 import { readSmallFile, unreadableReasonText } from '../../../backupFolder/fs/smallFile';
+import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import type { DockerEngine } from '../../docker/engine/engine';
 import { readFirstTarFile } from '../../docker/engine/readFirstFile';
@@ -70,8 +71,9 @@ async function readControllerCa(
   engine: DockerEngine,
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string | undefined> {
-  const { Mounts } = await engine.json(
-    `/containers/${CONTROLLER}/json`,
+  const { Mounts } = await callEngine(
+    engine,
+    (docker) => docker.getContainer(CONTROLLER).inspect(),
     { purpose: 'inspect the controller', signal },
     controllerSchema,
   );
@@ -90,6 +92,11 @@ async function readSwarmRootCa(
   { signal }: Pick<RunContext, 'signal'>,
 ): Promise<string | undefined> {
   const purpose = 'describe its swarm';
-  const { TLSInfo } = await engine.json('/swarm', { purpose, signal, timeout: 25 }, swarmSchema);
+  const { TLSInfo } = await callEngine(
+    engine,
+    (docker) => docker.swarmInspect(),
+    { purpose, signal, timeout: 25 },
+    swarmSchema,
+  );
   return TLSInfo?.TrustRoot ?? undefined;
 }

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import type { RunContext } from '../../../core/ports';
+import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
 import { swarmSchema, type SwarmNode } from '../../docker/cluster/apiSchemas';
 import { isStatus } from '../../docker/engine/errors';
@@ -94,7 +95,12 @@ export async function readMembership(
   const request = { signal, timeout: TIMEOUT_SECONDS };
   try {
     const [swarm, nodes] = await Promise.all([
-      engine.json('/swarm', { ...request, purpose: 'describe its swarm' }, swarmSchema),
+      callEngine(
+        engine,
+        (docker) => docker.swarmInspect(),
+        { ...request, purpose: 'describe its swarm' },
+        swarmSchema,
+      ),
       listNodes(engine, signal),
     ]);
     return {
@@ -198,10 +204,15 @@ async function findUcpNodes(
   const [tasks, found] = await Promise.all([
     Promise.all(
       AGENT_SERVICES.map((service) => {
-        const filters = JSON.stringify({ service: [service], 'desired-state': ['running'] });
-        const request = { query: { filters }, purpose: 'list its tasks', signal };
+        const filters = { service: [service], 'desired-state': ['running'] };
+        const request = { purpose: 'list its tasks', signal };
         // Some versions respond with 404 if the service does not exist.
-        return target.engine.json('/tasks', request, tasksSchema).catch(() => []);
+        return callEngine(
+          target.engine,
+          (docker) => docker.listTasks({ filters }),
+          request,
+          tasksSchema,
+        ).catch(() => []);
       }),
     ),
     Promise.all(

@@ -3,6 +3,7 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors, hasCode, messageOf } from '../../../core/errors';
 import type { RunContext, WholeRestorePlan, WholeRestoreRequest } from '../../../core/ports';
 import { counted } from '../../../text/figures';
+import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import { advertisableAddresses } from '../../docker/cluster/nodes';
 import { infoSchema } from '../../docker/cluster/apiSchemas';
@@ -238,7 +239,12 @@ async function describeLeftovers({
     const countNew = (kind: 'containers' | 'volumes') =>
       now[kind].filter((name) => !installed[kind].includes(name)).length;
     const request = { purpose: 'show whether it is in a swarm', signal };
-    const { Swarm } = await target.engine.json('/info', request, infoSchema);
+    const { Swarm } = await callEngine(
+      target.engine,
+      (docker) => docker.info(),
+      request,
+      infoSchema,
+    );
     const joined = !inSwarm && Swarm?.LocalNodeState === 'active';
     const countParts = (count: number, noun: string) =>
       count === 0 ? [] : [`${counted(count, noun)} of UCP`];

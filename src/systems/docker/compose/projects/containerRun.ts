@@ -72,7 +72,7 @@ export class ContainerRun {
     const node = this.run.nodeOf(this.run.definition(volume.id));
     for (const { name, value, on, node: from } of this.before.toReversed()) {
       if (from !== node || !containerVolumes(value).includes(volume.name)) continue;
-      await removeEngineObject(on.engine, `/containers/${name}`, { force: true, v: false });
+      await removeEngineObject(on.engine, 'container', name, { force: true, v: false });
     }
   }
 

@@ -3,6 +3,7 @@ import { hostname } from 'node:os';
 import { posix, resolve } from 'node:path';
 import { isLoopback } from '../../../../network/loopback';
 import { containerSchema } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import { unlessNotFound } from '../../engine/errors';
 import type { DockerConnections } from '../../connections';
@@ -35,7 +36,9 @@ async function findBackupFolder(
   for (const id of await findOwnContainerIds()) {
     const request = { purpose: 'describe the container of Cluster Backup', signal };
     const schema = containerSchema.pick({ Mounts: true });
-    const own = await unlessNotFound(engine.json(`/containers/${id}/json`, request, schema));
+    const own = await unlessNotFound(
+      callEngine(engine, (docker) => docker.getContainer(id).inspect(), request, schema),
+    );
     if (own !== undefined) return outsideOfContainer(path, own.Mounts ?? []);
   }
   const host = connections.targetOf(engine)?.host;

@@ -4,6 +4,7 @@ import {
   listedContainerName,
   type ListedContainer,
 } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError, isStatus, unlessNotFound } from '../../engine/errors';
 import { PROJECT_LABEL } from '../../archive/layout';
@@ -38,9 +39,16 @@ export async function listRunningContainers(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<RunningContainer[]> {
-  const filters = JSON.stringify({ status: ['running', 'paused', 'restarting'] });
-  const request = { query: { filters }, purpose: 'see who uses its volumes', signal };
-  return (await engine.json('/containers/json', request, z.array(containerSchema))).map((one) => {
+  const filters = { status: ['running', 'paused', 'restarting'] };
+  const request = { purpose: 'see who uses its volumes', signal };
+  return (
+    await callEngine(
+      engine,
+      (docker) => docker.listContainers({ filters }),
+      request,
+      z.array(containerSchema),
+    )
+  ).map((one) => {
     const mounts = one.Mounts ?? [];
     return {
       id: one.Id,
@@ -67,7 +75,9 @@ export async function readWrites(
 ): Promise<Writes | undefined> {
   const request = { purpose: 'see what a container mounts', signal };
   const schema = containerSchema.pick({ Mounts: true });
-  const found = await unlessNotFound(engine.json(`/containers/${id}/json`, request, schema));
+  const found = await unlessNotFound(
+    callEngine(engine, (docker) => docker.getContainer(id).inspect(), request, schema),
+  );
   return found && writesOf(found.Mounts ?? []);
 }
 
@@ -99,7 +109,7 @@ export async function pauseContainer(
 ): Promise<boolean> {
   try {
     const request = { purpose: `pause container ${name}`, signal };
-    await engine.json(`/containers/${id}/pause`, { method: 'POST', ...request });
+    await callEngine(engine, (docker) => docker.getContainer(id).pause(), request);
     return true;
   } catch (error) {
     if (isStatus(error, 404, 409)) return false;
@@ -119,7 +129,7 @@ export async function unpauseContainer(
 ): Promise<boolean> {
   try {
     const request = { purpose: `resume container ${name}`, signal };
-    await engine.json(`/containers/${id}/unpause`, { method: 'POST', ...request });
+    await callEngine(engine, (docker) => docker.getContainer(id).unpause(), request);
     return true;
   } catch (error) {
     // The engine has no separate status code for this case (moby daemon/unpause.go).

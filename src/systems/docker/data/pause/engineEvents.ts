@@ -41,7 +41,7 @@ export class EngineEvents {
     // `mount` names the volume, and comes before the first process of the container starts (moby daemon/volumes_unix.go).
     const filters = { type: ['container', 'volume'], event: ['mount', 'start', 'unpause'] };
     const { body } = await engine.stream('/events', {
-      query: { filters: JSON.stringify(filters) },
+      query: { filters },
       purpose: 'follow its events',
       signal: AbortSignal.any([signal, events.#controller.signal]),
       timeout: TIMEOUT_SECONDS,

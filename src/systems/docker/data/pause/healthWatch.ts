@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import * as z from 'zod';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import type { RunningContainer } from './containers';
 
@@ -70,7 +71,12 @@ export class HealthWatch {
     const began = Date.now();
     for (;;) {
       const request = { purpose: `see whether ${name} is healthy`, signal };
-      const { State, Config } = await engine.json(`/containers/${id}/json`, request, inspectSchema);
+      const { State, Config } = await callEngine(
+        engine,
+        (docker) => docker.getContainer(id).inspect(),
+        request,
+        inspectSchema,
+      );
       if (State.Running !== true || State.Health?.Status === 'healthy') return;
       const { Interval, Timeout, Retries } = Config.Healthcheck ?? {};
       // Unset values have the engine’s defaults (moby daemon/health.go).

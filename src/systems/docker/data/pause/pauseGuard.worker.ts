@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '../../../../core/errors';
 import { succeeds } from '../../../../core/util/catchErrors';
+import { callEngine } from '../../engine/callEngine';
 import { openEngine } from '../../engine/client';
 import type { DockerEngine } from '../../engine/engine';
 import { unpauseContainer } from './containers';
@@ -70,13 +71,11 @@ async function resumeAll(id: string, { engine, containers, record }: Pause): Pro
   };
   const results = await Promise.all(containers.map(untilRunning));
   if (results.every((one) => one)) {
-    const request = {
-      method: 'DELETE',
-      query: { force: true },
-      purpose: 'remove a record',
-    } as const;
     const signal = AbortSignal.timeout(REQUEST_TIMEOUT_MS);
-    await engine.json(`/containers/${record}`, { ...request, signal }).catch(() => undefined);
+    await callEngine(engine, (docker) => docker.getContainer(record).remove({ force: true }), {
+      purpose: 'remove a record',
+      signal,
+    }).catch(() => undefined);
   }
   pauses.delete(id);
 }

@@ -3,6 +3,7 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { shellWord } from '../../../../text/escape';
 import { listText } from '../../../../text/figures';
+import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
 import { PAUSED_LABEL, removeEngineObject, RUN_LABEL } from '../../cluster/helperContainers';
 import { containerSchema } from '../../cluster/apiSchemas';
@@ -34,11 +35,12 @@ export async function readPauseRecords(
   engine: DockerEngine,
   signal: AbortSignal,
 ): Promise<Map<string, PauseRecord>> {
-  const filters = JSON.stringify({ label: [PAUSED_LABEL] });
-  const request = { query: { all: true, filters }, purpose: 'look for paused containers', signal };
+  const filters = { label: [PAUSED_LABEL] };
+  const request = { purpose: 'look for paused containers', signal };
   const records = new Map<string, PauseRecord>();
-  for (const { Id, Labels } of await engine.json(
-    '/containers/json',
+  for (const { Id, Labels } of await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true, filters }),
     request,
     z.array(containerSchema),
   )) {
@@ -124,7 +126,7 @@ export async function resumeAbandonedPauses(
       messages.push(`Resumed ${listText(resumed)} on ${node}, which a backup had paused.`);
     }
     messages.push(...failed);
-    if (failed.length === 0) await removeEngineObject(engine, `/containers/${id}`, { force: true });
+    if (failed.length === 0) await removeEngineObject(engine, 'container', id, { force: true });
   }
   return messages;
 }

@@ -2,6 +2,7 @@ import { coreErrors } from '../../../../core/errors';
 import type { RecordStore } from '../../../../core/ports';
 import { restoreRecordSchema, type RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
+import { callEngine } from '../../engine/callEngine';
 import type { ClusterEngines, ReachedEngines } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
 import { RESTORED_LABEL } from '../../archive/layout';
@@ -62,8 +63,8 @@ export function recordVolumes(engines: ClusterEngines): RecordStore {
       const others = reached.all.filter(({ node }) => nodes.has(node));
       for (const { engine, info } of new Set([reached.main, ...others])) {
         const body = { ...volume, ...(info.OSType !== 'windows' && UNPRUNED) };
-        const request = { method: 'POST', body, purpose: 'record the restore', signal } as const;
-        await engine.json('/volumes/create', request);
+        const request = { purpose: 'record the restore', signal };
+        await callEngine(engine, (docker) => docker.createVolume(body), request);
       }
       await deleteRevisions(previous);
     },
@@ -84,11 +85,16 @@ async function findRevisions(
   signal: AbortSignal,
   id = '',
 ): Promise<Revision[]> {
-  const query = { filters: JSON.stringify({ label: [RECORD_LABEL] }) };
-  const request = { query, purpose: 'look for unfinished restores', signal };
+  const query = { filters: { label: [RECORD_LABEL] } };
+  const request = { purpose: 'look for unfinished restores', signal };
   const found = await Promise.all(
     all.map(async ({ engine }) => {
-      const { Volumes } = await engine.json('/volumes', request, volumesSchema);
+      const { Volumes } = await callEngine(
+        engine,
+        (docker) => docker.listVolumes(query),
+        request,
+        volumesSchema,
+      );
       return (Volumes ?? []).map((volume) => ({ engine, volume }));
     }),
   );
@@ -100,5 +106,5 @@ async function findRevisions(
 
 async function deleteRevisions(revisions: readonly Revision[]): Promise<void> {
   for (const { engine, volume } of revisions)
-    await removeEngineObject(engine, `/volumes/${nameOf(volume)}`);
+    await removeEngineObject(engine, 'volume', nameOf(volume));
 }

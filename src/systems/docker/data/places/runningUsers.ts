@@ -1,6 +1,7 @@
 import type { PlannedChange } from '../../../../core/plan';
 import { BLOCKER_CODES } from '../../restore/model';
 import type { Definition } from '../../archive/layout';
+import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import { containersSchema, listedContainerName } from '../../cluster/apiSchemas';
 import { isDisturbed } from '../../compose/projects/users';
@@ -21,7 +22,12 @@ export async function runningUsers(
   if (code === BLOCKER_CODES.volumeInUse) return [];
   const data = dataOfPlace(place, all);
   const request = { purpose: 'list its containers', signal: AbortSignal.timeout(TIMEOUT_MS) };
-  const running = await engine.json('/containers/json', request, containersSchema);
+  const running = await callEngine(
+    engine,
+    (docker) => docker.listContainers(),
+    request,
+    containersSchema,
+  );
   const ownIds = await findOwnContainerIds();
   return running.flatMap((value) => {
     const { Id, Labels } = value;

@@ -3,6 +3,7 @@ import type { PlannedChange } from '../../../../core/plan';
 import type { ChangeResult } from '../../../../core/model';
 import type { RunContext } from '../../../../core/ports';
 import { isActiveChange, staysMissing } from '../../../../core/restoreChoices';
+import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
 import { nodesSchema, serviceStatesSchema } from '../../cluster/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
@@ -147,8 +148,9 @@ export async function reportRunningTasks(
       code !== BLOCKER_CODES.nodeLabelGone,
   );
   const nameOf = ({ name, target }: PlannedChange) => target ?? name;
-  const nodes = await manager.engine.json(
-    '/nodes',
+  const nodes = await callEngine(
+    manager.engine,
+    (docker) => docker.listNodes(),
     { purpose: 'see whether a node takes tasks', signal: context.signal },
     nodesSchema,
   );
@@ -174,8 +176,13 @@ async function waitForServices(
   const wanted = new Set(names);
   await poll(
     async () => {
-      const request = { query: { status: true }, purpose: 'see whether its services run', signal };
-      const services = await manager.json('/services', request, serviceStatesSchema);
+      const request = { purpose: 'see whether its services run', signal };
+      const services = await callEngine(
+        manager,
+        (docker) => docker.listServices({ status: true }),
+        request,
+        serviceStatesSchema,
+      );
       states.clear();
       for (const { Spec, ServiceStatus } of services) {
         if (!wanted.has(Spec.Name) || ServiceStatus === undefined) continue;

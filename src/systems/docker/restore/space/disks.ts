@@ -10,6 +10,7 @@ import {
 import { listLive } from '../../../../restic/read/inPlace/liveEntries';
 import { normalizeEntryPath } from '../../../shared/tar/entryStates';
 import { TarReader } from '../../../shared/tar/tarReader';
+import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import type { HelperMount } from '../../cluster/helperContainers';
 import type { DockerConnections } from '../../connections';
@@ -78,8 +79,9 @@ export class Disks {
 
   private async folderOf({ engine }: NodeEngine, volume: string): Promise<string | undefined> {
     const request = { purpose: 'describe a volume', signal: this.signal };
-    const value = await engine.json(
-      `/volumes/${encodeURIComponent(volume)}`,
+    const value = await callEngine(
+      engine,
+      (docker) => docker.getVolume(volume).inspect(),
       request,
       volumeSchema,
     );

@@ -4,6 +4,7 @@ import { coreErrors, throwIfCancelled } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import type { PlannedChange } from '../../../../core/plan';
 import type { PlaceAccess } from '../../../../core/ports';
+import { callEngine } from '../../engine/callEngine';
 import { isFound } from '../../engine/errors';
 import type { ContentSink } from '../../archive/walkArchive';
 import { objectAt } from '../../../shared/jsonValues';
@@ -46,8 +47,6 @@ export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | '
 /** The time that an engine gets to create a volume. */
 const CREATE_TIMEOUT_MS = 60_000;
 
-const volumeApiPath = (name: string): string => `/volumes/${encodeURIComponent(name)}`;
-
 /**
  * Creates a volume to restore into. An existing one is deleted first if the plan says so.
  *
@@ -63,7 +62,9 @@ export async function createTargetVolume(
   const { engine } = on;
   const name = change.target ?? change.name;
   const request = { purpose: 'look for a volume', signal };
-  const exists = await isFound(engine.json(volumeApiPath(name), request));
+  const exists = await isFound(
+    callEngine(engine, (docker) => docker.getVolume(name).inspect(), request),
+  );
   if (change.action === 'update' && change.code === BLOCKER_CODES.volumeInUse) {
     if (exists) return;
     work.onUntouched();
@@ -73,19 +74,25 @@ export async function createTargetVolume(
     if (change.action === 'create') throw volumeChangedError(change);
     await work.removeUsers();
     await removeHelpersAt(engine, name, signal);
-    await removeEngineObject(engine, volumeApiPath(name));
+    await removeEngineObject(engine, 'volume', name);
   }
   await records.forget(engineId(on), name);
   const { body } = buildCreateRequest(definition, names, NO_IDS, { name });
   const identity = randomUUID();
   signal.throwIfAborted();
-  await engine.json('/volumes/create', {
-    method: 'POST',
-    body: { ...body, Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity } },
-    purpose: `create the volume ${name}`,
-    // Not cancellable, because it would then be unknown whether the volume was created.
-    signal: AbortSignal.timeout(CREATE_TIMEOUT_MS),
-  });
+  await callEngine(
+    engine,
+    (docker) =>
+      docker.createVolume({
+        ...body,
+        Labels: { ...objectAt(body, 'Labels'), [RESTORED_LABEL]: identity },
+      }),
+    {
+      purpose: `create the volume ${name}`,
+      // Not cancellable, because it would then be unknown whether the volume was created.
+      signal: AbortSignal.timeout(CREATE_TIMEOUT_MS),
+    },
+  );
   // The engine gives the same response if someone else has created a volume with this name meanwhile.
   if (
     (await readVolumeIdentity(engine, name, AbortSignal.timeout(CREATE_TIMEOUT_MS))) !== identity
@@ -111,7 +118,10 @@ export async function lookAtVolume({
 }: VolumeTask): ReturnType<PlaceAccess['look']> {
   const volume = change.target ?? change.name;
   const request = { purpose: 'look for a volume', signal };
-  if (!(await isFound(on.engine.json(volumeApiPath(volume), request)))) return 'missing';
+  if (
+    !(await isFound(callEngine(on.engine, (docker) => docker.getVolume(volume).inspect(), request)))
+  )
+    return 'missing';
   const own = await helpers.on(on.engine);
   const nothing = { folder: '', sha256: undefined, bytes: 0 };
   const state = await own.use({ volume }, signal, async (container) =>
@@ -185,7 +195,7 @@ export class VolumeSink implements ContentSink {
     const name = change.target ?? change.name;
     try {
       if (this.isCreated) {
-        await removeEngineObject(on.engine, volumeApiPath(name));
+        await removeEngineObject(on.engine, 'volume', name);
         if (change.action === 'create' && !externalStorageOf(definition)) this.work.onUntouched();
       }
     } catch (removeError) {

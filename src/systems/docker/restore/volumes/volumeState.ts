@@ -10,6 +10,7 @@ import type { RunContext } from '../../../../core/ports';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { rm, writeFileAtomic } from '../../../../backupFolder/fs/retryingFs';
 import { readSmallText } from '../../../../backupFolder/fs/smallFile';
+import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import type { RunHelpers } from '../../cluster/helperContainers';
 import { labelledSchema } from '../../cluster/apiSchemas';
@@ -92,9 +93,9 @@ export async function readVolumeIdentity(
   volume: string,
   signal: AbortSignal,
 ): Promise<string> {
-  const path = `/volumes/${encodeURIComponent(volume)}`;
-  const { CreatedAt, Labels } = await engine.json(
-    path,
+  const { CreatedAt, Labels } = await callEngine(
+    engine,
+    (docker) => docker.getVolume(volume).inspect(),
     { purpose: 'describe a volume', signal },
     volumeSchema,
   );

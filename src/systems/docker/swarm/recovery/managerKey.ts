@@ -2,6 +2,7 @@ import { createPrivateKey, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { pack, type Pack } from 'tar-stream';
 import { createdSchema } from '../../cluster/apiSchemas';
+import { callEngine, type EngineCall } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { readFirstTarFile } from '../../engine/readFirstFile';
 import { recoveryErrors } from './run';
@@ -36,15 +37,13 @@ export async function withKeyFile<T>(
   const [repo, tag] = image.split(':');
   const undo: (() => Promise<unknown>)[] = [];
   // Uses its own signal, so that the cleanup also runs after a cancellation.
-  const remove = (path: string) => () =>
-    engine.json(path, {
-      method: 'DELETE',
-      query: { force: true },
+  const remove = (call: EngineCall) => () =>
+    callEngine(engine, call, {
       purpose: 'remove what was made to read the key',
       signal: AbortSignal.timeout(30_000),
     });
   const access = async (): Promise<ManagerKeyFile> => {
-    undo.push(remove(`/images/${image}`));
+    undo.push(remove((docker) => docker.getImage(image).remove({ force: true })));
     await engine.send('/images/create', tarOf({ name: 'empty', type: 'directory' }), {
       method: 'POST',
       query: { fromSrc: '-', repo, tag },
@@ -52,11 +51,10 @@ export async function withKeyFile<T>(
       purpose: 'make an empty image',
       signal,
     });
-    const { Id: id } = await engine.json(
-      '/containers/create',
-      {
-        method: 'POST',
-        body: {
+    const { Id: id } = await callEngine(
+      engine,
+      (docker) =>
+        docker.createContainer({
           Image: image,
           Cmd: ['/none'],
           NetworkDisabled: true,
@@ -65,13 +63,11 @@ export async function withKeyFile<T>(
             // Not the short form of a bind, which would create a missing folder.
             Mounts: [{ Type: 'bind', Source: `${root}/swarm/certificates`, Target: MOUNT }],
           },
-        },
-        purpose: 'open the folder of its certificates',
-        signal,
-      },
+        }),
+      { purpose: 'open the folder of its certificates', signal },
       createdSchema,
     );
-    undo.push(remove(`/containers/${id}`));
+    undo.push(remove((docker) => docker.getContainer(id).remove({ force: true })));
     const archive = `/containers/${id}/archive`;
     const write = (name: string, content: string) => {
       const tar = tarOf({ name, mode: 0o600, uid: 0, gid: 0, mtime: new Date() }, content);

@@ -3,6 +3,7 @@ import { ClusterBackupError, hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import { retry } from '../../../../core/util/retry';
 import { infoSchema } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError } from '../../engine/errors';
 import { recoveryErrors } from './run';
@@ -136,7 +137,7 @@ export async function forceNewCluster(run: RecoveryRun): Promise<void> {
  * @param options.timeoutMs the time after which no further attempt is made
  */
 export async function rebuildSwarm(
-  engine: Pick<DockerEngine, 'json'>,
+  engine: DockerEngine,
   { listen, address }: { listen: string; address: string },
   cancelled: AbortSignal,
   { onRetry, pause = 1000, timeoutMs: patience = REBUILD_RETRY_MS }: RebuildOptions = {},
@@ -146,13 +147,16 @@ export async function rebuildSwarm(
   const rebuild = () => {
     // Retries are not cancellable: the engine finishes a started rebuild in any case.
     const timeout = AbortSignal.timeout(180_000);
-    return engine.json('/swarm/init', {
-      method: 'POST',
-      body: { ForceNewCluster: true, ListenAddr: listen, AdvertiseAddr: address },
-      purpose: 'make a new swarm of what it knows',
-      signal: isFirst ? AbortSignal.any([cancelled, timeout]) : timeout,
-      timeout: 180,
-    });
+    return callEngine(
+      engine,
+      (docker) =>
+        docker.swarmInit({ ForceNewCluster: true, ListenAddr: listen, AdvertiseAddr: address }),
+      {
+        purpose: 'make a new swarm of what it knows',
+        signal: isFirst ? AbortSignal.any([cancelled, timeout]) : timeout,
+        timeout: 180,
+      },
+    );
   };
   try {
     await retry(rebuild, (error) => {
@@ -219,8 +223,9 @@ async function readLocalNodeState(
   signal: AbortSignal,
   timeout = 25,
 ): Promise<string> {
-  const info = await engine.json(
-    '/info',
+  const info = await callEngine(
+    engine,
+    (docker) => docker.info(),
     { purpose: 'say how it is', signal, timeout },
     infoSchema.pick({ Swarm: true }),
   );

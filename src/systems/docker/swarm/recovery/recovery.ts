@@ -1,6 +1,7 @@
 import type { RunContext } from '../../../../core/ports';
 import type { Recovery } from '../../../../core/recovery/quorumRecovery';
 import { swarmStateSchema, type SwarmNode } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { removableManagers } from './stepsAfterQuorum';
 import { forceNewCluster, decryptKeyFile, unlockManager } from './rebuild';
@@ -84,13 +85,17 @@ async function updateNode(
   change: Record<string, unknown>,
   signal: AbortSignal,
 ): Promise<void> {
-  await engine.json(`/nodes/${encodeURIComponent(node.ID)}/update`, {
-    method: 'POST',
-    query: { version: String(node.Version.Index) },
-    body: { ...node.Spec, ...change },
-    purpose: `update the node ${nodeName(node)}`,
-    signal,
-  });
+  await callEngine(
+    engine,
+    (docker) =>
+      docker
+        .getNode(node.ID)
+        .update({
+          _query: { version: String(node.Version.Index) },
+          _body: { ...node.Spec, ...change },
+        }),
+    { purpose: `update the node ${nodeName(node)}`, signal },
+  );
 }
 
 /** @param entry for the error: "the entry of node1" */
@@ -98,9 +103,11 @@ async function removeNode(run: RecoveryRun, id: string, entry: string): Promise<
   const { signal } = run;
   const lead = run.engine(run.situation.lead);
   const purpose = 'remove the entry of a node';
-  const request = { method: 'DELETE', query: { force: true }, purpose, signal } as const;
+  const request = { purpose, signal };
   await run.waitUntil(`${entry} is gone`, 30, async () => {
-    await lead.json(`/nodes/${encodeURIComponent(id)}`, request).catch(() => undefined);
+    await callEngine(lead, (docker) => docker.getNode(id).remove({ force: true }), request).catch(
+      () => undefined,
+    );
     return (await listNodes(lead, signal)).some((n) => n.ID === id) ? undefined : true;
   });
 }
@@ -139,8 +146,9 @@ async function joinAsManager(run: RecoveryRun): Promise<void> {
   const seen = run.selectedEngine(situation.outsiders);
   const engine = run.engine(seen);
   const lead = run.engine(situation.lead);
-  const state = await lead.json(
-    '/swarm',
+  const state = await callEngine(
+    lead,
+    (docker) => docker.swarmInspect(),
     { purpose: 'give its join token', signal },
     swarmStateSchema,
   );
@@ -153,9 +161,7 @@ async function joinAsManager(run: RecoveryRun): Promise<void> {
   const previousEntry = findOldNodeEntry(seen, situation.lead?.nodes ?? []);
   if (seen.state !== 'inactive') {
     context.progress({ phase: `${seen.name} leaves the old swarm` });
-    await engine.json('/swarm/leave', {
-      method: 'POST',
-      query: { force: true },
+    await callEngine(engine, (docker) => docker.swarmLeave({ force: true }), {
       purpose: 'leave the old swarm',
       signal,
       timeout: 60,
@@ -164,18 +170,17 @@ async function joinAsManager(run: RecoveryRun): Promise<void> {
   context.progress({ phase: `${seen.name} joins` });
   const address = (run.answers['address'] ?? '').trim() || seen.address || '';
   const before = new Set((await listNodes(lead, signal)).map((n) => n.ID));
-  await engine.json('/swarm/join', {
-    method: 'POST',
-    body: {
-      ListenAddr: `0.0.0.0:${managerPortOf(manager)}`,
-      AdvertiseAddr: address,
-      RemoteAddrs: [manager],
-      JoinToken,
-    },
-    purpose: `join the swarm of ${managerHostOf(manager)}`,
-    signal,
-    timeout: 60,
-  });
+  await callEngine(
+    engine,
+    (docker) =>
+      docker.swarmJoin({
+        ListenAddr: `0.0.0.0:${managerPortOf(manager)}`,
+        AdvertiseAddr: address,
+        RemoteAddrs: [manager],
+        JoinToken,
+      }),
+    { purpose: `join the swarm of ${managerHostOf(manager)}`, signal, timeout: 60 },
+  );
   const joined = await run.waitUntil(`${seen.name} is a manager`, 90, async () =>
     (await listNodes(lead, signal)).find(
       (n) =>
@@ -244,21 +249,24 @@ async function rotateTokens(run: RecoveryRun): Promise<void> {
   const { signal, situation } = run;
   const lead = run.engine(situation.lead);
   run.context.progress({ phase: 'Rotating the join tokens' });
-  const state = await lead.json(
-    '/swarm',
+  const state = await callEngine(
+    lead,
+    (docker) => docker.swarmInspect(),
     { purpose: 'describe its swarm', signal },
     swarmStateSchema,
   );
-  await lead.json('/swarm/update', {
-    method: 'POST',
-    query: {
-      version: String(state.Version.Index),
-      rotateWorkerToken: true,
-      rotateManagerToken: true,
-      rotateManagerUnlockKey: situation.autolock === true,
-    },
-    body: state.Spec,
-    purpose: 'rotate its join tokens',
-    signal,
-  });
+  await callEngine(
+    lead,
+    (docker) =>
+      docker.swarmUpdate({
+        _query: {
+          version: String(state.Version.Index),
+          rotateWorkerToken: true,
+          rotateManagerToken: true,
+          rotateManagerUnlockKey: situation.autolock === true,
+        },
+        _body: state.Spec,
+      }),
+    { purpose: 'rotate its join tokens', signal },
+  );
 }

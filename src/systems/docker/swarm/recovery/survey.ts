@@ -8,6 +8,7 @@ import {
   swarmStateSchema,
   type SwarmNode,
 } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 
 /** A configured engine that is not connected yet. */
@@ -123,10 +124,16 @@ export async function readSwarmState(
 ): Promise<{ autolock: boolean; services: SurveyedService[] }> {
   const options = { signal, timeout: REQUEST_TIMEOUT_SECONDS };
   const [state, services] = await Promise.all([
-    engine.json('/swarm', { ...options, purpose: 'describe its swarm' }, swarmStateSchema),
-    engine.json(
-      '/services',
-      { ...options, query: { status: true }, purpose: 'list its services' },
+    callEngine(
+      engine,
+      (docker) => docker.swarmInspect(),
+      { ...options, purpose: 'describe its swarm' },
+      swarmStateSchema,
+    ),
+    callEngine(
+      engine,
+      (docker) => docker.listServices({ status: true }),
+      { ...options, purpose: 'list its services' },
       serviceStatesSchema,
     ),
   ]);
@@ -144,7 +151,12 @@ export async function readSwarmState(
 async function surveyEngine(engine: DockerEngine, signal: AbortSignal): Promise<SurveyedEngine> {
   const options = { signal, timeout: REQUEST_TIMEOUT_SECONDS };
   const [info, nodes] = await Promise.all([
-    engine.json('/info', { ...options, purpose: 'say how it is' }, infoSchema),
+    callEngine(
+      engine,
+      (docker) => docker.info(),
+      { ...options, purpose: 'say how it is' },
+      infoSchema,
+    ),
     listNodes(engine, signal).catch(() => undefined),
   ]);
   signal.throwIfAborted();
@@ -290,5 +302,5 @@ export function listNodes(
   timeout = REQUEST_TIMEOUT_SECONDS,
 ) {
   const request = { purpose: 'list the nodes of its swarm', signal, timeout };
-  return engine.json('/nodes', request, nodesSchema);
+  return callEngine(engine, (docker) => docker.listNodes(), request, nodesSchema);
 }

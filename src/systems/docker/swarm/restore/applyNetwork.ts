@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { swarmErrors } from '../../cluster/errors';
 import { removeEngineObject } from '../../cluster/helperContainers';
 import { createdSchema } from '../../cluster/apiSchemas';
+import { callEngine } from '../../engine/callEngine';
 import { isFound, isStatus } from '../../engine/errors';
 import { listAt, objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { findDefinition } from '../../archive/layout';
@@ -24,12 +25,11 @@ async function applyNodeNetwork(work: ChangeTask): Promise<string> {
     const nodeNetwork = networkOnNode(definition, from);
     if (node === undefined || on === undefined || nodeNetwork === undefined) continue;
     if (networkOnNode(existing, node.name) !== undefined || createdOn.includes(node)) continue;
-    await on.engine.json('/networks/create', {
-      method: 'POST',
-      body: buildCreateRequest(nodeNetwork, source.names, NO_IDS).body,
-      purpose: `create the network ${definition.name}`,
-      signal: context.signal,
-    });
+    await callEngine(
+      on.engine,
+      (docker) => docker.createNetwork(buildCreateRequest(nodeNetwork, source.names, NO_IDS).body),
+      { purpose: `create the network ${definition.name}`, signal: context.signal },
+    );
     createdOn.push(node);
   }
   return `Created on ${createdOn.map(({ name }) => name).join(', ')}.`;
@@ -52,11 +52,14 @@ export async function applyNetwork(work: ChangeTask): Promise<string> {
   if (change.action === 'update') {
     const existing = findDefinition(live.target.definitions, 'network', name);
     const ingress = definition.value.Ingress === true ? live.target.ingress?.id : undefined;
-    const old = `/networks/${ingress ?? textAt(existing?.value, 'Id') ?? name}`;
-    await removeEngineObject(manager, old);
+    const old = ingress ?? textAt(existing?.value, 'Id') ?? name;
+    await removeEngineObject(manager, 'network', old);
     // The engine lists the old network next to the new one until the node has released it.
     const request = { purpose: 'wait until a network has gone', signal };
-    const isGone = async () => !(await isFound(manager.json(old, request))) || undefined;
+    const isGone = async () =>
+      !(await isFound(
+        callEngine(manager, (docker) => docker.getNetwork(old).inspect(), request),
+      )) || undefined;
     await poll(isGone, { seconds: REMOVAL_SECONDS, signal });
   }
   const freeAddresses = change.code === BLOCKER_CODES.subnetTaken;
@@ -67,13 +70,17 @@ export async function applyNetwork(work: ChangeTask): Promise<string> {
   const network = await poll(
     async () => {
       const purpose = `wait for the network ${name}`;
-      const now = await manager.json<JsonObject>(`/networks/${id}`, { purpose, signal });
+      const now = await callEngine<JsonObject>(
+        manager,
+        (docker) => docker.getNetwork(id).inspect(),
+        { purpose, signal },
+      );
       return listAt(now, 'IPAM', 'Config').length > 0 ? now : undefined;
     },
     { seconds: ALLOCATION_SECONDS, signal },
   );
   if (network !== undefined) return `Created with ${subnetsOf(network).join(', ')}.`;
-  await removeEngineObject(manager, `/networks/${id}`);
+  await removeEngineObject(manager, 'network', id);
   throw swarmErrors.subnetTaken({
     message: `The network ${name} got no addresses within ${ALLOCATION_SECONDS} seconds: ${subnetsOf(definition.value).join(', ') || 'its subnet'} is in use. The network was removed again.`,
   });
@@ -89,8 +96,10 @@ async function createNetwork(
   for (;;) {
     try {
       const purpose = `create the network ${name}`;
-      const request = { method: 'POST', body, purpose, signal } as const;
-      return (await manager.json('/networks/create', request, createdSchema)).Id;
+      const request = { purpose, signal };
+      return (
+        await callEngine(manager, (docker) => docker.createNetwork(body), request, createdSchema)
+      ).Id;
     } catch (error) {
       // The deleted network takes a moment to disappear from the swarm.
       const isStillDeleting = change.action === 'update' && isStatus(error, 409, 500);

@@ -3,6 +3,8 @@ import type { RestoreChoices } from '../../../../core/model';
 import type { PlannedChange } from '../../../../core/plan';
 import type { RunContext } from '../../../../core/ports';
 import { fixedPauses, retry } from '../../../../core/util/retry';
+import { callEngine } from '../../engine/callEngine';
+import type { SwarmObjectKind } from '../../engine/dockerode';
 import type { ReachedEngines } from '../../cluster/engines';
 import { EngineStatusError } from '../../engine/errors';
 import { objectAt, pickKeys, textAt, type JsonObject } from '../../../shared/jsonValues';
@@ -36,15 +38,22 @@ export function isStaleVersion(error: unknown): boolean {
 /** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
 export async function updateObject(
   { manager, context: { signal } }: Pick<ChangeTask, 'manager' | 'context'>,
-  path: string,
+  kind: SwarmObjectKind,
+  id: string,
   purpose: string,
   change: (live: JsonObject) => JsonObject,
 ): Promise<void> {
   const update = async () => {
-    const live = await manager.json<JsonObject>(path, { purpose, signal });
-    const query = { version: objectVersion(live) };
-    const body = change(live);
-    await manager.json(`${path}/update`, { method: 'POST', query, purpose, signal, body });
+    const live = await callEngine<JsonObject>(
+      manager,
+      (docker) => docker.getObject(kind, id).inspect(),
+      { purpose, signal },
+    );
+    const options = { _query: { version: objectVersion(live) }, _body: change(live) };
+    await callEngine(manager, (docker) => docker.getObject(kind, id).update(options), {
+      purpose,
+      signal,
+    });
   };
   await retry(update, fixedPauses(isStaleVersion, UPDATE_RETRIES), signal);
 }
@@ -58,7 +67,7 @@ export async function applyNode(work: ChangeTask): Promise<string> {
       message: `The target has no node ${targetName(work)} any more.`,
     });
   }
-  await updateObject(work, `/nodes/${node.id}`, `change the node ${node.name}`, (now) =>
+  await updateObject(work, 'node', node.id, `change the node ${node.name}`, (now) =>
     nodeBody(definition, objectAt(now, 'Spec'), change.destructive === true),
   );
   return `${node.name} has the labels of the backup.`;
@@ -73,7 +82,7 @@ export async function applySecretOrConfig(work: ChangeTask): Promise<string> {
   if (change.action === 'update') {
     const existing = findDefinition(live.target.definitions, kind, name);
     const id = textAt(existing?.value, 'ID') ?? '';
-    await updateObject(work, `/${kind}s/${id}`, `label the ${kind} ${name}`, (now) => ({
+    await updateObject(work, kind, id, `label the ${kind} ${name}`, (now) => ({
       ...objectAt(now, 'Spec'),
       Labels: { ...specLabels(objectAt(definition.value, 'Spec')) },
     }));
@@ -82,7 +91,11 @@ export async function applySecretOrConfig(work: ChangeTask): Promise<string> {
   const options = secretValue === undefined ? { name } : { name, data: secretValue };
   const { body } = buildCreateRequest(definition, source.names, NO_IDS, options);
   const purpose = `create the ${kind} ${name}`;
-  await manager.json(`/${kind}s/create`, { method: 'POST', body, purpose, signal });
+  await callEngine(
+    manager,
+    (docker) => (kind === 'secret' ? docker.createSecret(body) : docker.createConfig(body)),
+    { purpose, signal },
+  );
   return 'Created.';
 }
 
@@ -156,13 +169,13 @@ export async function applyService(work: ChangeTask, ids: TargetIds): Promise<st
   }
   if (change.action === 'create') {
     const purpose = `create the service ${name}`;
-    await manager.json('/services/create', { method: 'POST', body, purpose, signal });
+    await callEngine(manager, (docker) => docker.createService(body), { purpose, signal });
     return 'Created.';
   }
   const existing = findDefinition(live.target.definitions, 'service', name);
   const id = textAt(existing?.value, 'ID') ?? '';
   // Replaces the whole spec, so tasks are recreated as they are with Docker's own tools.
-  await updateObject(work, `/services/${id}`, `update the service ${name}`, () => body);
+  await updateObject(work, 'service', id, `update the service ${name}`, () => body);
   return 'Updated.';
 }
 
@@ -212,26 +225,29 @@ export async function createSwarm(
   const pool =
     definition &&
     pickKeys(cloneDefinitionValue(definition), 'DefaultAddrPool', 'SubnetSize', 'DataPathPort');
-  await main.engine.json('/swarm/init', {
-    method: 'POST',
-    purpose: 'create a swarm',
-    signal,
-    timeout: LEADER_SECONDS,
-    body: {
-      ...(pool && withoutEmptySettings(pool)),
-      ListenAddr: '0.0.0.0:2377',
-      AdvertiseAddr: address,
-      Spec: definition && swarmSpec(definition, source.names, {}),
-    },
-  });
+  await callEngine(
+    main.engine,
+    (docker) =>
+      docker.swarmInit({
+        ...(pool && withoutEmptySettings(pool)),
+        ListenAddr: '0.0.0.0:2377',
+        AdvertiseAddr: address,
+        Spec: definition && swarmSpec(definition, source.names, {}),
+      }),
+    { purpose: 'create a swarm', signal, timeout: LEADER_SECONDS },
+  );
   const reached = await poll(
     async () => {
       const now = await swarm.reach(signal, context.log);
       if (now.manager === undefined) return undefined;
-      const nodes = await now.manager.engine.json<JsonObject[]>('/nodes', {
-        purpose: 'list its nodes',
-        signal,
-      });
+      const nodes = await callEngine<JsonObject[]>(
+        now.manager.engine,
+        (docker) => docker.listNodes(),
+        {
+          purpose: 'list its nodes',
+          signal,
+        },
+      );
       const isReady = nodes.every((node) => objectAt(node, 'Status')['State'] === 'ready');
       return isReady ? now : undefined;
     },
@@ -260,13 +276,18 @@ export async function updateSwarm({
   context,
 }: ChangeTask): Promise<string> {
   const { signal } = context;
-  const live = await manager.json<JsonObject>('/swarm', { purpose: 'describe its swarm', signal });
-  await manager.json('/swarm/update', {
-    method: 'POST',
-    query: { version: objectVersion(live) },
-    purpose: 'change the settings of the swarm',
+  const live = await callEngine<JsonObject>(manager, (docker) => docker.swarmInspect(), {
+    purpose: 'describe its swarm',
     signal,
-    body: swarmSpec(definition, source.names, objectAt(live, 'Spec')),
   });
+  await callEngine(
+    manager,
+    (docker) =>
+      docker.swarmUpdate({
+        _query: { version: objectVersion(live) },
+        _body: swarmSpec(definition, source.names, objectAt(live, 'Spec')),
+      }),
+    { purpose: 'change the settings of the swarm', signal },
+  );
   return 'The swarm has the settings of the backup.';
 }

@@ -4,6 +4,7 @@ import type { User } from '../../../../core/restoreRecord';
 import { coreErrors } from '../../../../core/errors';
 import { textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
+import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import type { NodeEngine, ReachedEngines } from '../../cluster/engines';
 import type { ServiceState } from '../../data/places/heldState';
@@ -54,13 +55,23 @@ async function haveEnded(reached: ReachedEngines, service: string, signal: Abort
   const active = tasks.filter(({ Status }) => /^(starting|running)$/.test(Status?.State ?? ''));
   if (active.length > 0) {
     // A node that is down never reports the end of its tasks.
-    const nodes = await manager.json('/nodes', { purpose: 'list its nodes', signal }, nodesSchema);
+    const nodes = await callEngine(
+      manager,
+      (docker) => docker.listNodes(),
+      { purpose: 'list its nodes', signal },
+      nodesSchema,
+    );
     const up = nodes.filter((node) => textAt(node, 'Status', 'State') === 'ready');
     if (active.some(({ NodeID }) => up.some(({ ID }) => ID === NodeID))) return false;
   }
   for (const { engine } of reached.all) {
     const request = { purpose: 'list its containers', signal };
-    const running = await engine.json('/containers/json', request, z.array(containerSchema));
+    const running = await callEngine(
+      engine,
+      (docker) => docker.listContainers(),
+      request,
+      z.array(containerSchema),
+    );
     if (running.some(({ Labels }) => Labels?.['com.docker.swarm.service.id'] === service))
       return false;
   }
@@ -82,17 +93,24 @@ export async function waitUntilUnused(
   volume: string,
   limit: Limit,
 ): Promise<void> {
-  const query = { all: true, filters: JSON.stringify({ volume: [volume] }) };
-  const request = { purpose: 'see who uses a volume', query, signal: limit.signal };
+  const query = { all: true, filters: { volume: [volume] } };
+  const request = { purpose: 'see who uses a volume', signal: limit.signal };
   const isFree = async () => {
-    const users = (await engine.json('/containers/json', request, z.array(containerSchema))).filter(
+    const users = (
+      await callEngine(
+        engine,
+        (docker) => docker.listContainers(query),
+        request,
+        z.array(containerSchema),
+      )
+    ).filter(
       ({ Labels, Mounts }) =>
         !isHelperContainer(Labels) && Mounts?.some(({ Name }) => Name === volume),
     );
     for (const { Id, State, Labels } of users) {
       const isTask = Labels?.['com.docker.swarm.task.id'] !== undefined;
       if (!isTask || !ENDED_STATES.has(State ?? '')) continue;
-      await removeEngineObject(engine, `/containers/${Id}`).catch((error: unknown) => {
+      await removeEngineObject(engine, 'container', Id).catch((error: unknown) => {
         // The engine is already deleting the container.
         if (!isStatus(error, 409)) throw error;
       });

@@ -1,6 +1,8 @@
 import * as z from 'zod';
 import { isCancellation, messageOf } from '../../../../core/errors';
 import type { Log, RunContext } from '../../../../core/ports';
+import { callEngine } from '../../engine/callEngine';
+import type { SwarmObjectKind } from '../../engine/dockerode';
 import type { ClusterEngines } from '../../cluster/engines';
 import {
   Journal,
@@ -37,8 +39,9 @@ export async function createConfig(
   signal = uncancellable(),
 ): Promise<string> {
   const purpose = `create the config ${textAt(body, 'Name') ?? ''}`;
-  const request = { method: 'POST', body, purpose, signal } as const;
-  return (await manager.json('/configs/create', request, createdSchema)).ID;
+  const request = { purpose, signal };
+  return (await callEngine(manager, (docker) => docker.createConfig(body), request, createdSchema))
+    .ID;
 }
 
 export async function deleteObject(
@@ -47,15 +50,23 @@ export async function deleteObject(
   id: string,
   signal = uncancellable(),
 ): Promise<void> {
-  const request = { method: 'DELETE', purpose: `delete the ${kind} ${name}`, signal } as const;
-  (await manager.stream(`/${kind}s/${encodeURIComponent(id)}`, request)).body.destroy();
+  const request = { purpose: `delete the ${kind} ${name}`, signal };
+  await callEngine(
+    manager,
+    (docker) => docker.getObject(kind as SwarmObjectKind, id).remove(),
+    request,
+  );
 }
 
 /** Finds a config by its exact name. The engine's own lookup also accepts the beginning of an ID. */
 async function findConfig(manager: DockerEngine, name: string): Promise<JsonObject | undefined> {
-  const query = { filters: JSON.stringify({ name: [name] }) };
-  const request = { purpose: 'list its configs', query, signal: uncancellable() };
-  const configs = await manager.json<JsonObject[] | null>('/configs', request);
+  const query = { filters: { name: [name] } };
+  const request = { purpose: 'list its configs', signal: uncancellable() };
+  const configs = await callEngine<JsonObject[] | null>(
+    manager,
+    (docker) => docker.listConfigs(query),
+    request,
+  );
   return configs?.find((one) => textAt(one, 'Spec', 'Name') === name);
 }
 

@@ -2,6 +2,8 @@ import { messageOf } from '../../../../core/errors';
 import type { RunContext, UndoOutcome } from '../../../../core/ports';
 import { fixedPauses, retry } from '../../../../core/util/retry';
 import { listText } from '../../../../text/figures';
+import { callEngine } from '../../engine/callEngine';
+import type { Docker, SwarmObjectKind } from '../../engine/dockerode';
 import type { ClusterEngines } from '../../cluster/engines';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError, isStatus, unlessNotFound } from '../../engine/errors';
@@ -193,7 +195,7 @@ export class UndoRun {
     const { signal } = this.context;
     const purpose = `create the service ${name}`;
     await unlessNameTaken(
-      this.manager.json('/services/create', { method: 'POST', body, purpose, signal }),
+      callEngine(this.manager, (docker) => docker.createService(body), { purpose, signal }),
     );
     this.written.set(path, body);
   }
@@ -205,10 +207,12 @@ export class UndoRun {
     let live = now;
     const write = async () => {
       const body = change(objectAt(live.value, 'Spec'));
-      const query = { version: objectVersion(live.value) };
+      const options = { _query: { version: objectVersion(live.value) }, _body: body };
       try {
-        const request = { method: 'POST', query, body, purpose, signal } as const;
-        await this.manager.json(`${apiPath(now)}/update`, request);
+        await callEngine(this.manager, (docker) => handleOf(docker, now).update(options), {
+          purpose,
+          signal,
+        });
         this.written.set(pathOf(now.id), body);
       } catch (error) {
         // A changed or deleted object also makes the engine refuse for other reasons than its version.
@@ -228,7 +232,9 @@ export class UndoRun {
   /** @throws ChangedSincePlan */
   private async readUnchanged(now: Definition): Promise<Definition> {
     const request = { purpose: `read the ${now.kind} ${now.name}`, signal: this.context.signal };
-    const value = await unlessNotFound(this.manager.json<JsonObject>(apiPath(now), request));
+    const value = await unlessNotFound(
+      callEngine<JsonObject>(this.manager, (docker) => handleOf(docker, now).inspect(), request),
+    );
     const { names } = this.now;
     const live = withSpec(now, objectAt(value && asRestarted(value), 'Spec'));
     if (value === undefined || comparableText(live, names) !== comparableText(now, names))
@@ -237,8 +243,8 @@ export class UndoRun {
   }
 }
 
-function apiPath(definition: Definition): string {
-  return `/${definition.kind}s/${encodeURIComponent(idOf(definition) ?? '')}`;
+function handleOf(docker: Docker, definition: Definition) {
+  return docker.getObject(definition.kind as SwarmObjectKind, idOf(definition) ?? '');
 }
 
 function unlessNameTaken<T>(creating: Promise<T>): Promise<T> {

@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { containerSchema } from '../../../cluster/apiSchemas';
+import { callEngine } from '../../../engine/callEngine';
 import type { DockerEngine } from '../../../engine/engine';
 import { compareCodeUnits, textAt } from '../../../../shared/jsonValues';
 import type { Definition } from '../../../archive/layout';
@@ -83,9 +84,14 @@ export async function findServiceUses(
   signal: AbortSignal,
 ): Promise<PathUse[]> {
   if (services.length === 0) return [];
-  const query = { all: true, filters: JSON.stringify({ label: [SERVICE_ID_LABEL] }) };
-  const request = { purpose: 'see what its tasks mount', query, signal };
-  const containers = await engine.json('/containers/json', request, z.array(containerSchema));
+  const query = { all: true, filters: { label: [SERVICE_ID_LABEL] } };
+  const request = { purpose: 'see what its tasks mount', signal };
+  const containers = await callEngine(
+    engine,
+    (docker) => docker.listContainers(query),
+    request,
+    z.array(containerSchema),
+  );
   return services.flatMap((user): PathUse[] => {
     const id = textAt(user.value, 'ID') ?? '';
     const sources = pathMountsOf(user).map(({ source }) => source);

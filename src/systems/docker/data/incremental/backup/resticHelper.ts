@@ -5,6 +5,7 @@ import type { HelperShell } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 import { versionProblem } from '../../../../../restic/output';
 import type { HelperContainers, HelperMount } from '../../../cluster/helperContainers';
+import { callEngine } from '../../../engine/callEngine';
 import { Demultiplexer } from '../../../engine/demultiplex';
 import type { DockerEngine } from '../../../engine/engine';
 import { runInContainer } from '../../../engine/exec';
@@ -105,13 +106,13 @@ async function start({ engine, node, image }: HelperHost, container: string, sig
     });
   const [version] = await Promise.all([
     Promise.race([once(output, 'data'), finished(output)]),
-    engine
-      .json(`/containers/${container}/start`, { ...request, method: 'POST' })
-      .catch((error: unknown) => {
+    callEngine(engine, (docker) => docker.getContainer(container).start(), request).catch(
+      (error: unknown) => {
         throw /executable file.* not found/.test(messageOf(error))
           ? failure('has no shell')
           : error;
-      }),
+      },
+    ),
   ]);
   const problem = versionProblem(String(version));
   if (problem !== undefined) throw failure(problem);

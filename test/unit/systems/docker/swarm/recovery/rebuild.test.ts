@@ -1,5 +1,8 @@
 import assert from 'node:assert/strict';
-import type { EngineRequest } from '../../../../../../src/systems/docker/engine/engine';
+import type {
+  DockerEngine,
+  EngineRequest,
+} from '../../../../../../src/systems/docker/engine/engine';
 import { EngineStatusError } from '../../../../../../src/systems/docker/engine/errors';
 import { rebuildSwarm } from '../../../../../../src/systems/docker/swarm/recovery/rebuild';
 
@@ -20,7 +23,7 @@ describe('The request to force a new swarm', () => {
       const failure = request.signal.aborted ? new Error('cancelled') : failures[calls.length - 1];
       return failure === undefined ? Promise.resolve(undefined as T) : Promise.reject(failure);
     };
-    return { calls, json };
+    return { ...({ json } as DockerEngine), calls };
   }
 
   it('is retried while the old manager still uses its files or port, even after a cancel', async () => {
