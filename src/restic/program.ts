@@ -65,7 +65,7 @@ export async function* runRestic(run: ResticRun): AsyncGenerator<Buffer> {
       yield* input ?? [];
     } catch (error) {
       inputError = asError(error);
-      // Before its input is closed, which restic would take for the end of the data.
+      // restic would take a closed input for the end of the data, so it is killed before the input closes.
       child.kill('SIGKILL');
       await ended;
     }

@@ -54,7 +54,7 @@ export class RepositoryUpload {
   async sendPasswords(): Promise<number> {
     const { signal } = this.context;
     const intact: DataFile[] = [];
-    // Readers skip a damaged one too.
+    // Readers skip a damaged password file, so it is left out instead of failing the copy.
     for (const file of await this.live.list(PASSWORDS_FOLDER, signal))
       if ((await this.live.checksumOf(file, signal)) === file.sha256) intact.push(file);
     return this.send(intact);

@@ -39,14 +39,14 @@ export async function removeUnneededFiles(
     for (const name of copied.namesOf(PASSWORDS_FOLDER)) unneeded.delete(name);
     await remove(await replacedPasswords(copied, live, users, signal)).catch(unlessRefused);
   }
-  // An interrupted copy continues with these.
+  // An interrupted copy may have sent packs that no list names yet, so those that the live repository has are kept.
   if (users.inFolder.length > 0 && unneededOf('data').length > 0)
     for (const { name } of await live.list('data', signal)) unneeded.delete(name);
   try {
     // The lists come last, because they show whose repository this is.
     for (const kind of [...FILE_KINDS.toReversed(), LISTS_FOLDER]) await remove(unneededOf(kind));
   } catch (error) {
-    // An index that stays keeps its packs.
+    // An index that could not be deleted still needs its packs, so a refusal ends the deletion.
     unlessRefused(error);
   }
 }

@@ -23,7 +23,7 @@ const nodeSchema = matchSchema.omit({ path: true }).extend({
 
 /** The output is one line. An attribute has a name too, but no type. */
 const NODE_START = /(?=\{"name":"(?:[^"\\]|\\.)*","type":)/;
-/** A large file has millions of these. */
+/** A large file has millions of chunk IDs, so they are dropped before parsing. */
 const CHUNK_ID = /(?<=[[,])"[0-9a-f]{64}",/g;
 const MAX_NODE_LENGTH = 16 << 20;
 const PURPOSE = 'list a folder of';

@@ -1,6 +1,6 @@
 import type { DataEntry } from '../../core/ports';
 
-/** They become arguments of one command. */
+/** The patterns become arguments of one command, so their number is limited. */
 const MAX_PATTERNS = 100;
 /** A file system may round times down to a second. */
 const TIME_MARGIN_MS = 1000;

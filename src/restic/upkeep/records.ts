@@ -41,7 +41,7 @@ const times = z.record(z.string(), z.number());
 export const readTimes = recordFile('read.json', times);
 
 const findingsSchema = z.object({
-  /** The SHA-256 of the only file that is not named by it. */
+  /** The SHA-256 of `config`. It is recorded because all other files have their checksum as their name. */
   config: z.string().optional(),
   /** The files that do not match their checksums. */
   files: z.array(z.string()).default([]),

@@ -110,7 +110,7 @@ export class Clearing {
     if (live.mount === 'point') return true;
     if (live.size === saved.size && live.mtime === saved.mtime) {
       const isShared = live.links > 1;
-      // Its other names would get the owner and the mode too.
+      // Hard links share their owner and mode, so restoring this name would change the file's other names too.
       if (isShared && !(hasSameAccess(live, saved) && this.firstReused(live) === name))
         return false;
       if (isShared || live.allocated + BLOCK_BYTES < live.size)

@@ -121,7 +121,7 @@ async function revertAll(cluster: Cluster, changed: readonly Changed[]): Promise
   return messages;
 }
 
-/** Waits until it can no longer write. */
+/** Deletes a helper's Job. Unless the helper is idle, it waits until the pod can no longer write. */
 export async function deleteJob(
   cluster: Cluster,
   { resource, ref }: Changed,
@@ -138,7 +138,7 @@ export async function deleteJob(
   if (response.status === 403) return;
   if (response.status >= 300 && response.status !== 404) throw new Refusal(response);
   if (isIdle) return;
-  // A reader on a lost node must not hold up anything.
+  // Only writers are waited for. A reader changes nothing, and on a lost node its pod may never end.
   await waitFor('its pod did not end', async () =>
     (
       await cluster.list(

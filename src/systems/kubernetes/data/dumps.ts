@@ -81,7 +81,7 @@ export async function* dumpOutput(run: DataRun, dump: Dump): AsyncGenerator<Buff
     clearTimeout(stall);
   }
   const { code, errors } = await running.end();
-  // The message goes into the manifest, which is not encrypted.
+  // The error's message goes into the unencrypted manifest, so the command's error output is only logged.
   if (code !== 0 && errors !== '')
     run.context.log.warn(`${dumpId(dump)}: ${maskSharePasswords(errors)}`);
   if (code !== 0 || done === 0)

@@ -28,7 +28,7 @@ export async function checkRestored(
   const existing = new Set(
     results.flatMap(({ id, result }) => (result === 'done' || result === 'left' ? id : [])),
   );
-  // Controllers scale and prune the history of a rollout.
+  // Controllers scale and prune the history of a rollout, so those objects are not checked.
   const steps = planned.filter((step) => existing.has(step.id) && !isHistory(step));
   const written = steps.filter(isWritten);
   const cluster = new Cluster(client, context.signal, 'dryRun');
@@ -70,7 +70,7 @@ export function compareRestored(
   return { warning: `Differs from the backup: ${truncatedListText(differences, 3)}.` };
 }
 
-/** The cluster adds defaults, addresses, tokens and annotations to what was written. */
+/** The cluster adds defaults, addresses, tokens and annotations, so only the written fields are compared. */
 function withoutAdditions(live: Json | undefined, wanted: Json | undefined): Json | undefined {
   if (Array.isArray(live) && Array.isArray(wanted)) {
     return live.slice(0, wanted.length).map((one, at) => withoutAdditions(one, wanted[at]) ?? null);

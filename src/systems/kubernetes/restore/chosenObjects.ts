@@ -14,7 +14,7 @@ import { isClaimOf, volumeOfClaim } from './resources/volumes';
 import type { ObjectSource } from './sources';
 import type { SourceObject } from './step';
 
-/** The chosen objects are kept in memory. */
+/** The chosen objects are kept in memory, so their total size is limited. */
 const MAX_CHOSEN_BYTES = 256 << 20;
 const DEPENDENCIES = ['namespaces', CRDS, VOLUMES.id];
 

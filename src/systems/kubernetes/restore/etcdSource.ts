@@ -19,7 +19,7 @@ const UNKNOWN_FIELDS = 'kubernetes.unknownFields';
 
 /** The objects in a snapshot of etcd, and what can't be read of them. */
 export class EtcdSource {
-  /** Both by path. */
+  /** The keys of both maps are the paths of objects. */
   readonly #problems = new Map<string, string>();
   readonly #unknownFields = new Map<string, string[]>();
 

@@ -6,7 +6,10 @@ import { MARK, REPLACED } from '../objects/marks';
 
 const WITH_REVISIONS = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps'];
 
-/** Operators copy labels into selectors. But a workload copies its annotations to its revisions, for good. */
+/**
+ * The mark of an unfinished object is usually an annotation, because operators copy labels into selectors. These
+ * workloads get a label instead: they copy their annotations to their revisions, where the mark would stay.
+ */
 export function markField({ ref }: Step): 'labels' | 'annotations' {
   return WITH_REVISIONS.includes(ref.resource) ? 'labels' : 'annotations';
 }

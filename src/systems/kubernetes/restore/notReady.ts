@@ -30,7 +30,7 @@ export async function findNotReady(
   steps: readonly Step[],
   { progress, signal }: RunContext,
 ): Promise<Map<string, string>> {
-  // A Job comes back as it was, also if it had failed.
+  // A Job that had failed is restored as failed, so Jobs are not waited for.
   let open = steps.filter(({ ref }) => hasReadiness(ref) && ref.resource !== 'jobs.batch');
   const total = open.length;
   const hasNodes = total > 0 && (await mayRunPods(cluster));
@@ -62,7 +62,7 @@ export async function findNotReady(
   }
 }
 
-/** True if this user may not list the nodes. */
+/** Whether a node is ready. If the nodes can't be listed, one is assumed to be. */
 async function mayRunPods(cluster: Cluster): Promise<boolean> {
   let ready = 0;
   const isFirstReady = (node: KubernetesObject) =>

@@ -12,7 +12,7 @@ const STAGES = [
   [VOLUMES.id],
   [CLAIMS],
   ['services'],
-  // The server must not hand out an address that another Service keeps.
+  // The server could assign an address that another Service needs, so those that keep theirs come first.
   ['services with new addresses'],
   // A controller manager that starts deletes Endpoints without a Service.
   ['endpoints'],

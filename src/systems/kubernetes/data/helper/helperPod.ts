@@ -142,7 +142,7 @@ function identityOf({ user, access }: HelperRequest, isRoot: boolean): JsonObjec
     runAsGroup,
     seLinuxOptions,
     supplementalGroups: supplementalGroups.concat(fsGroup ?? []),
-    // With it, the kubelet changes the modes of all files.
+    // An fsGroup makes the kubelet change the modes of all files, so a reader gets none.
     fsGroup: access === 'write' ? fsGroup : undefined,
   });
 }

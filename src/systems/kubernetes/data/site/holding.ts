@@ -39,7 +39,7 @@ async function scale(
   });
 }
 
-/** An autoscaler leaves a workload without replicas alone. */
+/** Scales a workload to zero. Autoscalers ignore a workload without replicas, so they don't start it again. */
 export async function stop(cluster: Cluster, user: User): Promise<void> {
   const workload = workloadOfUser(user);
   if (workload) await scale(cluster, workload, (live) => replicasOf(live) > 0 && asHeld(live));

@@ -3,7 +3,7 @@ import { selectorPath } from '../../../../core/restoreChoices';
 import type { RestoreRecord, WayOut } from '../../../../core/restoreRecord';
 import { defined } from '../../../../core/util/defined';
 
-/** Of an object, a release, a volume or a dump. */
+/** Returns the namespace in the path of an object, a release, a volume or a dump. */
 function namespaceOf(path: string): string | undefined {
   return /^(?:namespace|volume|dump|release|cluster[:/]namespaces)[:/]([^/]+)/.exec(path)?.[1];
 }

@@ -82,7 +82,7 @@ export class NamespaceRecords implements RecordStore {
       parts.set(record.id, [partIn(namespace, record), ...(parts.get(record.id) ?? [])]);
     for (const object of maps) {
       const record = parseAs(restoreRecordSchema, textAt(object, 'data', 'record') ?? '');
-      // One tenant must not be able to stop the backups and restores of all.
+      // Tenants can edit these ConfigMaps. An invalid one is skipped, so that one tenant can't block all the others.
       if (record === undefined) continue;
       const { id } = record;
       const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name };

@@ -16,9 +16,9 @@ import type { ClaimName } from '../../data/site/claimUsers';
 
 /** Writes a volume, or files and folders in it. */
 export interface Fill extends ClaimName {
-  /** That of the volume, or one for each chosen path. */
+  /** One change for the whole volume, or one for each chosen path. */
   changes: PlannedChange[];
-  /** That of the claim. */
+  /** The step that restores the PersistentVolumeClaim object. */
   step: Step;
   content: DataContent;
   /** As `UnpackRequest.include`. */

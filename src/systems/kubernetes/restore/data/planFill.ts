@@ -67,7 +67,7 @@ async function checkChange(
   const bytes = await bytesOf(fill, change, planning);
   const isKept =
     live && isBound(live) && conflictPolicyOf(planning.choices, change.id) !== 'replace';
-  // Looking takes a pod, so it is done only for a claim that was made again.
+  // Looking for files needs a helper pod, so it is done only if the claim's UID differs from the backup's.
   if (!isKept || (isWhole && uidOf(live) !== uidOf(object) && (await isEmpty(fill, planning)))) {
     change.bytes = bytes;
     return;

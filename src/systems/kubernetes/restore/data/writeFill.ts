@@ -84,7 +84,7 @@ export async function writeFill(
         'Its volume already has files, which were kept. For those of the backup, restore it again with --conflict replace.',
     };
   }
-  // It is marked by now, so no workload starts on a volume that stays empty.
+  // The claim is already marked as unfinished, so no workload starts on the empty volume if this check fails.
   if (fill.space === UNTIL_BOUND) await assertFits(fill, later, helper, writing);
   await data.unpack(shell, request, context);
   if (fill.paths === undefined && isHalfFilled(claim))
