@@ -109,8 +109,6 @@ export interface Table {
   sortBy?: number | undefined;
   /** Adds the sum of each column with figures. */
   total?: boolean | undefined;
-  /** A page shows it before the sections. */
-  first?: boolean | undefined;
 }
 
 export interface Column {

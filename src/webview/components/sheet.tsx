@@ -48,10 +48,6 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
   // A new value would redraw every field, and a plan can have thousands.
   const { onAction, onAnswer } = props;
   const handlers = useMemo(() => defined({ onAction, onAnswer }), [onAction, onAnswer]);
-  const tableViews = (isFirst: boolean) =>
-    applicableEntries(tables)
-      .filter(({ first = false }) => first === isFirst)
-      .map((table) => <TableView key={table.id} table={table} onAction={onAction} />);
   const sectionViews = (isFolded: boolean) =>
     applicableEntries(sections)
       .filter(({ folded = false }) => folded === isFolded)
@@ -78,10 +74,11 @@ export function SheetView(props: Handlers & { sheet: Sheet; children?: Component
         </ul>
       )}
       {props.children}
-      {tableViews(true)}
       <SectionView id="details" title="Details" facts={facts} />
       {sectionViews(false)}
-      {tableViews(false)}
+      {applicableEntries(tables).map((table) => (
+        <TableView key={table.id} table={table} onAction={onAction} />
+      ))}
       {sectionViews(true)}
     </HandlerContext.Provider>
   );

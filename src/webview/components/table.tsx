@@ -76,7 +76,7 @@ export function TableView({
       {(rows.length >= MIN_ROWS_FOR_FILTER || filter !== '') && (
         <SearchField label={`Filter ${title.toLowerCase()}`} value={filter} onChange={setFilter} />
       )}
-      <div class={table.first ? 'table-frame limited' : 'table-frame'}>
+      <div class="table-frame">
         <table class="data" aria-labelledby={`${id}-title`}>
           <thead>
             <tr>
