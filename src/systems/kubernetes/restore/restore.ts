@@ -138,7 +138,7 @@ export function objectRestore(
       verifyData(await DataRun.open(connections, context), request),
 
     async applyChanges({ stream, changes, choices, data, replacement }, context) {
-      // It fails if the backup is no longer the planned one.
+      // The stream fails if the backup is no longer the planned one, so it is read to its end before any write.
       await finished(stream.resume());
       const client = await connections.client();
       const results = unwrittenResults(changes);

@@ -32,7 +32,7 @@ interface Member {
   ref: ObjectRef;
   uid: string;
   isGenerated: boolean;
-  /** Of a claim; or the volume itself. */
+  /** For a claim, its volume. For a volume, the volume itself. */
   volume: ObjectRef | undefined;
 }
 
@@ -95,7 +95,7 @@ async function readMembers(
   const { resources, unavailable } = await discover(client, signal);
   const below = new Map<string, Member[]>();
   const unread = new Set(unavailable);
-  // A CRD that serves no version still has its objects.
+  // A CRD that serves no version still has objects. They can't be listed, so it counts as unread.
   for (const { ref } of deleted) {
     if (ref.resource === CRDS && !resources.some(({ id }) => id === ref.name)) unread.add(ref.name);
   }
@@ -128,7 +128,7 @@ async function readMembers(
   return { below, unread: [...unread].sort() };
 }
 
-/** Those that the object still has after the undo has written it. */
+/** Returns the UIDs of the owners that the object still has after the undo has written it. */
 function ownerUids(live: KubernetesObject, wanted = live): string[] {
   const keyOf = (owner: unknown) => [textAt(owner, 'kind'), textAt(owner, 'name')].join('/');
   const kept = listAt(wanted.metadata, 'ownerReferences').map(keyOf);

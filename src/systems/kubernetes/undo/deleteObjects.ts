@@ -58,7 +58,7 @@ export class DeletionRun {
     for (const stage of STAGES) {
       const due = () => [...this.#open].filter((one) => stageOf(one, contained) === stage);
       if (due().length === 0 || this.stop.aborted) continue;
-      // The server has no precondition for contents, so they are read at the last moment.
+      // The server can't make a deletion depend on what is deleted with it, so that is read again just before.
       await this.#keepChanged(isFirst);
       await this.#stopIfGrown();
       isFirst = false;

@@ -89,6 +89,6 @@ function isInterrupted({ from, to, now }: UndoWrite): boolean {
     needs: [],
     notes: [],
   };
-  // The cluster adds that account as soon as the namespace is back.
+  // The cluster adds an empty default account to a restored namespace, so an interrupted undo can leave one.
   return isUnfinished(step) || (to === undefined && isEmptyDefaultAccount(step, live));
 }

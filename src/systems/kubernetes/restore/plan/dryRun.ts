@@ -13,7 +13,7 @@ import { deletionOf, onPlannedVersion } from '../../cluster/plannedVersion';
 import type { Planning } from '../planning';
 
 const IMMUTABLE = /immutable|may not change|cannot change|updates to \w+ spec/i;
-/** A dry run makes up their values. */
+/** A dry run makes up addresses and ports, so differences in these fields are ignored. */
 const ALLOCATED = /^spec\.(clusterIP|ipFamilies|healthCheckNodePort|ports\[\d+\]\.nodePort)/;
 
 /** Lets the server check each write, and whether a conflict is one. Returns the steps that it would accept. */
@@ -46,7 +46,7 @@ async function checkStep(
     (one) => isWritten(one) && /^(Namespace|CustomResourceDefinition)$/.test(one.resource.kind),
   );
   if (parent !== undefined) {
-    // One line of the plan says it for all.
+    // One line of the plan covers all objects in new namespaces, so this note needs no text.
     if (parent.resource.kind === 'Namespace') note(step, '', 'newNamespace');
     else if (isWritten(step))
       noteUnchecked(step, `its ${parent.resource.kind} is not restored yet`);
@@ -148,7 +148,7 @@ async function checkRecreation(step: Step, { fields }: Refusal, planning: Planni
     ),
     await orRefusal(cluster.create(step, bodyOf(step))),
   ];
-  // The server notices that the name is taken only after all other checks.
+  // The server checks for a taken name last, so a 409 means that all other checks have passed.
   const refusal = results
     .filter((one) => one instanceof Refusal)
     .find(({ status }) => status !== 409);

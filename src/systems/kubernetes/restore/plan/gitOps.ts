@@ -13,7 +13,7 @@ export function noteGitOps(step: Step): void {
   if (text !== undefined) note(step, text, 'gitOps');
 }
 
-/** Controllers copy labels and annotations to what they make. */
+/** Controllers copy labels and annotations to what they make, so there they do not show a GitOps tool. */
 function hasController({ metadata }: KubernetesObject): boolean {
   return listAt(metadata, 'ownerReferences').some((one) => valueAt(one, 'controller') === true);
 }

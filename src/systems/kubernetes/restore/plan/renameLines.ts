@@ -85,7 +85,7 @@ async function sharedHosts({ id, ref, resource, wanted }: Step, planning: Planni
     .map((host) => `${host} (${id})`);
 }
 
-/** In a Service's DNS name, a field such as `targetNamespace`, or a selector. */
+/** Whether the object still names its original namespace: in a DNS name, a field or a selector. */
 function namesOriginal({ id, ref, wanted }: Step): boolean {
   const name = parsePath(id)?.namespace;
   if (name === undefined) return false;

@@ -15,7 +15,7 @@ export interface Write {
 export function covers(webhook: unknown, write: Write): boolean {
   const { operation, resource, object, namespace } = write;
   const group = groupOf(resource.apiVersion);
-  // Otherwise a broken webhook could not be repaired.
+  // The server calls no webhook for this group, so that a broken webhook can always be repaired.
   if (group === 'admissionregistration.k8s.io') return false;
   const plural = resource.id.replace(/\..*/, '');
   const isExact = textAt(webhook, 'matchPolicy') === 'Exact';

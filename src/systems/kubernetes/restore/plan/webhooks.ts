@@ -107,7 +107,7 @@ async function hasNoServer(webhook: Json, planning: Planning): Promise<boolean> 
   return endpoints?.every((one) => valueAt(one, 'conditions', 'ready') === false) === true;
 }
 
-/** As it will be when the step is written. */
+/** Returns the step's Namespace as it will be when the step is written. */
 async function namespaceOf(step: Step, planning: Planning): Promise<JsonObject | undefined> {
   if (step.ref.resource === NAMESPACES.id) return step.wanted;
   if (step.ref.namespace === undefined) return undefined;

@@ -32,7 +32,8 @@ export function renamed(objects: SourceObject[], namespaces: Namespaces): Source
     if (isMadeByCluster(source) && !isMadeByCluster(copy)) continue;
     if (isRenamed(copy)) {
       if (isReleaseRecord(copy.ref)) renameRecord(copy, names, namespacedTypes);
-      // It names what an operator has made for the original, and would delete with the copy.
+      // The status names what an operator has made for the original. If the copy kept it, deleting the copy would
+      // delete that too.
       if (isCustom(copy.resource)) deleteKey(object, 'status');
     }
     const path = pathOf(copy.ref);

@@ -28,7 +28,7 @@ export function renamedObject<T extends JsonObject>(original: T, names: Namespac
     const old = listAt(object, 'subjects');
     const changed = old.map((subject) => renamedSubject(subject, names));
     if (moves) old.splice(0, old.length, ...changed);
-    // The original uses this binding too.
+    // The original namespace still uses this binding, so the new subjects are added to the old ones.
     else old.push(...changed.filter((one) => !old.some((other) => isDeepStrictEqual(one, other))));
   }
   if (!moves) return object;

@@ -35,7 +35,7 @@ async function scalingProblem(
   const then = ordinalsOf(wanted);
   if (now.end > then.end || now.start < then.start)
     return 'It has fewer replicas in the backup, and deletes the claims of the others. Scale it down yourself first.';
-  // It also adopts the pods that an earlier StatefulSet has left behind.
+  // A StatefulSet adopts the pods that an earlier one has left, so pods outside its range are at risk too.
   const [surplus] = await cluster.list(PODS, ref.namespace, ({ metadata }) => {
     const [, set, ordinal] = /^(.*)-(\d+)$/.exec(metadata.name) ?? [];
     return set === ref.name && (Number(ordinal) < then.start || Number(ordinal) >= then.end);

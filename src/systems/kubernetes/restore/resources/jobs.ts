@@ -98,7 +98,7 @@ function endedStatus(status: JsonObject, end: Json): JsonObject {
 /** A CronJob must not run among half-restored objects, nor catch up when it is resumed or gets another schedule. */
 export async function adaptCronJob(step: Step, planning: Planning): Promise<void> {
   step.meanwhile = { suspend: true };
-  // A new one counts from its creation.
+  // A new CronJob counts missed runs from its creation, so it has none to skip.
   if (step.live === undefined || isPaused(step.wanted)) return;
   step.skipsMissedRuns = !(await planning.isDenied(step, 'update', 'status'));
   if (!step.skipsMissedRuns)

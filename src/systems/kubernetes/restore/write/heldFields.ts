@@ -40,7 +40,7 @@ async function isSafeFromReclaim(cluster: Cluster, volume: KubernetesObject): Pr
   const phase = textAt(volume, 'status', 'phase');
   const ref = claimOfVolume(volume);
   if (ref === undefined) return phase !== 'Released' && phase !== 'Failed';
-  // The phase stays Bound while the claim is being deleted, and a moment longer.
+  // The phase stays Bound until a moment after the claim is deleted, so the claim itself is checked.
   const claim = await cluster.get({ ref, resource: CLAIM_RESOURCE });
   if (claim === undefined || isBeingDeleted(claim))
     throw new StepError(

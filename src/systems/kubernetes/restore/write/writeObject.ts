@@ -71,7 +71,7 @@ async function create(
   const hasNewApi = step.needs.some(({ ref }) => ref.resource === CRDS);
   const result = await waitFor('its API was not served', async () => {
     const created = await orRefusal(cluster.create(step, bodyOf(step)));
-    // Each API server learns of a new CRD on its own.
+    // Each API server learns of a new CRD on its own, so a 404 for its resource is retried.
     return !(hasNewApi && created instanceof Refusal && created.status === 404) && created;
   });
   if (!(result instanceof Refusal)) return result;
@@ -88,7 +88,7 @@ async function create(
   throw changedRefusal();
 }
 
-/** A controller may be writing the status too. */
+/** A controller may write the status at the same time, so a conflict is retried on the latest version. */
 export function writeStatus(
   cluster: Cluster,
   step: Step,
