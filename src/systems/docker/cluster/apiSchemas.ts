@@ -26,7 +26,7 @@ const optionalText = optional(text);
 const optionalNumber = optional(z.number());
 const optionalFlag = optional(z.boolean());
 
-export const infoSchema = z.looseObject({
+const reportedInfoSchema = z.looseObject({
   ID: optionalText,
   Name: text,
   ServerVersion: optionalText,
@@ -46,6 +46,11 @@ export const infoSchema = z.looseObject({
     Cluster: optionalObject({ ID: optionalText, CreatedAt: optionalText }),
   }),
 });
+/** Podman makes up a new ID for each response, so its host name and data folder identify it instead. */
+export const infoSchema = reportedInfoSchema.transform((info): typeof info =>
+  'BuildahVersion' in info ? { ...info, ID: `${info.Name}:${info.DockerRootDir ?? ''}` } : info,
+);
+export const swarmInfoSchema = reportedInfoSchema.pick({ Swarm: true });
 export type EngineInfo = z.infer<typeof infoSchema>;
 
 /** Returns the real name of a listed container. `--link` adds more names, like `/web/db`. */

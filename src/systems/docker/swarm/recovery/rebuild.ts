@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import { retry } from '../../../../core/util/retry';
-import { infoSchema } from '../../cluster/apiSchemas';
+import { swarmInfoSchema } from '../../cluster/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError } from '../../engine/errors';
@@ -227,7 +227,7 @@ async function readLocalNodeState(
     engine,
     (docker) => docker.info(),
     { purpose: 'say how it is', signal, timeout },
-    infoSchema.pick({ Swarm: true }),
+    swarmInfoSchema,
   );
   return info.Swarm?.LocalNodeState ?? 'inactive';
 }
