@@ -16,7 +16,8 @@ import {
   tableOf,
   verifiedNotice,
 } from '../shared/sheetParts';
-import { INCOMPLETE_PREFIX } from './archive/checker';
+import { readNotes } from './archive/notes';
+import { INCOMPLETE_CODE, refusalsOf, refusalText } from './archive/refusals';
 import type { SwarmChecker } from './archive/checker';
 import { listDefinitions } from './archive/definitionFacts';
 import type { ListedDefinition, ServiceFacts } from './archive/definitionFacts';
@@ -97,11 +98,10 @@ function namedContents({ manifest, contents }: SwarmChecker): ArchiveContent[] {
 function buildSheet(found: ArchiveFindings, { report, error }: ReadBackup): Sheet {
   const { manifest, definitions, contents } = found;
   const files = report.counts['File'] ?? 0;
-  const { refused } = report.facts;
   // Incomplete contents are already listed in the notes.
-  const lines = Array.isArray(refused)
-    ? refused.filter((one) => !one.startsWith(INCOMPLETE_PREFIX))
-    : [];
+  const lines = refusalsOf(report.facts)
+    .filter(({ code }) => code !== INCOMPLETE_CODE)
+    .map(refusalText);
   const count = (kind: string) =>
     figure(definitions.filter((one) => one.kind === kind).length, kind);
   const stacks = stacksTable(found);
@@ -228,7 +228,7 @@ function notesNotice(found: ArchiveFindings): Notice | undefined {
   const linesFor = (reason: string) => left.filter((one) => one.reason === reason).map(line);
   const live = withContentNames(manifest, summary?.readLive).map(line);
   // Objects that were left out have their own groups.
-  const lines = (manifest?.notes ?? []).filter((note) => !note.startsWith('Left out: '));
+  const lines = readNotes(manifest).flatMap(({ kind, text }) => (kind === 'leftOut' ? [] : text));
   const tone = left.some(({ reason }) => reason !== 'notChosen') ? 'warning' : 'info';
   return listNotice(tone, left.length === 0 ? 'Notes' : 'What is not in this backup', [
     { title: 'Could not be read', lines: linesFor('notKept') },
@@ -250,6 +250,7 @@ function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table 
     else stackMembers.others++;
     members.set(stack, stackMembers);
   }
+  const notes = readNotes(manifest);
   const withFile = new Set(stacks);
   const rows = [...members].map(([name, { services, others }]): Row => {
     const cells = [name, services.size, others];
@@ -264,7 +265,7 @@ function stacksTable({ definitions, stacks, manifest }: ArchiveFindings): Table 
     const open = { id: 'compose', on: name, icon: 'file-code', title };
     if (withFile.has(name)) return { cells: [...cells, 'Yes'], actions: [open, restore] };
     const reason =
-      manifest?.notes.find((note) => note.startsWith(`Stack ${name} has no Compose file`)) ??
+      notes.find(({ kind, object }) => kind === 'noComposeFile' && object === name)?.text ??
       'There is none in this backup. Its definitions are complete.';
     return { cells: [...cells, reason], actions: [restore] };
   });

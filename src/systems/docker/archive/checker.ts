@@ -1,3 +1,4 @@
+import { INCOMPLETE_CODE, refusalFacts, type Refusal } from './refusals';
 import { defined } from '../../../core/util/defined';
 import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../../../core/errors';
 import type { RecordStat, SnapshotChecker, SnapshotReport } from '../../../core/ports';
@@ -26,14 +27,11 @@ const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Node', 'node'],
 ];
 
-/** The prefix of the report line for a content that could not be read to its end. */
-export const INCOMPLETE_PREFIX = 'snapshot.incomplete:';
-
 /** Collects the facts for the report while an archive is read. */
 class ReportFacts {
   private readonly servers: NonNullable<SnapshotReport['servers']> = [];
   /** Why a restore will reject a content, by folder. */
-  private readonly reasons = new Map<string, string>();
+  private readonly reasons = new Map<string, Refusal>();
   /** The number of entries with times that no engine can set, by folder. */
   private readonly lostTimes = new Map<string, number>();
 
@@ -49,7 +47,7 @@ class ReportFacts {
 
   /** Records that a restore will reject the content. */
   refused(folder: string, { code, message }: ClusterBackupError): void {
-    this.reasons.set(folder, `${code}: ${message}`);
+    this.reasons.set(folder, { code, message });
   }
 
   lostTime(folder: string): void {
@@ -78,9 +76,13 @@ class ReportFacts {
     // The marker that ends an incomplete content is not reported as a second reason.
     const reasons = [
       ...incomplete.map(
-        ({ folder, message }) => `${INCOMPLETE_PREFIX} ${folder} is not whole: ${message}`,
+        ({ folder, message }) =>
+          [
+            folder,
+            { code: INCOMPLETE_CODE, message: `${folder} is not whole: ${message}` },
+          ] as const,
       ),
-      ...[...this.reasons].flatMap(([folder, line]) => (lost.has(folder) ? [] : line)),
+      ...[...this.reasons].filter(([folder]) => !lost.has(folder)),
     ];
     const bytesOf = (of: { bytes: number }[]) => of.reduce((sum, { bytes }) => sum + bytes, 0);
     const stats: RecordStat[] = [
@@ -117,7 +119,7 @@ class ReportFacts {
         ...(manifest !== undefined && manifestFacts(manifest, incomplete)),
         ...defined({ headSha256: reader.head.sha256 }),
         ...(complete.length > 0 && { contents: complete.map(checksumLine) }),
-        ...(reasons.length > 0 && { refused: reasons }),
+        ...refusalFacts(reasons),
         ...(this.lostTimes.size > 0 && {
           lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`),
         }),

@@ -323,6 +323,10 @@ export const swarmManifestSchema = z.object({
     })
     .optional(),
   notes: z.array(maskedText),
+  /** What some of the notes are about, by their index. Older backups lack it. */
+  noteSubjects: z
+    .array(z.object({ index: z.number(), kind: z.string(), object: z.string() }))
+    .optional(),
 });
 export type SwarmManifest = z.infer<typeof swarmManifestSchema>;
 

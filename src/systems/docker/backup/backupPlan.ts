@@ -1,3 +1,4 @@
+import { storeNotes, type Note } from '../archive/notes';
 import { assertContentCount } from '../../../core/incremental/contentCount';
 import { defined } from '../../../core/util/defined';
 import type { Manifest } from '../../../core/model';
@@ -80,7 +81,7 @@ export async function planBackup(
   if (!isSafety) await incremental?.repositories.assertReady(incremental.bucket, signal);
   const reached = await connections.reach(signal, log);
   const parts = requestedParts(scope);
-  const notes = await checkClusterType(connections, reached.main, signal);
+  const notes: Note[] = await checkClusterType(connections, reached.main, signal);
   const objects = await readCluster(reached, parts, notes, signal);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
   const chosen = resolveBackupScope(cluster.definitions, scope);
@@ -159,7 +160,7 @@ export async function planBackup(
       ...serviceParts.manifest,
       left: [...out.flatMap((one) => one.left), ...serviceParts.left],
       ...defined({ raft: raft?.manifest }),
-      notes: [...notes, ...stackNotes],
+      ...storeNotes([...notes, ...stackNotes]),
     },
     definitions,
     stacks,
@@ -217,7 +218,7 @@ const HOT_COPY_NOTE =
 export async function readCluster(
   reached: ReachedEngines,
   parts: readonly string[],
-  notes: string[],
+  notes: Note[],
   signal: AbortSignal,
 ): Promise<ClusterDefinitions> {
   const { main, manager } = reached;

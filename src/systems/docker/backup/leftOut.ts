@@ -1,3 +1,4 @@
+import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import { definitionId, type Definition, type SwarmManifest } from '../archive/layout';
 import type { ReachedEngines } from '../cluster/engines';
@@ -131,8 +132,12 @@ export async function leftOutUnreachable(
 }
 
 /** Returns one note for each object that was left out. */
-export function leftOutNotes({ left }: Pick<LeftOut, 'left'>): string[] {
-  return left.map((one) => `Left out: ${objectText(one)}. ${one.message}`);
+export function leftOutNotes({ left }: Pick<LeftOut, 'left'>): Note[] {
+  return left.map((one) => ({
+    kind: 'leftOut',
+    object: one.name,
+    text: `Left out: ${objectText(one)}. ${one.message}`,
+  }));
 }
 
 /** Returns notes on volumes that a chosen service mounts but that do not exist yet. */

@@ -1,3 +1,4 @@
+import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import type { Clock } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
@@ -94,7 +95,7 @@ const MAX_LISTED_LOSSES = 3;
 export function buildStackFiles(
   all: readonly Definition[],
   { only, definitions }: BackupSelection,
-): { stacks: { name: string; yaml: string }[]; notes: string[] } {
+): { stacks: { name: string; yaml: string }[]; notes: Note[] } {
   const projects = new Set(all.filter(isInComposeProject).map(({ stack }) => stack));
   const isSwarmStack = (name: string) =>
     !projects.has(name) || all.some((one) => one.kind === 'service' && one.stack === name);
@@ -104,7 +105,7 @@ export function buildStackFiles(
       : only.flatMap(({ kind, name }) => (kind === 'stack' ? name : []));
   const names = new Set([...new Set(chosen)].filter(isSwarmStack));
   const stacks: { name: string; yaml: string }[] = [];
-  const notes: string[] = [];
+  const notes: Note[] = [];
   for (const name of [...names].sort()) {
     const compose = composeOf(name, all);
     if ('yaml' in compose) stacks.push({ name, yaml: compose.yaml });
@@ -114,7 +115,8 @@ export function buildStackFiles(
         compose.loss.length > MAX_LISTED_LOSSES
           ? `; and ${compose.loss.length - MAX_LISTED_LOSSES} more`
           : '';
-      notes.push(`Stack ${name} has no Compose file, because it would lose: ${listed}${more}.`);
+      const text = `Stack ${name} has no Compose file, because it would lose: ${listed}${more}.`;
+      notes.push({ kind: 'noComposeFile', object: name, text });
     }
   }
   return { stacks, notes };

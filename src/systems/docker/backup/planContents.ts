@@ -1,3 +1,4 @@
+import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import type { BackupRequest, RunContext } from '../../../core/ports';
 import type { Definition, LeftOut, SwarmManifest } from '../archive/layout';
@@ -43,7 +44,7 @@ export interface ContentsPlan extends LeftOut {
   folders: FolderPlan;
   /** Why the first volume that can't be read fails. */
   firstError: Error | undefined;
-  notes: string[];
+  notes: Note[];
 }
 
 /** Plans the part `volumes`. */

@@ -1,3 +1,4 @@
+import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import type { RunContext } from '../../../core/ports';
 import type { ReachedEngines } from '../cluster/engines';
@@ -31,7 +32,7 @@ export interface ServiceParts {
   left: SwarmManifest['left'];
   /** Requested dumps that are configured incorrectly. */
   misnamed: LeftOut;
-  notes: string[];
+  notes: Note[];
   tasks: readonly RunningTask[];
 }
 
@@ -94,7 +95,11 @@ export async function planServiceParts(
     })),
     notes: [
       ...(wantsSecrets ? [] : secretNote(secrets.length)),
-      ...[...missing].map(([id, reason]) => `Left out: the value of ${id}. ${reason}`),
+      ...[...missing].map(([id, reason]): Note => ({
+        kind: 'leftOut',
+        object: id,
+        text: `Left out: the value of ${id}. ${reason}`,
+      })),
       ...localImageNotes(found, images.length > 0),
     ],
   };

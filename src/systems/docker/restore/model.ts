@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Refusal } from '../archive/refusals';
 import { defined } from '../../../core/util/defined';
 import type { RestoreChoices } from '../../../core/model';
 import type { PlannedChange } from '../../../core/plan';
@@ -28,7 +29,7 @@ export interface SourceContent {
   /** The tar's size. */
   bytes: number | undefined;
   /** Why the content is not restored, as found when the archive was verified. */
-  refused?: string;
+  refused?: Refusal;
   /** The number of files and folders whose times an engine can't set. */
   lostTimes?: number;
 }

@@ -1,3 +1,4 @@
+import { refusalsOf } from '../archive/refusals';
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
@@ -20,10 +21,8 @@ export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): 
   }
   const { manifest, definitions } = head;
   const checksums = new Map(factLines(facts['contents']).map(parseChecksumLine));
-  const refused = factLines(facts['refused']);
-  const refusedOf = (folder: string) =>
-    // Each line has the code before the folder: "snapshot.incomplete: dumps/shop_db/dump is not whole".
-    refused.find((line) => line.includes(`: ${folder} `));
+  const refused = refusalsOf(facts);
+  const refusedOf = (folder: string) => refused.find((one) => one.folder === folder);
   const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
   // Content written to an in-memory volume is lost before a container sees it.
   const inMemory = new Set(definitions.flatMap((one) => (isInMemoryVolume(one) ? one.id : [])));

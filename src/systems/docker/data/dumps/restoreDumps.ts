@@ -10,7 +10,7 @@ import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
 import { swarmErrors } from '../../cluster/errors';
 import { runInContainer } from '../../engine/exec';
 import { untilWritable } from '../../../shared/untilWritable';
-import { INCOMPLETE_PREFIX } from '../../archive/checker';
+import { INCOMPLETE_CODE, refusalText, type Refusal } from '../../archive/refusals';
 import { findDefinition, type Definition, type SwarmManifest } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
 import type { DockerConnections } from '../../connections';
@@ -193,13 +193,13 @@ function selectorOf({ id, service, name }: Dump) {
 /** Returns why a dump can't be loaded. @param refused see `SourceContent` */
 function findLoadProblem(
   dump: Dump,
-  refused: string | undefined,
+  refused: Refusal | undefined,
   task: RunningTask | undefined,
 ): Pick<PlannedChange, 'code' | 'reason'> | undefined {
   if (refused !== undefined) {
     return {
       code: BLOCKER_CODES.noContent,
-      reason: `${refused.replace(INCOMPLETE_PREFIX, '').trim()} An incomplete dump can only be written to a folder.`,
+      reason: `${refused.code === INCOMPLETE_CODE ? refused.message : refusalText(refused)} An incomplete dump can only be written to a folder.`,
     };
   }
   if (dump.load === undefined) {

@@ -1,6 +1,6 @@
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { defined } from '../../../../core/util/defined';
-import { INCOMPLETE_PREFIX } from '../../archive/checker';
+import { INCOMPLETE_CODE, refusalText } from '../../archive/refusals';
 import type { Definition } from '../../archive/layout';
 import { WITHOUT_CONTAINERS } from '../../containers/rehearsal';
 import { isWithin, machinePathOf } from '../../data/folders/folder';
@@ -30,14 +30,14 @@ export function decideFolder(definition: Definition, planning: Planning): Decisi
   const node = planning.nodeFor(definition.node ?? '');
   if (node?.reached !== true) return decideMissingNode(definition, node);
   const content = source.contents.get(id);
-  if (content === undefined || content.refused?.startsWith(INCOMPLETE_PREFIX) === true)
+  if (content === undefined || content.refused?.code === INCOMPLETE_CODE)
     return cannotRestore(
       BLOCKER_CODES.noContent,
       'The backup lacks its content. Restore it from another backup, or leave it out.',
     );
   const facts = planning.facts.folders?.get(id) ?? { state: 'same' };
   const saved = savedFolderOf(definition, source);
-  const refusal = content.refused ?? facts.refusal;
+  const refusal = content.refused ? refusalText(content.refused) : facts.refusal;
   if (refusal !== undefined || saved === undefined)
     return cannotRestore(BLOCKER_CODES.unsafeContent, refusal ?? 'Its definition is not valid.');
   const twin = source.definitions.find(

@@ -3,7 +3,7 @@ import { maskSharePasswords } from '../../../../core/util/redact';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { objectAt, textAt } from '../../../shared/jsonValues';
 import { definitionId, type Definition } from '../../archive/layout';
-import { INCOMPLETE_PREFIX } from '../../archive/checker';
+import { INCOMPLETE_CODE, refusalText } from '../../archive/refusals';
 import type { MountedBy } from '../../data/unnamedVolumes';
 import { isBoundInProject } from '../folders/decideFolder';
 import { differencesUnderName } from './expectedState';
@@ -43,7 +43,7 @@ export function decideVolume(definition: Definition, planning: Planning): Decisi
       action: 'cannot',
       ...size,
       code: BLOCKER_CODES.unsafeContent,
-      reason: content.refused,
+      reason: refusalText(content.refused),
     };
   }
   const blocker = externalDataBlocker(definition, content, planning);
@@ -175,8 +175,8 @@ function missingContentReason(
   content: SourceContent | undefined,
   { source }: Planning,
 ): string | undefined {
-  if (content?.refused?.startsWith(INCOMPLETE_PREFIX) === true) {
-    return `The backup lacks its content: ${content.refused.slice(INCOMPLETE_PREFIX.length + 1)}`;
+  if (content?.refused?.code === INCOMPLETE_CODE) {
+    return `The backup lacks its content: ${content.refused.message}`;
   }
   // Data stored outside Docker is available again as soon as the volume exists.
   if (externalStorageOf(definition) !== undefined || isInMemoryVolume(definition)) return undefined;

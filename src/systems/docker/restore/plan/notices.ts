@@ -1,3 +1,4 @@
+import { refusalText } from '../../archive/refusals';
 import { defined } from '../../../../core/util/defined';
 import type { PlannedChange, PlanQuestion, RestorePlanItem } from '../../../../core/plan';
 import { blocker, info, warning } from '../../../../core/planLines';
@@ -162,9 +163,15 @@ export function restorePlanNotices(
 
 function unsafeContentNotices({ source }: PlanInput): RestorePlanItem[] {
   return [...source.contents.values()].flatMap(({ folder, refused }) =>
-    refused === undefined || !/^snapshot\.(escapes|bomb|badName)\b/.test(refused)
+    refused === undefined || !/^snapshot\.(escapes|bomb|badName)\b/.test(refused.code)
       ? []
-      : [blocker('swarm.hostile', `The backup has unusual content in ${folder}`, refused)],
+      : [
+          blocker(
+            'swarm.hostile',
+            `The backup has unusual content in ${folder}`,
+            refusalText(refused),
+          ),
+        ],
   );
 }
 

@@ -29,8 +29,11 @@ export async function withRefusedDevices(
     const content = contents.get(needed.stored.id);
     const device = await needed.findHardwareDevice();
     if (content === undefined || device === undefined) continue;
-    const refused = `snapshot.deviceNode: ${content.folder} contains the device ${JSON.stringify(device)}.`;
-    contents.set(needed.stored.id, { ...content, refused });
+    const message = `${content.folder} contains the device ${JSON.stringify(device)}.`;
+    contents.set(needed.stored.id, {
+      ...content,
+      refused: { code: 'snapshot.deviceNode', message },
+    });
   }
   return { ...source, contents };
 }

@@ -57,7 +57,7 @@ describe('A restore of a backup with dumps', () => {
       sha256: undefined,
       bytes: 1,
       ...content,
-      refused: 'snapshot.incomplete: x',
+      refused: { code: 'snapshot.incomplete', message: 'x' },
     };
     const contents = new Map([...whole.contents, [id, cut]]);
     assert.equal(offered(backup([], { contents })).length, 1);
@@ -67,7 +67,12 @@ describe('A restore of a backup with dumps', () => {
 
   it('offers no incomplete dump, and no dump of a service that was not selected', () => {
     const folder = dump.folder;
-    const dumps = new Map([[dump.id, { folder, sha256: 'a', bytes: 9, refused: 'not whole' }]]);
+    const dumps = new Map([
+      [
+        dump.id,
+        { folder, sha256: 'a', bytes: 9, refused: { code: 'snapshot.incomplete', message: 'x' } },
+      ],
+    ]);
     assert.deepEqual(offered(backup(['volume/node1/rows'], { dumps })), []);
     const choices = { only: [{ kind: 'volume', name: 'node1/logs' }] };
     assert.deepEqual(offered(backup(['volume/node1/rows']), choices), []);
