@@ -1,3 +1,4 @@
+import { advise, cliOnly, commandPart } from '../core/advice';
 import {
   errorTable,
   isClusterBackupError,
@@ -75,7 +76,7 @@ export const backupFolderErrors = errorTable('vault', {
    */
   notMounted: {
     category: 'refused',
-    next: 'Mount it and try again. Nothing was written. To create a new backup folder there instead, run "cluster-backup create" with --new-vault, or "Back Up Now…" in the editor. If it is lost and has copies, run "cluster-backup refill".',
+    next: advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${commandPart('backUp', 'create')}${cliOnly(' with --new-vault, or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'refill')}.`,
   },
   /** The manifest exists, but its file does not. */
   missingFile: {

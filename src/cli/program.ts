@@ -4,7 +4,7 @@ import type { Cli, GlobalOptions, WithCli } from './cli';
 import { withConfigWarnings } from './cli';
 import { COMMAND_GROUPS } from './commandGroups';
 import { addAtOptions, backupArgumentCount } from './options/atOption';
-import { COMMANDS_WITH_ADVICE, withGivenOptions } from './terminal/resumeAdvice';
+import { COMMANDS_WITH_ADVICE } from './terminal/renderAdvice';
 
 export interface ProgramHooks {
   /** Creates the `Cli` for the actions, once the options are parsed. */
@@ -52,8 +52,7 @@ export async function createProgram(
       const command = params.at(-1) as Command;
       const cli = withConfigWarnings(hooks.cli(command.optsWithGlobals()));
       if (COMMANDS_WITH_ADVICE.includes(command.name())) {
-        const given = command.optsWithGlobals();
-        cli.out.rewriteTexts((text) => withGivenOptions(text, given, cli.terminal));
+        cli.out.repeatInAdvice(command.optsWithGlobals());
       }
       const args =
         backupArgumentCount(command) > 0

@@ -1,3 +1,12 @@
+import {
+  adviceOf,
+  advise,
+  cliOnly,
+  commandPart,
+  nextStep,
+  type Advice,
+  type NextStep,
+} from './advice';
 import { defined } from './util/defined';
 import type { ChangeResult } from './changeResult';
 import type { UnfinishedRestore } from './restoreRecord';
@@ -9,14 +18,12 @@ import type { UnfinishedRestore } from './restoreRecord';
 export type ErrorCategory = 'failed' | 'refused' | 'usage' | 'cancelled';
 
 /** An error as plain data, for other processes, the activity log and `--json`. */
-export interface ErrorInfo {
+export interface ErrorInfo extends NextStep {
   /** Stable, `area.reason`; documented in docs/reference/errors.md. */
   code: string;
   category: ErrorCategory;
   /** What failed, where and why, in one or two sentences. Contains no secrets. */
   message: string;
-  /** What the user can do now. */
-  next: string;
   /** For the log channel only: causes, stacks, raw replies (masked). */
   detail?: string;
   /** The result of each change of a restore that did not finish. */
@@ -34,16 +41,24 @@ export class ClusterBackupError extends Error {
   readonly code: string;
   readonly category: ErrorCategory;
   readonly next: string;
+  readonly advice: Advice | undefined;
+  /** The code that threw gave no next step of its own. */
+  readonly hasDefaultNext: boolean;
   readonly changes: ChangeResult[] | undefined;
   readonly safetyBackup: string | undefined;
   readonly unfinished: UnfinishedRestore[] | undefined;
 
-  constructor(info: Omit<ErrorInfo, 'detail'>, options?: { cause?: unknown }) {
+  constructor(
+    info: Omit<ErrorInfo, 'detail'>,
+    options?: { cause?: unknown; hasDefaultNext?: boolean },
+  ) {
     super(info.message, options);
     this.name = 'ClusterBackupError';
     this.code = info.code;
     this.category = info.category;
     this.next = info.next;
+    this.advice = info.advice;
+    this.hasDefaultNext = options?.hasDefaultNext ?? false;
     this.changes = info.changes;
     this.safetyBackup = info.safetyBackup;
     this.unfinished = info.unfinished;
@@ -53,13 +68,13 @@ export class ClusterBackupError extends Error {
 interface ErrorKind {
   category: ErrorCategory;
   /** The default next step. The code that throws may give a better one. */
-  next: string;
+  next: string | Advice;
 }
 
 export interface ErrorOccurrence {
   /** What failed, where and why: a whole sentence. */
   message: string;
-  next?: string;
+  next?: string | Advice;
   cause?: unknown;
   changes?: ChangeResult[];
 }
@@ -89,10 +104,10 @@ export function errorTable<K extends string>(
           code: `${area}.${reason}`,
           category: kind.category,
           message,
-          next: next ?? kind.next,
+          ...nextStep(next ?? kind.next),
           ...defined({ changes }),
         },
-        cause === undefined ? undefined : { cause },
+        { ...defined({ cause }), hasDefaultNext: next === undefined },
       ),
   ]);
   const table: unknown = Object.assign(Object.fromEntries(entries), {
@@ -123,7 +138,7 @@ export const coreErrors = errorTable('core', {
   /** The configuration file has no cluster of that name. */
   unknownCluster: {
     category: 'usage',
-    next: 'Use the name of a cluster in cluster-backup.jsonc, or use another file with --config.',
+    next: advise`Use the name of a cluster in cluster-backup.jsonc${cliOnly(', or use another file with --config')}.`,
   },
   /** The cluster's `system` is not known to this version. */
   unknownSystem: { category: 'usage', next: 'Use a cluster type that this version supports.' },
@@ -144,7 +159,7 @@ export const coreErrors = errorTable('core', {
   /** The backup, or the private key for it, is locked with a passphrase and none was given. */
   needsPassphrase: {
     category: 'refused',
-    next: 'Enter the passphrase of this backup when asked, or set it in the configuration or with --passphrase-env.',
+    next: advise`Enter the passphrase of this backup when asked, or set it in the configuration${cliOnly(' or with --passphrase-env')}.`,
   },
   /**
    * The backup is encrypted for OpenPGP keys, and none of the given private keys matches. The message names the key
@@ -152,7 +167,7 @@ export const coreErrors = errorTable('core', {
    */
   needsKey: {
     category: 'refused',
-    next: 'Set the private key of a recipient: `privateKeyFile` in the configuration, or --private-key.',
+    next: advise`Set the private key of a recipient: \`privateKeyFile\` in the configuration${cliOnly(', or --private-key')}.`,
   },
   /**
    * The restore plan has a blocker: the backup is damaged, the cluster has no leader or can't read what is in the
@@ -200,7 +215,7 @@ export const coreErrors = errorTable('core', {
   /** Data is half restored, or a program that a restore has stopped did not start again. */
   restoreUnfinished: {
     category: 'failed',
-    next: 'Run "cluster-backup resume CLUSTER" to see how to finish the restore or to go back.',
+    next: advise`Run ${commandPart('resume', 'resume CLUSTER')} to see how to finish the restore or to go back.`,
   },
   /** A volume, folder or claim has files, although the plan expected none. They were kept. */
   placeHasFiles: { category: 'refused', next: 'To replace them, restore again with "replace".' },
@@ -251,10 +266,15 @@ export function rewordError(
   cause: unknown,
   change: (
     info: ErrorInfo,
-  ) => Partial<Pick<ErrorInfo, 'message' | 'next' | 'safetyBackup' | 'unfinished' | 'changes'>>,
+  ) => Partial<Pick<ErrorInfo, 'message' | 'safetyBackup' | 'unfinished' | 'changes'>> &
+    Pick<ErrorOccurrence, 'next'>,
 ): ClusterBackupError {
   const info = toErrorInfo(cause);
-  return new ClusterBackupError({ ...info, ...change(info) }, { cause });
+  const { next = adviceOf(info), ...changed } = change(info);
+  return new ClusterBackupError(
+    { ...info, ...changed, advice: undefined, ...nextStep(next) },
+    { cause },
+  );
 }
 
 /** Converts any thrown value to plain data. Unknown errors become `core.unexpected`, with their stacks in `detail`. */
@@ -263,14 +283,14 @@ export function toErrorInfo(error: unknown): ErrorInfo {
     return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
   }
   if (isClusterBackupError(error)) {
-    const { code, category, message, next, changes, safetyBackup, unfinished } = error;
+    const { code, category, message, next, advice, changes, safetyBackup, unfinished } = error;
     return {
       code,
       category,
       message,
       next,
       detail: causeChainText(error),
-      ...defined({ changes, safetyBackup, unfinished }),
+      ...defined({ advice, changes, safetyBackup, unfinished }),
     };
   }
   return {

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { adviceSchema } from './adviceSchema';
 import { copyLockSchema } from './copies/copyLock';
 import { incrementalDataSchema } from './incremental/incrementalData';
 import { maskSharePasswords } from './util/redact';
@@ -114,7 +115,15 @@ export const manifestSchema = z.object({
    * backup counts as complete, but the verdict is "at risk".
    */
   gaps: z
-    .array(z.object({ cause: z.string(), label: z.string(), text: z.string(), next: z.string() }))
+    .array(
+      z.object({
+        cause: z.string(),
+        label: z.string(),
+        text: z.string(),
+        next: z.string(),
+        advice: adviceSchema,
+      }),
+    )
     .min(1)
     .optional(),
   /**

@@ -1,3 +1,4 @@
+import type { Advice } from './advice';
 import type {
   DifferenceCounts,
   BackupFile,
@@ -22,6 +23,8 @@ export interface PlanLine {
   code: string;
   title: string;
   detail?: string;
+  /** The parts of `detail`, if callers render it differently. */
+  advice?: Advice;
   /** Shell lines for the user to run. */
   commands?: string[];
   /** Questions that the user may answer, e.g. whether to create a swarm. */

@@ -1,3 +1,4 @@
+import { adviceOf, nextStep, type Advice } from './advice';
 import { defined } from './util/defined';
 import { isClusterBackupError } from './errors';
 import type { PlanLine, PlanSeverity } from './plan';
@@ -5,8 +6,15 @@ import type { PlanLine, PlanSeverity } from './plan';
 type LineOptions = Omit<PlanLine, 'severity' | 'code' | 'title' | 'detail'>;
 
 function lineFactory(severity: PlanSeverity) {
-  return (code: string, title: string, detail?: string, more?: LineOptions): PlanLine => {
-    return { severity, code, title, ...defined({ detail }), ...more };
+  return (code: string, title: string, detail?: string | Advice, more?: LineOptions): PlanLine => {
+    const step = detail === undefined ? undefined : nextStep(detail);
+    return {
+      severity,
+      code,
+      title,
+      ...defined({ detail: step?.next, advice: step?.advice }),
+      ...more,
+    };
   };
 }
 
@@ -25,5 +33,5 @@ export function applicableLines(...lines: (PlanLine | false | undefined)[]): Pla
 /** One of our errors as a blocker. Any other error is thrown. */
 export function blockerOf(error: unknown): PlanLine {
   if (!isClusterBackupError(error)) throw error;
-  return blocker(error.code, error.message.replace(/\.$/, ''), error.next);
+  return blocker(error.code, error.message.replace(/\.$/, ''), adviceOf(error));
 }

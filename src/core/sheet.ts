@@ -1,3 +1,5 @@
+import type { Advice } from './advice';
+
 /**
  * What people are shown about one subject, as plain data. Each subject builds its sheet once, and the terminal, the editor and
  * the page render it. All strings are plain text: the renderers escape them.
@@ -46,6 +48,8 @@ export interface Notice {
   text?: string | undefined;
   /** What to do now. */
   next?: string | undefined;
+  /** The parts of `next`, or of `text` if there is no `next`. */
+  advice?: Advice | undefined;
   /** Stable, for scripts and for the reference of errors. */
   code?: string | undefined;
   groups?: List<{ title?: string | undefined; lines: readonly string[] }>;

@@ -1,3 +1,4 @@
+import { pickNextStep } from '../core/advice';
 import type { ClusterEntry } from '../runtime/clusterEntry';
 import type { Verdict } from '../core/backups/verdict';
 import type { ErrorInfo } from '../core/errors';
@@ -194,7 +195,7 @@ function problemFromError(
   severity: ClusterProblem['severity'],
   code: string,
   label: string,
-  { message, next }: Pick<ErrorInfo, 'message' | 'next'>,
+  error: Pick<ErrorInfo, 'message' | 'next' | 'advice'>,
 ): ClusterProblem {
-  return { severity, code, label, text: withLocalTimes(message), next };
+  return { severity, code, label, text: withLocalTimes(error.message), ...pickNextStep(error) };
 }

@@ -24,6 +24,7 @@ export function planNotice(line: PlanLine, choices: RestoreChoices = {}): Notice
     ...SEVERITIES[severity],
     title,
     text: detail,
+    ...(line.advice && { advice: line.advice }),
     ...(line.commands && { commands: line.commands }),
     code,
     questions: [

@@ -1,4 +1,5 @@
 // The result of a command. A terminal shows it as a line, the editor as a notification.
+import { nextStep, pickNextStep } from '../core/advice';
 import { locationText } from '../core/copies/copyAddress';
 import type { CopyResult } from '../core/operations/verify/verifyCopies';
 import { isOtherFileCode } from '../core/operations/verify/otherFiles';
@@ -72,9 +73,9 @@ export function newBackupSheet(
       halfRestored && {
         tone: 'warning',
         title: `The backup of "${cluster}" was made during an unfinished restore.`,
-        next: resumeAdvice(cluster),
+        ...nextStep(resumeAdvice(cluster)),
       },
-      ...gaps.map(({ text, next }): Notice => ({ tone: 'warning', title: text, next })),
+      ...gaps.map((gap): Notice => ({ tone: 'warning', title: gap.text, ...pickNextStep(gap) })),
       undecided && { tone: 'warning', ...undecided },
       notUnderstoodNotice(manifest.verification?.notUnderstood),
       ...notes.map(note),
@@ -172,8 +173,8 @@ export function verifyResultSheet(
 ): Sheet {
   const { verdict, facts = [] } = verificationSheet(name, verification);
   if (error !== undefined) {
-    const { message: text, next, code } = error;
-    return { title: name, verdict: { ...verdict, text, next, code } };
+    const { message: text, code } = error;
+    return { title: name, verdict: { ...verdict, text, ...pickNextStep(error), code } };
   }
   const stats = report.notUnderstood === undefined ? report.stats : undefined;
   const records = (stats ?? []).reduce((sum, { count }) => sum + count, 0);

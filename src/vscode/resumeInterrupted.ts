@@ -34,13 +34,13 @@ export function resumeInterruptedRuns(services: Services): vscode.Disposable {
         more: done.join(' '),
       });
     } catch (error) {
-      const { code, message, next } = toErrorInfo(error);
+      const { code, message, next, advice } = toErrorInfo(error);
       log.warn(`${config.name}: an interrupted run could not be completed: ${code}: ${message}`);
       // Another run has the lock and will clean up. Try again after the next health check.
       if (code === 'vault.locked') attempted.delete(key);
       else {
         const text = `An interrupted run on ${config.name} could not be completed.`;
-        void ui.warn(errorMessage({ code, message, next }, text));
+        void ui.warn(errorMessage({ code, message, next, advice }, text));
       }
     }
   };

@@ -1,4 +1,5 @@
 import { basename, dirname } from 'node:path/posix';
+import { advise, commandPart, nextStep } from '../../core/advice';
 import { joinAddress } from '../../core/copies/copyAddress';
 import { fromErrorInfo, isCancellation } from '../../core/errors';
 import type { Manifest } from '../../core/model';
@@ -11,8 +12,7 @@ import { MANIFEST_SUFFIX } from '../names';
 
 /** The largest possible manifest, with some margin. */
 export const MAX_MANIFEST_BYTES = 4 << 20;
-const DAMAGED_MANIFEST_ADVICE =
-  'If the backup is still in the backup folder, run "cluster-backup copy": the backup is then copied again.';
+const DAMAGED_MANIFEST_ADVICE = advise`If the backup is still in the backup folder, run ${commandPart('copy', 'copy')}: the backup is then copied again.`;
 
 export async function readCopyManifest(
   store: CopyStore,
@@ -47,10 +47,10 @@ export async function readCopyManifest(
   const text = Buffer.concat(chunks).toString('utf8');
   const read = parseManifest(path, text, basename(dirname(name)), backupFileOf(basename(name)));
   if ('error' in read) {
-    const { code, next } = read.error;
+    const { code } = read.error;
     throw fromErrorInfo({
       ...read.error,
-      next: code === 'vault.damagedManifest' ? DAMAGED_MANIFEST_ADVICE : next,
+      ...(code === 'vault.damagedManifest' && nextStep(DAMAGED_MANIFEST_ADVICE)),
     });
   }
   // If the address is one cluster's folder, the file names don't contain the cluster's name.

@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../../core/advice';
 import { errorTable } from '../../core/errors';
 
 /** Errors of the locations that store copies. */
@@ -30,12 +31,12 @@ export const copyErrors = errorTable('copies', {
   /** A copy was read back and differs from the backup. */
   mismatch: {
     category: 'failed',
-    next: 'Check the storage and the network. The backup is safe in the backup folder. The next run of the agent or of "cluster-backup copy" copies it.',
+    next: advise`Check the storage and the network. The backup is safe in the backup folder. The next run of the agent or of ${commandPart('copy', 'copy')} copies it.`,
   },
   /** A file of an incremental backup's repository is missing or damaged, so the backup was not copied. */
   damagedRepository: {
     category: 'failed',
-    next: 'Verify the backups of this cluster. Then get the file back from an earlier copy with "cluster-backup refill", or make a new backup.',
+    next: advise`Verify the backups of this cluster. Then get the file back from an earlier copy with ${commandPart('refill', 'refill')}, or make a new backup.`,
   },
   /** Someone has deleted or overwritten files of a repository in a bucket, and restic can't read their older versions. */
   hiddenData: {
@@ -45,7 +46,7 @@ export const copyErrors = errorTable('copies', {
   /** The storage is full, or a quota is used up. */
   full: {
     category: 'failed',
-    next: 'Free up space at this location, or keep fewer copies ("keep"). The backup is safe in the backup folder. The next run of the agent or of "cluster-backup copy" copies it.',
+    next: advise`Free up space at this location, or keep fewer copies ("keep"). The backup is safe in the backup folder. The next run of the agent or of ${commandPart('copy', 'copy')} copies it.`,
   },
   /** The storage service protects the copy from being deleted or replaced. */
   locked: {

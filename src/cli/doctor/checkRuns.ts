@@ -1,9 +1,11 @@
 import { dirname, join } from 'node:path';
+import { advise } from '../../core/advice';
+import { resumeCommand } from '../../core/backups/halfRestored';
 import type { ClusterConfig } from '../../core/config/parse';
 import { interruptedWork } from '../../core/operations/interruptedRuns';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
-import { waysOutText } from '../../core/operations/replace/waysOut';
+import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { PolicyBackup } from '../../core/policy/policyBackup';
 import { backupDueOf } from '../../core/schedule/backupDue';
@@ -89,12 +91,16 @@ export async function checkInterruptedRuns(
     return {
       state: unfinished.every(({ mayBeRunning }) => mayBeRunning) ? 'warning' : 'bad',
       message: `A restore is unfinished. ${unfinishedText(unfinished)}`,
-      next: waysOutText(cluster.name, unfinished),
+      next: cli.out.adviceText(waysOutAdvice(cluster.name, unfinished)),
     };
   }
   if (leftovers.length === 0) return { state: 'ok', message: 'No interrupted run was found.' };
   const message = `An interrupted run left: ${leftovers.join('; ')}`;
-  return { state: 'bad', message, next: `Run "cluster-backup resume ${cluster.name}".` };
+  return {
+    state: 'bad',
+    message,
+    next: cli.out.adviceText(advise`Run ${resumeCommand(cluster.name)}.`),
+  };
 }
 
 /** Checks what interrupted runs have left in the backup folder. Changes nothing. */

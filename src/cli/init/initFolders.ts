@@ -1,3 +1,4 @@
+import { adviceText } from '../../core/advice';
 import type { ClusterConfig } from '../../core/config/parse';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { decideAdvice } from '../../core/folders/undecided';
@@ -38,7 +39,9 @@ async function listInTime(cli: Cli, config: ClusterConfig): Promise<SurveyedFold
   } catch (error) {
     throwIfCancelled(signal);
     const reason = timeout.aborted ? 'It took too long.' : toErrorInfo(error).message;
-    cli.out.alert(`The mounted folders were not listed. ${reason} ${decideAdvice(config.name)}`);
+    cli.out.alert(
+      `The mounted folders were not listed. ${reason} ${adviceText(decideAdvice(config.name))}`,
+    );
     return undefined;
   }
 }

@@ -47,5 +47,9 @@ export async function judgeCluster(
   let list = await listBackupsOf(cli, cluster, { ...options, skipImport: true });
   if (list.unknown.some(({ what }) => what === 'import'))
     list = await listBackupsOf(cli, cluster, options);
-  return { list, verdict: verdictOf(list, judgedCluster(cluster), services.clock.now()) };
+  const verdict = verdictOf(list, judgedCluster(cluster), services.clock.now());
+  const reasons = verdict.reasons.map(({ advice, ...reason }) =>
+    advice ? { ...reason, next: cli.out.adviceText(advice) } : reason,
+  );
+  return { list, verdict: { ...verdict, reasons } };
 }

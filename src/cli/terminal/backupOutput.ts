@@ -1,3 +1,4 @@
+import { adviceOf } from '../../core/advice';
 import { defined } from '../../core/util/defined';
 import { backupOfFile } from '../../core/backups/backup';
 import type { StoredBackup } from '../../core/backups/backup';
@@ -101,10 +102,12 @@ export function printNewBackup(
 ): void {
   const { out } = cli;
   const sheet = newBackupSheet(title, backup);
-  for (const { tone, title: warning, next } of applicableEntries(sheet.notices)) {
+  for (const { tone, title: warning, next, advice } of applicableEntries(sheet.notices)) {
     if (tone !== 'warning') continue;
     cli.outcome.exit = EXIT.incomplete;
-    out.alert(next === undefined ? warning : `${warning} ${next}`);
+    out.alert(
+      next === undefined ? warning : `${warning} ${out.adviceText(adviceOf({ next, advice }))}`,
+    );
   }
   out.document({ backup: backupDocument({ backup, backupFolder }) });
   if (out.options.quiet) out.text(`${backup.manifest.id}\n`);

@@ -1,3 +1,5 @@
+import { adviceOf, type Advice } from '../../core/advice';
+import { renderAdvice, withRenderedAdvice, type GivenOptions } from './renderAdvice';
 import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import type { Log, ProgressUpdate } from '../../core/ports';
@@ -26,7 +28,7 @@ export class Output {
   private readonly progressBar: TerminalProgress | undefined;
   private readonly colour: boolean;
   private members: object | undefined;
-  private rewrite: ((text: string) => string) | undefined;
+  private given: GivenOptions | undefined;
 
   constructor(
     private readonly terminal: Terminal,
@@ -50,10 +52,13 @@ export class Output {
     this.secrets.add(secret);
   }
 
-  /** Passes all later texts through a function, which may see the same text twice. */
-  rewriteTexts(rewrite: (text: string) => string): void {
-    this.rewrite = rewrite;
+  /** Sets the options that the commands in later advice repeat. */
+  repeatInAdvice(given: GivenOptions): void {
+    this.given = given;
   }
+
+  readonly adviceText = (advice: Advice): string =>
+    renderAdvice(advice, this.given ?? {}, this.terminal);
 
   /** Prints a result as text. Does nothing with --json. */
   text(text: string): void {
@@ -75,7 +80,7 @@ export class Output {
   /** Renders a sheet at the terminal's width. Secrets are masked first, because wrapping could split them. */
   sheetText(sheet: Partial<Sheet>, now = new Date()): string {
     const width = this.terminal.isTerminal.stdout ? this.terminal.columns() : Infinity;
-    const isUnchanged = this.secrets.size === 0 && this.rewrite === undefined;
+    const isUnchanged = this.secrets.size === 0 && this.given === undefined;
     const masked = isUnchanged ? sheet : (JSON.parse(this.maskedJson(sheet)) as Sheet);
     return renderSheet(masked, { width, now });
   }
@@ -105,7 +110,12 @@ export class Output {
   }
 
   private maskedJson(value: unknown): string {
-    return JSON.stringify(value, (_, v: unknown) => (typeof v === 'string' ? this.mask(v) : v), 2);
+    return JSON.stringify(
+      value,
+      (_, v: unknown) =>
+        typeof v === 'string' ? this.mask(v) : withRenderedAdvice(v, this.adviceText),
+      2,
+    );
   }
 
   /** Prints a side note to stderr. Does nothing with --json or --quiet. */
@@ -139,10 +149,10 @@ export class Output {
   /** Prints an error's message, its code in brackets, and what to do next. */
   error(info: ErrorInfo): void {
     const detail = this.options.verbose ? info.detail : undefined;
+    const next = this.mask(this.adviceText(adviceOf(info)));
     if (this.options.json) {
       const { code, category, unfinished } = info;
       const message = this.mask(info.message);
-      const next = this.mask(info.next);
       this.writeJsonLine({
         type: 'error',
         code,
@@ -154,7 +164,7 @@ export class Output {
       return;
     }
     this.message('Error:', 31, `${info.message} [${info.code}]`);
-    if (info.next !== '') this.write(this.terminal.stderr, `Next: ${this.sanitize(info.next)}\n`);
+    if (next !== '') this.write(this.terminal.stderr, `Next: ${printable(next)}\n`);
     if (detail !== undefined) this.write(this.terminal.stderr, `${this.sanitize(detail)}\n`);
   }
 
@@ -205,6 +215,6 @@ export class Output {
   }
 
   private mask(text: string): string {
-    return redact(this.rewrite?.(text) ?? text, this.secrets);
+    return redact(text, this.secrets);
   }
 }

@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../advice';
 import { errorTable } from '../errors';
 import type { Failure, ClusterNotifier } from './clusterNotifier';
 import type { AgentCluster } from './ports';
@@ -80,7 +81,7 @@ export const agentErrors = errorTable('agent', {
   /** A test notification, or notifications that were waiting, did not reach a recipient. */
   undelivered: {
     category: 'failed',
-    next: 'Fix the problem that is shown for each recipient, and run "cluster-backup notify" again.',
+    next: advise`Fix the problem that is shown for each recipient, and run ${commandPart('notify', 'notify')} again.`,
   },
   /** Another program listens on the address of `--listen`, perhaps another agent. */
   addressInUse: {

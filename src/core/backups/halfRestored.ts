@@ -1,3 +1,4 @@
+import { advise, commandPart, type Advice, type AdvicePart } from '../advice';
 import { shellWord } from '../../text/escape';
 import { truncatedListText } from '../../text/figures';
 import { missingObjectsText } from '../model';
@@ -28,6 +29,12 @@ export function flawsText(backup: Flaws): string {
   return texts.filter(Boolean).join(' ');
 }
 
-export function resumeAdvice(cluster: string): string {
-  return `To see how to finish the restore or go back, run "cluster-backup resume ${shellWord(cluster)}".`;
+export function resumeCommand(cluster: string, way?: 'finish' | 'go-back' | 'keep'): AdvicePart {
+  const args = `resume ${shellWord(cluster)}${way === undefined ? '' : ` --${way}`}`;
+  const readsBackup = way === 'finish' || way === 'go-back';
+  return { ...commandPart('resume', args), needs: readsBackup ? 'secrets' : 'config' };
+}
+
+export function resumeAdvice(cluster: string): Advice {
+  return advise`To see how to finish the restore or go back, run ${resumeCommand(cluster)}.`;
 }

@@ -1,3 +1,4 @@
+import { advise, nextStep } from '../advice';
 import type { PolicyBackup } from '../policy/policyBackup';
 import { halfRestoredText, resumeAdvice } from './halfRestored';
 
@@ -8,7 +9,7 @@ export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluste
     code: 'unfinishedRestore',
     label: 'restore not finished',
     text: 'A restore is running, or did not finish. Data may be half restored, and programs stopped.',
-    next: resumeAdvice(cluster),
+    ...nextStep(resumeAdvice(cluster)),
   } as const;
 }
 
@@ -18,6 +19,6 @@ export function halfRestoredReason({ id, halfRestored }: PolicyBackup, cluster: 
     code: 'halfRestored',
     label: 'backup of half-restored data',
     text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
-    next: `${resumeAdvice(cluster)} Then back up again.`,
+    ...nextStep(advise`${resumeAdvice(cluster)} Then back up again.`),
   } as const;
 }

@@ -1,3 +1,4 @@
+import { pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
@@ -55,6 +56,7 @@ export interface VerdictReason {
   text: string;
   /** The step that fixes it. */
   next: string;
+  advice?: Advice | undefined;
 }
 
 export interface JudgedCluster {
@@ -112,11 +114,11 @@ export function verdictOf<B extends PolicyBackup>(
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
     // Last, so that a lasting gap hides no new problem.
-    ...(backup.gaps ?? []).map(({ label, text, next }) => ({
+    ...(backup.gaps ?? []).map(({ label, text, ...gap }) => ({
       code: 'gap' as const,
       label,
       text,
-      next,
+      ...pickNextStep(gap),
     })),
   ]);
   return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
@@ -144,7 +146,7 @@ const UNREADABLE_LABELS = {
 
 function unreadableReason({ what, error }: UnknownPart): VerdictReason {
   const label = error.code === 'vault.notMounted' ? 'folder not mounted' : UNREADABLE_LABELS[what];
-  return { code: 'unreadable', label, text: error.message, next: error.next };
+  return { code: 'unreadable', label, text: error.message, ...pickNextStep(error) };
 }
 
 function noBackupReason({ backups }: BackupList<PolicyBackup>, next: string): VerdictReason {

@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../advice';
 import { coreErrors } from '../errors';
 import type {
   ObjectVisitor,
@@ -90,6 +91,6 @@ export function openWalker(
   if (format.walker !== undefined) return format.walker(visitor, settings);
   throw coreErrors.unsupported({
     message: `This is a ${format.title}, whose contents can't be listed one by one.`,
-    next: 'For a summary, run "cluster-backup inspect".',
+    next: advise`For a summary, run ${commandPart('open', 'inspect')}.`,
   });
 }

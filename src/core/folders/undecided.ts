@@ -1,3 +1,4 @@
+import { advise, commandPart, nextStep, type Advice, type NextStep } from '../advice';
 import { counted, listText, truncatedListText } from '../../text/figures';
 import type { Manifest } from '../model';
 import type { FolderDecisions, FolderPath } from '../ports';
@@ -21,19 +22,19 @@ export function pathsText(folders: readonly FolderPath[]): string {
 }
 
 /** The step that ends the state "undecided". */
-export function decideAdvice(cluster: string): string {
-  return `Run "cluster-backup folders ${cluster}" to choose what is backed up.`;
+export function decideAdvice(cluster: string): Advice {
+  return advise`Run ${commandPart('chooseFolders', `folders ${cluster}`)} to choose what is backed up.`;
 }
 
 /** Returns the warning for a new backup that lacks undecided folders. Its first sentence can stand alone. */
 export function undecidedWarning(
   manifest: Pick<Manifest, 'cluster' | 'folders'>,
-): { title: string; next: string } | undefined {
+): ({ title: string } & NextStep) | undefined {
   const folders = undecidedFoldersOf(manifest);
   if (folders.length === 0) return undefined;
   return {
     title: `The backup of "${manifest.cluster}" lacks ${foldersText(folders)} that you have not decided on. Not backed up: ${pathsText(folders)}.`,
-    next: decideAdvice(manifest.cluster),
+    ...nextStep(decideAdvice(manifest.cluster)),
   };
 }
 
@@ -50,7 +51,7 @@ export function folderReasons(
       code: 'foldersUndecided' as const,
       label: `${foldersText(open)} not backed up`,
       text: `Backups lack ${foldersText(open)} that you have not decided on: ${pathsText(open)}.`,
-      next: decideAdvice(name),
+      ...nextStep(decideAdvice(name)),
     },
     included.length > 0 && {
       code: 'foldersPending' as const,

@@ -118,11 +118,13 @@ export async function recordActivity<T>(
     if (key !== undefined) knownSecrets.push(key);
     return key;
   };
-  const maskedInfo = ({ code, category, message, next }: ErrorInfo) => ({
+  const maskedInfo = ({ code, category, message, next, advice }: ErrorInfo) => ({
     code,
     category,
     message: mask(message),
     next: mask(next),
+    // A secret could span two parts, so advice that contains one is kept only as masked text.
+    ...(advice && mask(next) === next && { advice }),
   });
   const write = (level: keyof Log) => (message: string) => {
     writer.log(level, mask(message));

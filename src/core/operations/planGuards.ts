@@ -1,3 +1,4 @@
+import type { Advice } from '../advice';
 import { isUndoPlan } from '../plan';
 import { isActiveChange } from '../restoreChoices';
 import { defined } from '../util/defined';
@@ -65,7 +66,7 @@ export function assertRestorable(plan: AnyPlan, now = plan.items): void {
   if (!plan.possible) throw notPossibleError(plan, 'none of the chosen objects needs a change');
 }
 
-export function notPossibleError(plan: AnyPlan, reason: string, next?: string) {
+export function notPossibleError(plan: AnyPlan, reason: string, next?: string | Advice) {
   const refusal = isUndoPlan(plan)
     ? `The changes can't be undone in "${plan.cluster}"`
     : `Cluster "${plan.cluster}" can't be restored from ${plan.source}`;

@@ -1,3 +1,4 @@
+import { advise, commandPart, nextStep, pickNextStep, type NextStep } from '../advice';
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import { newestRestorable } from '../backups/restorable';
@@ -14,12 +15,11 @@ import { rehearsalState } from './rehearsalDue';
 import type { PolicyBackup } from './policyBackup';
 
 /** A problem with a cluster's backups. */
-export interface PolicyStatusLine {
+export interface PolicyStatusLine extends NextStep {
   severity: 'warning' | 'bad';
   /** Stable: `noBackup`, `missed`, `damaged`, `missing`, `incomplete`, `checkOverdue`, `notCopied`, `rehearsalFailed`, `rehearsalOverdue`, `unverified`, `pruneStopped`, `failed`. */
   code: string;
   text: string;
-  next: string;
   /** The ID of the affected backup. */
   id?: string;
 }
@@ -39,7 +39,7 @@ export interface PolicyStatus {
 /** The state of the last run, from the process that runs the schedule. */
 export interface LastRun {
   /** Absent if the last run succeeded, or there was none. */
-  failure?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
+  failure?: Pick<ErrorInfo, 'code' | 'message' | 'next' | 'advice'>;
   /** A backup is running, so none counts as missed yet. */
   running?: boolean;
 }
@@ -114,7 +114,7 @@ function runLines(
   const lines: PolicyStatusLine[] = [];
   if (failure !== undefined) {
     const text = `The last run failed: ${failure.message}`;
-    lines.push({ severity: 'bad', code: 'failed', text, next: failure.next });
+    lines.push({ severity: 'bad', code: 'failed', text, ...pickNextStep(failure) });
   }
   if (due === undefined) return lines;
   if (due.missedSince !== undefined && !running) {
@@ -206,11 +206,11 @@ function copyLines(
   past: readonly PolicyBackup[],
   now: Date,
 ): PolicyStatusLine[] {
-  const next = 'Run "cluster-backup copy", and fix the problem it reports.';
+  const next = advise`Run ${commandPart('copy', 'copy')}, and fix the problem it reports.`;
   return overdueCopies(copies, past, now).map((one) => ({
     severity: 'warning',
     code: 'notCopied',
-    next,
+    ...nextStep(next),
     ...one,
   }));
 }

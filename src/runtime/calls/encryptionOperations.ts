@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { encryptionAdvice } from '../../core/advice';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { listCopies } from '../../backupFolder/copies/listCopies';
 import { openFolderStore } from '../../backupFolder/copies/folderStore';
@@ -87,7 +88,7 @@ async function dependenciesOf(
   if (encryption.kind === 'none') {
     throw coreErrors.unsupported({
       message: `Encryption is off for "${cluster}", so its backups can't be encrypted.`,
-      next: `Turn encryption on: cluster-backup passphrase ${cluster} --turn-on`,
+      next: encryptionAdvice(cluster),
     });
   }
   return {

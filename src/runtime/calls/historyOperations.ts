@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../../core/advice';
 import { shownVersionOf } from '../../core/contents/changeTexts';
 import type { ShownVersion } from '../../core/contents/changeTexts';
 import { isCovered } from '../../core/contents/compare';
@@ -118,7 +119,7 @@ export function createHistoryOperations({ options, onCluster }: Runtime) {
       if (first !== undefined) throw fromErrorInfo(first.error);
       throw contentsErrors.notThere({
         message: `No backup of "${p.cluster}" contains ${JSON.stringify(p.path)}.`,
-        next: 'To find the path, run "cluster-backup find --all TEXT".',
+        next: advise`To find the path, run ${commandPart('search', 'find --all TEXT')}.`,
       });
     },
   };

@@ -1,6 +1,7 @@
 import { mkdtemp } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { advise, cliOnly, commandPart } from '../../core/advice';
 import type { ClusterConfig } from '../../core/config/parse';
 import { compareContents } from '../../core/contents/compare';
 import { readLiveContents } from '../../core/contents/liveContents';
@@ -231,7 +232,7 @@ export function createRehearsalOperations({
       if (files === undefined || backup === undefined || definition === undefined) {
         throw coreErrors.unsupported({
           message: 'Only backups in a backup folder can be rehearsed.',
-          next: `Choose a backup from "cluster-backup list". To import a snapshot file, first copy it into its cluster's folder in the backup folder.`,
+          next: advise`Choose a backup ${cliOnly('from "cluster-backup list"', 'in the Clusters view')}. To import a snapshot file, first copy it into its cluster's folder in the backup folder.`,
         });
       }
       if (definition.loadRehearsal === undefined) throw cannotRehearseError(definition);
@@ -342,7 +343,7 @@ function nothingRestoredError({ name }: StoredSource, notes: readonly string[]) 
     message: [`Nothing was rehearsed: ${name} has no data for a temporary system.`, ...notes].join(
       ' ',
     ),
-    next: 'Rehearse a backup that has data. "cluster-backup ls" shows what is in a backup.',
+    next: advise`Rehearse a backup that has data. ${commandPart('open', 'ls')} shows what is in a backup.`,
   });
 }
 

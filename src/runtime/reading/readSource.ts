@@ -1,4 +1,5 @@
 import { dirname, resolve } from 'node:path';
+import { adviceOf, advise } from '../../core/advice';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { locationText } from '../../core/copies/copyAddress';
@@ -146,7 +147,7 @@ function withRetryAdvice<T>({ outcome, problem = '' }: Attempt<T>, next: StoredS
     const advice = `If you run this again, the backup is read from ${otherFileText(next)}.`;
     // The next step of a restore's error may name the safety backup, so it is kept.
     throw rewordError(error, (info) => ({
-      next: hasCode(error, /^verify\./) ? advice : `${problem} ${info.next} ${advice}`,
+      next: hasCode(error, /^verify\./) ? advice : advise`${problem} ${adviceOf(info)} ${advice}`,
     }));
   });
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { adviceSchema } from '../../core/adviceSchema';
 import { defined } from '../../core/util/defined';
 import { errorTable } from '../../core/errors';
 import type { Activity } from '../../core/operations/activity';
@@ -52,6 +53,7 @@ const endLine = z.object({
       category: z.enum(['failed', 'refused', 'usage', 'cancelled']),
       message: z.string(),
       next: z.string(),
+      advice: adviceSchema,
     })
     .optional(),
 });

@@ -1,3 +1,4 @@
+import { UNCONFIRMED_RESTORE_ADVICE } from '../../core/advice';
 import { errorTable } from '../../core/errors';
 
 /**
@@ -91,6 +92,6 @@ export const consulErrors = errorTable('consul', {
   /** Consul received the whole snapshot, but did not confirm the restore. It may or may not have been applied. */
   restoreUnconfirmed: {
     category: 'failed',
-    next: 'Before you try again, check the log of the leader, and compare the cluster with the backup: restore --dry-run.',
+    next: UNCONFIRMED_RESTORE_ADVICE,
   },
 });

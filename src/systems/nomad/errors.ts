@@ -1,3 +1,4 @@
+import { UNCONFIRMED_RESTORE_ADVICE } from '../../core/advice';
 import { errorTable } from '../../core/errors';
 
 /** HashiCorp Nomad. Only `nomad.restoreUnconfirmed` leaves it unknown whether a restore changed the cluster. */
@@ -59,7 +60,7 @@ export const nomadErrors = errorTable('nomad', {
   /** Nomad received the whole snapshot, but did not confirm the restore. It may or may not have been applied. */
   restoreUnconfirmed: {
     category: 'failed',
-    next: 'Before you try again, check the log of the leader, and compare the cluster with the backup: restore --dry-run.',
+    next: UNCONFIRMED_RESTORE_ADVICE,
   },
   /** The restore is complete, but the result could not be compared with the backup, usually for lack of a valid token. */
   restoreUnchecked: {

@@ -1,3 +1,4 @@
+import { advise, cliOnly, commandPart } from '../../core/advice';
 import { errorTable } from '../../core/errors';
 
 /** Vault needs its key service to make or accept a snapshot, and does not report when that service fails. */
@@ -29,7 +30,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** The server is sealed. */
   sealed: {
     category: 'refused',
-    next: 'Unseal the server with "vault operator unseal", or with "cluster-backup recover CLUSTER --step unseal". With auto-unseal, check that the server can reach its key service.',
+    next: advise`Unseal the server with "vault operator unseal", or with ${commandPart('recover', 'recover CLUSTER --step unseal')}. With auto-unseal, check that the server can reach its key service.`,
   },
   /** The server is not initialized, so it has no data. */
   notInitialized: {
@@ -54,7 +55,7 @@ export const vaultErrors = errorTable('hashicorpVault', {
   /** Vault refused a snapshot from another cluster, or from before a rekey. Nothing was changed. */
   otherKeys: {
     category: 'refused',
-    next: 'If you have the unseal keys of the backup, you can force the restore: run the same command with --accept hashicorpVault.force.',
+    next: advise`If you have the unseal keys of the backup, you can force the restore: ${cliOnly('run the same command with --accept hashicorpVault.force', 'confirm the second plan')}.`,
   },
   /** Vault refused a snapshot that its seal could never open. Nothing was changed. */
   otherSeal: {

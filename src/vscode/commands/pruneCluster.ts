@@ -109,7 +109,7 @@ export async function pruneCluster(services: Services, argument?: ClusterArgumen
   } catch (error) {
     if (!isCancellation(error)) throw error;
     // Some backups may already be deleted.
-    const text = toErrorInfo(error).message.replace(/^Cancelled\. /, 'Cancelled: ');
+    const text = toErrorInfo(error).message;
     notify(ui.warn, messageFrom(text), show);
   } finally {
     if (onPlatform) {

@@ -336,6 +336,6 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
 }
 
 /** Removes the details that are only for the log. */
-function toShownError({ code, category, message, next }: ErrorInfo): ShownError {
-  return { code, category, message, next: editorAdvice(next) };
+function toShownError({ code, category, message, next, advice }: ErrorInfo): ShownError {
+  return { code, category, message, next: editorAdvice({ next, advice }) };
 }

@@ -38,7 +38,7 @@ function recipientNotice(report: RecipientReport): Notice {
     tone: error === undefined ? 'good' : 'bad',
     title: `${arrived ? 'Reached' : 'Did not reach'} ${nameOf(report)}`,
     text: sentences.join(' ') || undefined,
-    next: error && editorAdvice(error.next),
+    next: error && editorAdvice(error),
     code: error?.code,
   };
 }

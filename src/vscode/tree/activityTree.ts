@@ -164,7 +164,7 @@ export class ActivityTree extends Observable<undefined> {
         ['Subject', !isRefill(activity) && activity.subject],
       ],
       notices: [
-        error && { tone: 'bad', title: error.message, next: editorAdvice(error.next) },
+        error && { tone: 'bad', title: error.message, next: editorAdvice(error) },
         state === 'interrupted' && { tone: 'warning', title: interrupted },
       ],
     };

@@ -92,12 +92,12 @@ function remedyNodes(
 ): SheetNode[] {
   const rows = new Map<string, SheetNode>();
   for (const problem of problems) {
-    const { code, label, severity, text, next, id } = problem;
+    const { code, label, severity, text, id } = problem;
     const remedy = remedyFor(code, verdict, entry);
     if (remedy === undefined || rows.has(code) || !needsRow(entry, problem)) continue;
     const { command, hint, menu } = remedy;
     const backup = entry.backups.find((one) => one.id === id);
-    const notice = { tone: severity, title: text, next: editorAdvice(next) };
+    const notice = { tone: severity, title: text, next: editorAdvice(problem) };
     rows.set(code, {
       kind: 'warning',
       id: `remedy:${entry.key}:${code}`,

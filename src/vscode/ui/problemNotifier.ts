@@ -107,7 +107,7 @@ export class ProblemNotifier extends Observable {
           `failed:${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
       }[code];
       if (!key) return [];
-      const message = { ...messageFrom(`${name}: ${text}`), next: editorAdvice(line.next) };
+      const message = { ...messageFrom(`${name}: ${text}`), next: editorAdvice(line) };
       if (code === 'failed') {
         const actions: Action[] = [
           [TRY_AGAIN, commands.createBackup, { entry }],

@@ -1,3 +1,4 @@
+import type { Advice } from '../../../core/advice';
 import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import type { SourceRef } from '../../../runtime/createClusterDependencies';
 import { toErrorInfo } from '../../../core/errors';
@@ -158,8 +159,8 @@ async function askCheckSecrets(
   return value ? { [field]: value } : undefined;
 }
 
-function waysOutIn(items: AnyRestorePlan['items']): string | undefined {
-  return items.find(({ code }) => code === UNFINISHED_RESTORE_CODE)?.detail;
+function waysOutIn(items: AnyRestorePlan['items']): Advice | undefined {
+  return items.find(({ code }) => code === UNFINISHED_RESTORE_CODE)?.advice;
 }
 
 export function assertRestorePossible(plan: AnyRestorePlan): void {
@@ -171,7 +172,7 @@ export function assertRestorePossible(plan: AnyRestorePlan): void {
   const seePlan = 'For the reason and your options for each object, see the plan.';
   const hasConflicts = countActions(plan.changes ?? []).conflict > 0;
   const advice = hasConflicts ? `${REPLACE_ADVICE} ${seePlan}` : seePlan;
-  const next = first ? first.detail : (waysOutIn(plan.items) ?? advice);
+  const next = first ? (first.advice ?? first.detail) : (waysOutIn(plan.items) ?? advice);
   const rest = more.length === 0 ? '' : ` (and ${more.length} more)`;
   throw notPossibleError(plan, reason + rest, next);
 }

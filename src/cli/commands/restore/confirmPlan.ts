@@ -1,3 +1,4 @@
+import type { Advice } from '../../../core/advice';
 import { coreErrors } from '../../../core/errors';
 import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
 import { isUndoPlan } from '../../../core/plan';
@@ -38,7 +39,11 @@ function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
  *
  * @throws `core.notRestorable` if a chosen change has one of these actions
  */
-export function assertNoneChosen(plan: AnyPlan, actions: ChangeAction[], next: string): void {
+export function assertNoneChosen(
+  plan: AnyPlan,
+  actions: ChangeAction[],
+  next: string | Advice,
+): void {
   const ids = chosenWith(plan, ...actions).map(({ id }) => id);
   if (ids.length === 0) return;
   const refusal = isUndoPlan(plan)

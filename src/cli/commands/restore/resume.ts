@@ -2,7 +2,7 @@ import { Option, type Command } from 'commander';
 import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import { coreErrors, rewordError } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
-import { waysOutText } from '../../../core/operations/replace/waysOut';
+import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
 import { isHalfRestored, KEEP_RISK, stepsOf } from '../../../sheets/unfinished';
 import type { Cli, WithCli } from '../../cli';
@@ -99,10 +99,10 @@ async function resume(cli: Cli, name: string, options: Options): Promise<void> {
   const { unfinished } = document;
   if (unfinished.length === 0) return;
   const message = `A restore of "${name}" is unfinished. ${unfinishedText(unfinished)}`;
-  const next = waysOutText(name, unfinished);
+  const next = waysOutAdvice(name, unfinished);
   if (mustEnd)
     throw rewordError(coreErrors.restoreUnfinished({ message, next }), () => ({ unfinished }));
-  out.text(`${message}\n${next}\n`);
+  out.text(`${message}\n${out.adviceText(next)}\n`);
 }
 
 async function cleanUp(cli: Cli, cluster: ResolvedCluster, keepsFiles: boolean): Promise<string[]> {

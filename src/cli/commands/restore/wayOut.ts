@@ -1,3 +1,5 @@
+import { advise } from '../../../core/advice';
+import { resumeCommand } from '../../../core/backups/halfRestored';
 import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
 import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
 import { STDIN } from '../../../runtime/stdinSource';
@@ -90,6 +92,6 @@ async function findSource(
   if (found !== undefined) return backupSource(found);
   throw coreErrors.unknownBackup({
     message: `The unfinished restore of "${cluster}" needs a backup that is not available here. ${problem}`,
-    next: `Run this on the machine that began the restore, or restore the half-restored data from any backup with --conflict replace. To use the files as they are, run "cluster-backup resume ${cluster} --keep".`,
+    next: advise`Run this on the machine that began the restore, or restore the half-restored data from any backup with --conflict replace. To use the files as they are, run ${resumeCommand(cluster, 'keep')}.`,
   });
 }

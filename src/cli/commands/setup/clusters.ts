@@ -5,7 +5,7 @@ import { fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterStatus } from '../../../core/model';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
-import { waysOutText } from '../../../core/operations/replace/waysOut';
+import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
 import { isStored } from '../../../core/backups/backup';
 import { verdictReport, verdictText } from '../../../core/backups/verdictReport';
 import type { VerdictReport } from '../../../core/backups/verdictReport';
@@ -100,7 +100,7 @@ export function clustersCommand(program: Command, withCli: WithCli): void {
           for (const warning of status?.warnings ?? []) cli.out.note(`${name}: ${warning}`);
           if (status?.unfinished !== undefined) {
             cli.out.note(
-              `${name}: A restore is unfinished. ${unfinishedText(status.unfinished)}\n  ${waysOutText(name, status.unfinished)}`,
+              `${name}: A restore is unfinished. ${unfinishedText(status.unfinished)}\n  ${cli.out.adviceText(waysOutAdvice(name, status.unfinished))}`,
             );
           }
           if (error !== undefined)

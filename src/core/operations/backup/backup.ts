@@ -1,4 +1,5 @@
 import { ulid } from 'ulid';
+import { encryptionAdvice } from '../../advice';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
@@ -267,7 +268,7 @@ function assertRequiredEncryption(
   if (part === undefined) return;
   throw coreErrors.needsEncryption({
     message: `"${part.title}" is only backed up if the backups are encrypted, and those of "${name}" are not.`,
-    next: `Turn encryption on: cluster-backup passphrase ${name} --turn-on`,
+    next: encryptionAdvice(name),
   });
 }
 

@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../../advice';
 import { backupsOf } from '../../backups/backup';
 import { newestRestorable } from '../../backups/restorable';
 import { coreErrors } from '../../errors';
@@ -31,7 +32,7 @@ export async function guardClusterChange(
       message: previous
         ? `"${name}" now leads to another cluster than at its backup from ${previous.manifest.created}. Nothing was backed up.`
         : `The manifests of "${name}" can't be read, so it may now lead to another cluster. Nothing was backed up.`,
-      next: `Check the connection in the configuration. If this is the right cluster, run "cluster-backup create ${name} --new-cluster" once.`,
+      next: advise`Check the connection in the configuration. If this is the right cluster, run ${commandPart('backUp', `create ${name} --new-cluster`)} once.`,
     });
   }
   const others = backupsOf(files.filter((file) => isSame(file) === false));

@@ -1,3 +1,4 @@
+import { advise, commandPart } from '../../advice';
 import { configErrors } from '../../config/configErrors';
 import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
@@ -26,7 +27,7 @@ export async function assertPassphraseOpensNewest(
   if (newest === undefined || !(await isWrongPassphrase(deps, newest, deps.decryption))) return;
   throw configErrors.otherPassphrase({
     message: `The passphrase does not open the newest encrypted backup, ${newest.manifest.file}. ${outcome}`,
-    next: `Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run "cluster-backup create ${deps.name} --new-passphrase" once.`,
+    next: advise`Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run ${commandPart('backUp', `create ${deps.name} --new-passphrase`)} once.`,
   });
 }
 

@@ -1,4 +1,5 @@
 import type { Readable } from 'node:stream';
+import { advise, commandPart } from '../../advice';
 import { isUsableFile } from '../../backups/backup';
 import { copyName } from '../../copies/copyNames';
 import { coreErrors, hasCode } from '../../errors';
@@ -32,7 +33,7 @@ export async function putData(
   if (data !== undefined) return data.copy({ name, backup: { manifest } });
   throw coreErrors.unsupported({
     message: `${manifest.file} is incremental, and this command can't copy its data.`,
-    next: 'Run "cluster-backup copy".',
+    next: advise`Run ${commandPart('copy', 'copy')}.`,
   });
 }
 

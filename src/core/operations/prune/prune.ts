@@ -327,7 +327,7 @@ function partialPruneError(error: unknown, done: number, of: number): Error {
   const summary = `${done === 0 ? 'None' : some} of ${all} backups ${done > 1 ? 'were' : 'was'} deleted. The others were kept.`;
   if (isCancellation(error)) {
     const next = 'Prune again when you are ready, to delete the rest.';
-    return coreErrors.cancelled({ message: `Cancelled. ${summary}`, next, cause: error });
+    return coreErrors.cancelled({ message: `Cancelled: ${summary}`, next, cause: error });
   }
   return rewordError(error, ({ message }) => ({ message: `${message} ${summary}` }));
 }

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import type { Readable } from 'node:stream';
+import { advise, commandPart } from '../../advice';
 import { filesInFolder } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { locationText } from '../../copies/copyAddress';
@@ -112,7 +113,7 @@ async function damageOf(deps: RefillDependencies, { manifest }: BackupFile, cont
   return toErrorInfo(
     coreErrors.notRestorable({
       message: `${manifest.file} matches its manifest, but is no intact backup: ${verification.message ?? ''}`,
-      next: `It is marked as damaged. To delete it, run "cluster-backup delete ${manifest.id}".`,
+      next: advise`It is marked as damaged. To delete it, run ${commandPart('delete', `delete ${manifest.id}`)}.`,
     }),
   );
 }

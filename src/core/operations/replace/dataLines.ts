@@ -1,3 +1,4 @@
+import { advise } from '../../advice';
 import { bytesText, counted, truncatedListText } from '../../../text/figures';
 import type { RestoreChoices } from '../../model';
 import type { PlanLine, PlannedChange } from '../../plan';
@@ -9,7 +10,7 @@ import { concerns, overwrites } from './marks';
 import { withEndedRuns } from './records';
 import { shortagesOf } from './shortages';
 import { unfinishedText } from './unfinishedText';
-import { UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutText } from './waysOut';
+import { UNFINISHED_RESTORE_CODE, unfinishedOf, waysOutAdvice } from './waysOut';
 
 type Content = Pick<SnapshotReport, 'leftOut'>;
 
@@ -39,7 +40,7 @@ export async function dataLines(
       warning(
         UNFINISHED_RESTORE_CODE,
         'An earlier restore did not finish, and this one does not complete it',
-        `${unfinishedText(staying)} ${waysOutText(name, staying)}`,
+        advise`${unfinishedText(staying)} ${waysOutAdvice(name, staying)}`,
       ),
   );
   return lines.map((line) =>

@@ -5,7 +5,7 @@ import { concerns } from './marks';
 import { Records } from './records';
 import { ReplacementRun } from './replacementRun';
 import { unfinishedText } from './unfinishedText';
-import { unfinishedOf, waysOutText, type Writing } from './waysOut';
+import { unfinishedOf, waysOutAdvice, type Writing } from './waysOut';
 
 export interface ReplaceRequest<T> extends PlannedData, Pick<Writing, 'finish' | 'objects'> {
   cluster: string;
@@ -58,7 +58,7 @@ export async function replaceData<T>(
         });
   throw rewordError(cause, ({ message }) => ({
     message: [message, ...problems, unfinishedText(unfinished)].join(' '),
-    next: waysOutText(request.cluster, unfinished),
+    next: waysOutAdvice(request.cluster, unfinished),
     unfinished,
   }));
 }

@@ -1,4 +1,5 @@
-import { shellWord } from '../../../text/escape';
+import { advise, type Advice } from '../../advice';
+import { resumeCommand } from '../../backups/halfRestored';
 import type { ItemSelector, RestoreChoices } from '../../model';
 import type { PlannedChange } from '../../plan';
 import type { Place } from '../../ports';
@@ -115,17 +116,16 @@ export function unfinishedOf(record: RestoreRecord): UnfinishedRestore {
 }
 
 /** Gives one command for each way out. */
-export function waysOutText(cluster: string, all: readonly UnfinishedRestore[]): string {
-  const command = (flag: string) => `"cluster-backup resume ${shellWord(cluster)}${flag}"`;
+export function waysOutAdvice(cluster: string, all: readonly UnfinishedRestore[]): Advice {
   if (all.every(({ halfRestored }) => halfRestored.length === 0)) {
-    const flag = all.some(({ mayBeRunning }) => mayBeRunning) ? ' --keep' : '';
-    return `No data is half restored. To start the programs, run ${command(flag)}.`;
+    const way = all.some(({ mayBeRunning }) => mayBeRunning) ? 'keep' : undefined;
+    return advise`No data is half restored. To start the programs, run ${resumeCommand(cluster, way)}.`;
   }
   const finish = all.some((one) => one.finish.length > 0)
-    ? `To finish the restore, run ${command(' --finish')}.`
+    ? advise`To finish the restore, run ${resumeCommand(cluster, 'finish')}.`
     : 'Restore this data again with "replace".';
   const back = all.some((one) => one.back.length > 0)
-    ? `To go back to the state before it, run ${command(' --go-back')}.`
-    : `No safety backup has an earlier state. To use the files as they are, run ${command(' --keep')}.`;
-  return `${finish} ${back}`;
+    ? advise`To go back to the state before it, run ${resumeCommand(cluster, 'go-back')}.`
+    : advise`No safety backup has an earlier state. To use the files as they are, run ${resumeCommand(cluster, 'keep')}.`;
+  return advise`${finish} ${back}`;
 }

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { truncatedListText } from '../../../text/figures';
 import { defined } from '../../util/defined';
-import { coreErrors, isCancellation, rewordError, toErrorInfo } from '../../errors';
+import { coreErrors, isCancellation, rewordError, isClusterBackupError } from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
 import type {
@@ -62,8 +62,9 @@ export async function prepareItemisedRestore(
         context,
       );
     } catch (error) {
-      // An adapter's own message says what was done.
-      if (!isCancellation(error) || toErrorInfo(error).message !== 'Cancelled.') throw error;
+      // An adapter that gives its own next step knows better what was done.
+      if (!isCancellation(error) || (isClusterBackupError(error) && !error.hasDefaultNext))
+        throw error;
       throw rewordError(error, () => ({
         next: `The restore may be done in part. To complete it, run it again. ${safetyHint ?? ''}`.trim(),
       }));

@@ -1,4 +1,5 @@
 import { Readable } from 'node:stream';
+import { adviceOf, advise } from '../../advice';
 import { defined } from '../../util/defined';
 import type { ClusterBackupError } from '../../errors';
 import { coreErrors, throwIfCancelled, toErrorInfo, rewordError } from '../../errors';
@@ -166,9 +167,9 @@ export async function makeSafetyBackupOrFail(
 
 /** Suggests restoring without a safety backup, for users who can't wait and have no other backup folder. */
 function safetyBackupError(cause: unknown): ClusterBackupError {
-  return rewordError(cause, ({ message, next }) => ({
+  return rewordError(cause, ({ message, ...info }) => ({
     message: `The safety backup failed, so nothing was changed. ${message}`,
-    next: `${next} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
+    next: advise`${adviceOf(info)} Or restore without a safety backup. You then cannot get back what the cluster contains now.`,
   }));
 }
 

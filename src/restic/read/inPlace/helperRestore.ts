@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { advise, commandPart } from '../../../core/advice';
 import { isRemote, locationText } from '../../../core/copies/copyAddress';
 import { throwIfCancelled } from '../../../core/errors';
 import type { HelperShell, RunContext } from '../../../core/ports';
@@ -40,7 +41,7 @@ export function assertOwnBucket(
   if (!isRemote(address) || address === ownBucket) return;
   throw resticErrors.noRepository({
     message: `The cluster can't read the data at ${locationText(address)}.`,
-    next: 'Get the backup into the backup folder with "cluster-backup refill", and restore it from there.',
+    next: advise`Get the backup into the backup folder with ${commandPart('refill', 'refill')}, and restore it from there.`,
   });
 }
 

@@ -12,7 +12,7 @@ import { misnamedDumps, unknownDumps } from '../data/dumps/dumpCommands';
 import { resolveBackupScope, requestedParts } from '../scope';
 import type { Definition } from '../archive/layout';
 import type { FolderCluster } from '../data/folders/backup/machines';
-import { planFolders, undecidedText, type FolderPlan } from '../data/folders/backup/planFolders';
+import { planFolders, undecidedAdvice, type FolderPlan } from '../data/folders/backup/planFolders';
 import { firstPauseNotice } from '../data/incremental/backup/firstPause';
 import {
   incrementalPlanOf,
@@ -87,7 +87,7 @@ function folderNotices({ undecided, left }: FolderPlan, cluster: string): PlanLi
     ...undecided.map(({ node, path, size, reason = '' }) => {
       const amount = size && ` (${size.isPartial ? 'at least ' : ''}${bytesText(size.bytes)})`;
       const title = `${path} on ${node}${amount ?? ''} will not be in the backup`;
-      return warning('swarm.undecidedFolders', title, undecidedText(reason, cluster));
+      return warning('swarm.undecidedFolders', title, undecidedAdvice(reason, cluster));
     }),
     ...left
       .filter(({ reason }) => reason === 'notKept')

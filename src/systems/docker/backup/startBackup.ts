@@ -1,3 +1,4 @@
+import { adviceOf, advise } from '../../../core/advice';
 import { defined } from '../../../core/util/defined';
 import {
   ClusterBackupError,
@@ -65,12 +66,12 @@ function withColdBackupHint({
 }
 
 function safetyBackupError(cause: Error): ClusterBackupError {
-  return rewordError(cause, ({ code, message, next }) => ({
+  return rewordError(cause, ({ code, message, ...info }) => ({
     message: `The safety backup failed, so nothing was changed. ${message}`,
     next:
       code === 'swarm.changedMeanwhile'
         ? 'Stop the project or the services that write to it, then restore again.'
-        : `${next} Or restore without a safety backup.`,
+        : advise`${adviceOf(info)} Or restore without a safety backup.`,
   }));
 }
 

@@ -1,3 +1,4 @@
+import { advise, encryptionAdvice, nextStep, type Advice } from '../../../core/advice';
 import type { Manifest } from '../../../core/model';
 import { defined } from '../../../core/util/defined';
 import { counted, truncatedListText } from '../../../text/figures';
@@ -38,7 +39,12 @@ export function describeGaps(
   return [...new Set(gaps.map(({ reason }) => reason))].map((cause) => {
     const own = gaps.filter(({ reason }) => reason === cause);
     const names = truncatedListText(own.map(nameOf));
-    const item = (label: string, text: string, next: string) => ({ cause, label, text, next });
+    const item = (label: string, text: string, next: string | Advice) => ({
+      cause,
+      label,
+      text,
+      ...nextStep(next),
+    });
     switch (cause) {
       case 'forbidden':
         return item(
@@ -56,7 +62,7 @@ export function describeGaps(
         return item(
           'Secrets not backed up',
           'Secrets are left out, because the backup is not encrypted.',
-          `If you do not need them, add "secrets" to "resources.exclude". Turn encryption on: cluster-backup passphrase ${cluster} --turn-on`,
+          advise`If you do not need them, add "secrets" to "resources.exclude". ${encryptionAdvice(cluster)}`,
         );
       case 'claimData':
         return item(

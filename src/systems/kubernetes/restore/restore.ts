@@ -1,4 +1,6 @@
 import { finished } from 'node:stream/promises';
+import { advise } from '../../../core/advice';
+import { resumeCommand } from '../../../core/backups/halfRestored';
 import type { ItemSelector } from '../../../core/model';
 import type { PlanLine, PlannedChange } from '../../../core/plan';
 import { applicableLines, blocker, warning } from '../../../core/planLines';
@@ -189,7 +191,7 @@ function interruptedWarning(work: readonly string[]): PlanLine | false {
     warning(
       'kubernetes.interrupted',
       `An interrupted run has yet to ${truncatedListText(work)}`,
-      'A restore does that first. If nothing is left to restore, run "cluster-backup resume CLUSTER".',
+      advise`A restore does that first. If nothing is left to restore, run ${resumeCommand('CLUSTER')}.`,
     )
   );
 }

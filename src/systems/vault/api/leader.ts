@@ -68,7 +68,7 @@ export async function findLeader(servers: Servers, signal: AbortSignal): Promise
     failures[0];
   if (failures.length === 1 || !isClusterBackupError(best)) throw best;
   const message = [...new Set([best, ...failures].map(messageOf))].join(' ');
-  throw rewordError(best, ({ next }) => ({ message, next }));
+  throw rewordError(best, () => ({ message }));
 }
 
 /** Goes to the address that a server gives for the leader. @throws like `findLeader` */
@@ -94,8 +94,7 @@ export async function followToLeader(
       if (!isClusterBackupError(error)) throw error;
       const message = `${standby} ${error.message}`;
       // A standby still names a lost leader for a few seconds.
-      if (!hasCode(error, /\.(sealed|unreachable)$/))
-        throw rewordError(error, ({ next }) => ({ message, next }));
+      if (!hasCode(error, /\.(sealed|unreachable)$/)) throw rewordError(error, () => ({ message }));
       const next =
         'Check that more than half of the servers run and are unsealed. If this machine reaches the leader at another address, add that to `address`.';
       throw vaultErrors.noLeader({ message, next, cause: error });

@@ -1,3 +1,4 @@
+import { advise } from '../../../core/advice';
 import { coreErrors, isCancellation, toErrorInfo, unlessCancelled } from '../../../core/errors';
 import type { RestoreCheck, RunContext, WholeRestoreRequest } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
@@ -114,7 +115,7 @@ async function settleServers(
   const sealedError = (reason: string, firstStep = '') =>
     vaultErrors.restoreSealed({
       message: `${cluster.target.title} has the snapshot, but is sealed. ${reason} Servers: ${[...sent.working.map(({ address }) => address), ...sent.absent, ...sent.unchecked].join(', ')}.`,
-      next: `${firstStep} ${unsealAdvice(cluster, sent.working)}`.trim(),
+      next: advise`${firstStep && `${firstStep} `}${unsealAdvice(cluster, sent.working)}`,
     });
   for (;;) {
     context.progress({ phase: 'Checking each server' });

@@ -1,3 +1,4 @@
+import { advise, cliOnly, commandPart, type Advice } from '../../../core/advice';
 import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { shellWord } from '../../../text/escape';
@@ -77,11 +78,12 @@ export class Unsealer {
 }
 
 /** Says how to continue later. A sealed cluster can't list its servers, so the command names them. */
-export function unsealAdvice({ target }: VaultCluster, clients: readonly VaultClient[]): string {
+export function unsealAdvice({ target }: VaultCluster, clients: readonly VaultClient[]): Advice {
   const others = clients
     .map(({ address }) => address)
     .filter((address) => !target.addresses.includes(address));
   const answer =
     others.length === 0 ? '' : ` --answer ${shellWord(`${SERVERS_FIELD}=${others.join(',')}`)}`;
-  return `To unseal, run "cluster-backup recover ${shellWord(target.name)} --step ${UNSEAL_STEP}${answer}". In a script, add --keys-file or --keys-env.`;
+  const args = `recover ${shellWord(target.name)} --step ${UNSEAL_STEP}${answer}`;
+  return advise`To unseal, run ${commandPart('recover', args)}.${cliOnly(' In a script, add --keys-file or --keys-env.')}`;
 }

@@ -90,7 +90,7 @@ async function testConnectionWithRetry(
       return describeStatus(await testConnection(services, cluster));
     } catch (error) {
       if (isCancellation(error)) throw error;
-      const { message, next, code, category } = toErrorInfo(error);
+      const { message, next, advice, code, category } = toErrorInfo(error);
       services.log.warn(`Add cluster ${cluster.name}: ${code}: ${message}`);
       const title = `The connection test for ${cluster.name} failed.`;
       const { text, more } = messageFrom(message);
@@ -99,7 +99,7 @@ async function testConnectionWithRetry(
         ...fitDialog(
           title,
           [fits && text],
-          [fits ? more : message, editorAdvice(next), `Error code: ${code}`],
+          [fits ? more : message, editorAdvice({ next, advice }), `Error code: ${code}`],
         ),
         buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
       });

@@ -42,7 +42,9 @@ export function backupWarningDialog(
       ],
       notices
         .filter((one) => one.text !== undefined || !warnings.includes(one))
-        .map((one) => editorAdvice(noticeText(one))),
+        .map((one) =>
+          noticeText({ ...one, text: editorAdvice({ next: one.text, advice: one.advice }) }),
+        ),
     ),
     buttons: applicableEntries([undecided > 0 && CHOOSE_FOLDERS.title, BACK_UP, companion]),
   };

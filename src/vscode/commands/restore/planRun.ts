@@ -41,9 +41,9 @@ export async function confirmPlan({ ui }: Services, page: AnySession): Promise<b
   return isConfirmed;
 }
 
-export function failureOutcome({ category, message, next, code }: ErrorInfo): PlanOutcome {
+export function failureOutcome({ category, message, next, advice, code }: ErrorInfo): PlanOutcome {
   const kind = category === 'cancelled' ? 'cancelled' : 'failed';
-  return { kind, message, next: editorAdvice(next), code };
+  return { kind, message, next: editorAdvice({ next, advice }), code };
 }
 
 export function copySafetyBackup(services: Services, entry: ClusterEntry): void {

@@ -1,10 +1,12 @@
+import { adviceOf, type AdviceAction } from '../../../core/advice';
+import type { Notice } from '../../../core/sheet';
 import type { ErrorInfo } from '../../../core/errors';
 import { commands } from '../../../ids';
 import { messageFrom } from './message';
 import type { Message } from './message';
 import type { CommandButton } from './notify';
 
-type Shown = Pick<ErrorInfo, 'message' | 'next' | 'code'>;
+type Shown = Pick<ErrorInfo, 'message' | 'next' | 'advice' | 'code'>;
 
 /** After these errors the cluster has, or may have, the restored state. The user must check that first. */
 export const MAY_BE_RESTORED = /\.restore(Unchecked|Unconfirmed)$/;
@@ -18,32 +20,28 @@ const HEADLINES: readonly (readonly [code: RegExp, text: string])[] = [
   [/^core\.restoreIncomplete$/, 'Only a part of the changes was made.'],
 ];
 
-/** Advice for the command line, and the same advice for the editor. */
-const EDITOR_ADVICE: readonly (readonly [RegExp, string])[] = [
-  [/Turn encryption on: cluster-backup passphrase .* --turn-on/, 'Run “Encrypt Backups…”.'],
-  [/"cluster-backup create" with --new-vault, or .* in the editor/, '“Back Up Now…”'],
-  [/"cluster-backup create [^"]* --new-(?:passphrase|cluster)"/, '“Back Up Now…”'],
-  [/"cluster-backup refill"/, '“Refill Backup Folder from Copies…”'],
-  [/["`]cluster-backup folders [^"`]*["`]/, '“Choose Folders…”'],
-  [/"cluster-backup recover [^"]*"/, '“Recover Cluster…”'],
-  [/"cluster-backup resume [^"]*"/g, '“Show Unfinished Restore”'],
-  [/run the same command with --accept \S+(?=\.$)/, 'confirm the second plan'],
-  [/ In a script, add --keys-file or --keys-env\./, ''],
-  [/"cluster-backup copy"/, '“Copy Backups Now”'],
-  [/"cluster-backup notify"/, '“Send Test Notification”'],
-  [/"cluster-backup delete [^"]*"/, '“Delete Backup…”'],
-  [/"cluster-backup find --all TEXT"/, '“Search All Backups…”'],
-  [/"cluster-backup (inspect|ls)"/, '“Open Backup”'],
-  [/a backup from "cluster-backup list"/, 'a backup in the Clusters view'],
-  [/"cluster-backup contents CLUSTER"/, 'The Clusters view'],
-  [/: restore --dry-run/, ' with “Show Restore Plan (Dry Run)…”'],
-  [/ with --answer node:OLD=NEW/, ' in the plan'],
-  [/,? or (use another file with --config|with --passphrase-env|--private-key)/, ''],
-];
+const ACTIONS: Readonly<Record<AdviceAction, CommandButton>> = {
+  backUp: ['Back Up Now…', commands.createBackup],
+  chooseFolders: ['Choose Folders…', commands.chooseFolders],
+  copy: ['Copy Backups Now', commands.copyBackups],
+  delete: ['Delete Backup…', commands.deleteBackup],
+  encrypt: ['Encrypt Backups…', commands.encryptBackups],
+  notify: ['Send Test Notification', commands.testNotification],
+  open: ['Open Backup', commands.openBackup],
+  planRestore: ['Show Restore Plan (Dry Run)…', commands.planRestore],
+  recover: ['Recover Cluster…', commands.recoverCluster],
+  refill: ['Refill Backup Folder from Copies…', commands.refillFolder],
+  resume: ['Show Unfinished Restore', commands.resolveRestore],
+  search: ['Search All Backups…', commands.searchBackups],
+};
 
-/** Names the editor's command instead of a command line, where there is one. */
-export function editorAdvice(next: string): string {
-  return EDITOR_ADVICE.reduce((text, [line, command]) => text.replace(line, command), next);
+/** Renders a next step with the editor's commands instead of command lines. */
+export function editorAdvice(step: Pick<Notice, 'next' | 'advice'>): string {
+  return adviceOf(step)
+    .map(({ text, action, editorText }) =>
+      action ? `“${ACTIONS[action][0]}”` : (editorText ?? text),
+    )
+    .join('');
 }
 
 /**
@@ -52,22 +50,22 @@ export function editorAdvice(next: string): string {
  * @param headline replaces the error's first sentence, which then is a detail too
  */
 export function errorMessage(
-  { message, next, code }: Shown,
+  { message, next, advice, code }: Shown,
   headline = HEADLINES.find(([codes]) => codes.test(code))?.[1],
 ): Message {
   const start = headline === undefined ? messageFrom(message) : { text: headline, more: message };
-  return { ...start, next: editorAdvice(next), code };
+  return { ...start, next: editorAdvice({ next, advice }), code };
 }
 
 const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
   [/^editor\.untrusted$/, ['Manage Workspace Trust', 'workbench.trust.manage']],
-  [/^editor\.(noBackups|notAllowed)$/, ['Back Up Now…', commands.createBackup]],
-  [/^core\.needsEncryption$/, ['Encrypt Backups…', commands.encryptBackups]],
+  [/^editor\.(noBackups|notAllowed)$/, ACTIONS.backUp],
+  [/^core\.needsEncryption$/, ACTIONS.encrypt],
   [
     /^config\.secretMissing$|\.(tokenUnknown|tokenExpired|badToken|badLogin|apiLogin)$/,
     ['Enter Secrets…', commands.enterSecrets],
   ],
-  [/\.(noLeader|sealed|restoreSealed)$/, ['Recover Cluster…', commands.recoverCluster]],
+  [/\.(noLeader|sealed|restoreSealed)$/, ACTIONS.recover],
   [
     /^config\.(invalid|badSecret)$|^core\.(needsKey|unknownCluster|unknownSystem)$|\.bad(Connection|Address|CaFile)$/,
     ['Open Configuration', commands.openConfig],
@@ -76,6 +74,7 @@ const NEXT_STEPS: readonly (readonly [code: RegExp, step: CommandButton])[] = [
 ];
 
 /** Returns the command that helps with an error, if trying again is not enough. */
-export function nextStepOf({ code }: Pick<ErrorInfo, 'code'>): CommandButton | undefined {
-  return NEXT_STEPS.find(([codes]) => codes.test(code))?.[1];
+export function nextStepOf(error: Shown): CommandButton | undefined {
+  const action = adviceOf(error).find((part) => part.action !== undefined)?.action;
+  return NEXT_STEPS.find(([codes]) => codes.test(error.code))?.[1] ?? (action && ACTIONS[action]);
 }

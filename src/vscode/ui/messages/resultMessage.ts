@@ -11,14 +11,17 @@ export function resultMessage(sheet: Sheet): [level: 'info' | 'warn' | 'error', 
   const { title, verdict, facts } = sheet;
   if (verdict?.tone === 'bad') {
     const { next, code, ...what } = verdict;
-    return ['error', { ...messageFrom(noticeText(what)), next: next && editorAdvice(next), code }];
+    return [
+      'error',
+      { ...messageFrom(noticeText(what)), next: next && editorAdvice(verdict), code },
+    ];
   }
   const notices = applicableEntries(sheet.notices);
   const [warning] = warningsOf(sheet);
   if (warning !== undefined) {
     const others = notices.filter((notice) => notice.title !== warning);
-    const { next } = notices.find((notice) => notice.title === warning) ?? {};
-    const advice = next && editorAdvice(next);
+    const first = notices.find((notice) => notice.title === warning);
+    const advice = first?.next && editorAdvice(first);
     return [
       'warn',
       { ...messageFrom(warning), next: advice, notices: [...others, verdict], facts },

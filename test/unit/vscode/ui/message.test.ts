@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict';
+import { fromErrorInfo, rewordError, toErrorInfo } from '../../../../src/core/errors';
 import { backupFolderErrors } from '../../../../src/backupFolder/errors';
 import { applicableEntries, factsWithValues } from '../../../../src/core/sheet';
 import { errorMessage, nextStepOf } from '../../../../src/vscode/ui/messages/errorMessage';
@@ -38,6 +39,16 @@ describe('An error in the editor', () => {
     const { next = '' } = errorMessage(error);
     assert.match(next, /run “Back Up Now…”\..*run “Refill Backup Folder from Copies…”\.$/);
     assert.doesNotMatch(next, /cluster-backup|CLUSTER/);
+  });
+
+  it('has the button of its action, also after it was reworded in a worker', () => {
+    const sent = structuredClone(toErrorInfo(rewordError(error, () => ({ message: 'Other.' }))));
+    assert.equal(nextStepOf(fromErrorInfo(sent))?.[0], 'Back Up Now…');
+  });
+
+  it('loses the action together with its next step', () => {
+    assert.equal(nextStepOf(rewordError(error, () => ({ next: 'Wait.' }))), undefined);
+    assert.equal(errorMessage({ ...toErrorInfo(error), next: 'Wait.' }).next, 'Wait.');
   });
 
   it('starts with the warning that a restore may have been applied', () => {

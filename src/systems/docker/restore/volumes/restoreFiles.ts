@@ -1,3 +1,4 @@
+import { advise, cliOnly } from '../../../../core/advice';
 import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
 import type { ChangeResult, ItemSelector } from '../../../../core/model';
 import type { PlannedChange, PlanLine } from '../../../../core/plan';
@@ -282,7 +283,7 @@ async function openVolumes(
       if (definition === undefined || on === undefined) {
         throw coreErrors.planChanged({
           message: `The engine of ${volume} is not reached.`,
-          next: 'Choose a replacement node with --answer node:OLD=NEW.',
+          next: advise`Choose a replacement node ${cliOnly('with --answer node:OLD=NEW', 'in the plan')}.`,
         });
       }
       const engineHelpers = await helpers.on(on.engine);

@@ -1,3 +1,4 @@
+import { adviceText, advise, type Advice } from '../../../../../core/advice';
 import type { Manifest } from '../../../../../core/model';
 import type { BackupRequest, RunContext } from '../../../../../core/ports';
 import { defined } from '../../../../../core/util/defined';
@@ -233,7 +234,7 @@ function whyLeftOut(
   if (one.reason !== undefined) {
     return {
       reason: 'notChosen',
-      message: undecidedText(one.reason, cluster),
+      message: adviceText(undecidedAdvice(one.reason, cluster)),
       undecided: one.reason,
     };
   }
@@ -251,9 +252,10 @@ function whyLeftOut(
 }
 
 /** Says why a folder needs a decision, and how to make it. */
-export function undecidedText(reason: string, cluster: string): string {
+export function undecidedAdvice(reason: string, cluster: string): Advice {
   const why = reason === 'large' ? 'It has over 10 GB.' : 'It is not in a project’s folder.';
-  return `${why} To include or exclude it, run \`cluster-backup folders ${shellWord(cluster)}\`.`;
+  const text = `\`cluster-backup folders ${shellWord(cluster)}\``;
+  return advise`${why} To include or exclude it, run ${{ text, action: 'chooseFolders' }}.`;
 }
 
 function noteOn(one: DecidedPath, { node, own }: FolderMachine): string | undefined {

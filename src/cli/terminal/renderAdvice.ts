@@ -1,0 +1,56 @@
+import { adviceText, type Advice, type AdvicePart } from '../../core/advice';
+import { shellWord } from '../../text/escape';
+import { absolutePath, type Terminal } from './terminal';
+
+export interface GivenOptions {
+  config?: string;
+  passphraseEnv?: string;
+  privateKey?: string;
+  secret?: [name: string, file: string][];
+  secretEnv?: [name: string, variable: string][];
+}
+
+/** The commands that report an unfinished restore, and whose options mean the same for `resume`. */
+export const COMMANDS_WITH_ADVICE = ['restore', 'undo', 'resume', 'create', 'clusters', 'doctor'];
+
+/** Adds the options of this invocation to the commands that need them, so that they work as printed, in any folder. */
+export function renderAdvice(advice: Advice, given: GivenOptions, terminal: Terminal): string {
+  const parts = advice.map((part) => {
+    if (part.needs === undefined) return part;
+    const words = [
+      ...(given.config ? ['--config', absolutePath(terminal, given.config)] : []),
+      ...(part.needs === 'secrets' ? restoreWords(given, terminal) : []),
+    ];
+    return { ...part, text: [part.text, ...words.map(shellWord)].join(' ') };
+  });
+  return adviceText(parts);
+}
+
+/**
+ * Renders the `advice` of an error, a plan line or a notice into the member that it describes. Documents also contain
+ * data from clusters, so any other value stays as it is.
+ */
+export function withRenderedAdvice(value: unknown, render: (advice: Advice) => string): unknown {
+  if (typeof value !== 'object' || value === null || !('advice' in value)) return value;
+  const { advice, ...rest } = value as Record<string, unknown>;
+  if (!isAdvice(advice)) return value;
+  const member = ['next', 'detail', 'text'].find((name) => rest[name] === adviceText(advice));
+  return member === undefined ? value : { ...rest, [member]: render(advice) };
+}
+
+function isAdvice(value: unknown): value is Advice {
+  const isPart = (part: unknown) => typeof (part as Partial<AdvicePart> | null)?.text === 'string';
+  return Array.isArray(value) && value.length > 0 && value.every(isPart);
+}
+
+function restoreWords(given: GivenOptions, terminal: Terminal): string[] {
+  const { passphraseEnv, privateKey, secret = [], secretEnv = [] } = given;
+  // Standard input can't be read again.
+  const files = secret.filter(([, file]) => file !== '-');
+  return [
+    ...(passphraseEnv ? ['--passphrase-env', passphraseEnv] : []),
+    ...(privateKey ? ['--private-key', absolutePath(terminal, privateKey)] : []),
+    ...files.flatMap(([name, file]) => ['--secret', `${name}=${absolutePath(terminal, file)}`]),
+    ...secretEnv.flatMap(([name, variable]) => ['--secret-env', `${name}=${variable}`]),
+  ];
+}
