@@ -138,7 +138,7 @@ async function buildDist() {
   await Promise.all([chunks, workers, launcher, pages].map(build));
   await chmod(join(root, 'dist/cli.js'), 0o755);
   // The schema of cluster-backup.jsonc is derived from the parser that reads it.
-  const { schemaText } = createRequire(import.meta.url)('../out/src/runtime/configSchema.js');
+  const { schemaText } = createRequire(import.meta.url)('../out/src/runtime/setup/configSchema.js');
   await mkdir(join(root, 'dist/schemas'));
   await writeFile(join(root, 'dist/schemas/cluster-backup.schema.json'), schemaText());
 }

@@ -95,7 +95,7 @@ const onlyInFullUnderWine = [
   'runtime/calls/shownChanges',
   'runtime/calls/otherFiles',
   'core/agent/copyQueues',
-  'vscode/panels/historyReader',
+  'vscode/history/historyReader',
 ].flatMap(testsOfModule);
 const notUnderWine = slowUnderWine.concat(
   process.env.CLUSTER_BACKUP_TEST_CRASHES === 'all' ? [] : onlyInFullUnderWine,

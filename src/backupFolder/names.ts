@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, labelForFileName } from '../core/model';
 import type { Manifest } from '../core/model';
-import { isPartialScope } from '../core/policy/policyBackup';
+import { isPartialScope } from '../core/backups/policyBackup';
 import type { BackupName } from '../core/ports';
 import { backupFolderErrors } from './errors';
 

@@ -2,7 +2,7 @@ import type { Dirent, Stats } from 'node:fs';
 import { lstat, opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type BackupFile, type Manifest } from '../core/model';
-import { storedSizeError } from '../core/operations/verify/verifySource';
+import { storedSizeError } from '../core/operations/verifySource';
 import { VERSION } from '../core/version';
 import { errnoOf, unlessMissing, backupFolderError } from './errors';
 import { mapLimited } from './fs/files';

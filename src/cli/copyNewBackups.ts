@@ -1,7 +1,7 @@
 import { dirname } from 'node:path';
 import type { ClusterConfig } from '../core/config/parse';
 import { locationText } from '../core/copies/copyAddress';
-import { defectTexts } from '../core/copies/copyText';
+import { defectTexts } from '../core/operations/copy/copyText';
 import { coreErrors } from '../core/errors';
 import type { ClusterBackupError } from '../core/errors';
 import type { CopyReport } from '../core/operations/copy/copyTypes';

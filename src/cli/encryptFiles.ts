@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
-import { readKeyFile } from '../runtime/setup/resolvedCluster';
-import type { ResolvedCluster } from '../runtime/setup/resolvedCluster';
+import { readKeyFile } from '../runtime/cluster/resolvedCluster';
+import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import type { ClusterConfig } from '../core/config/parse';
 import { fromErrorInfo } from '../core/errors';
 import type { LeftFile, Replacements } from '../core/operations/encrypt/encryptionTypes';

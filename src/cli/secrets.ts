@@ -7,11 +7,11 @@ import {
   secretProblem,
 } from '../core/config/secrets';
 import type { SecretLookup, SecretNeed } from '../core/config/secrets';
-import type { ResolvedCluster } from '../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../runtime/cluster/resolvedCluster';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../core/errors';
 import type { Cli } from './cli';
 import { cliErrors } from './cliErrors';
-import { readEnvironmentSecret, readPreviousSecrets } from '../runtime/setup/environmentSecret';
+import { readEnvironmentSecret, readPreviousSecrets } from '../runtime/secrets/environmentSecret';
 import type { PassphraseTestResult } from '../runtime/calls/passphraseOperations';
 import { promptLine } from './terminal/prompt';
 
@@ -34,7 +34,7 @@ export async function resolveClusterSecrets(
 }
 
 async function resolveWithLookup(cli: Cli, cluster: ClusterConfig, lookup: SecretLookup) {
-  const { resolveCluster } = await import('../runtime/setup/resolvedCluster');
+  const { resolveCluster } = await import('../runtime/cluster/resolvedCluster');
   return resolveCluster(cluster, await requireSystem(cli, cluster), lookup);
 }
 

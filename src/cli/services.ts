@@ -62,7 +62,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     async readConfig(file, log) {
       const { readConfigFile } = await import('../runtime/setup/configFiles');
       await (
-        await import('../runtime/environment/snapMigration')
+        await import('../runtime/storage/snapMigration')
       ).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).backupFolder);
     },
@@ -74,7 +74,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       return createOperations({ activities, state, by, from, env: terminal.env });
     },
     openFolderOrCopies: async (folder, log) =>
-      (await import('../runtime/openFolderOrCopies')).openFolderOrCopies(folder, log),
+      (await import('../runtime/storage/openFolderOrCopies')).openFolderOrCopies(folder, log),
     async activities() {
       const { openActivityFolder } = await import('../runtime/state/activityFolder');
       return openActivityFolder({ folder: (await folders()).activities, clock });
@@ -84,7 +84,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
       return () => (hangUp.listener = undefined);
     },
     async detectEncryption(path) {
-      const { loadEncryptor } = await import('../runtime/createClusterDependencies');
+      const { loadEncryptor } = await import('../runtime/cluster/createClusterDependencies');
       const file = await open(path, 'r');
       try {
         const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);

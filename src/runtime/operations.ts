@@ -1,10 +1,9 @@
 import { throwIfCancelled } from '../core/errors';
-import { planUndecidedFolders, surveyFolders } from '../core/folders/surveyFolders';
+import { planUndecidedFolders, surveyFolders } from '../core/operations/backup/surveyFolders';
 import type { BackupChoices, HostedRef } from '../core/model';
 import { backUp, planBackup, downloadHosted } from '../core/operations/backup/backup';
 import type { BackupOptions } from '../core/operations/backup/backup';
-import { hostedAction } from '../core/operations/clusterDependencies';
-import type { ClusterDependencies } from '../core/operations/clusterDependencies';
+import { hostedAction } from '../core/operations/backupStorage';
 import type { RestoreOptions, RestoreResult } from '../core/operations/restore/itemisedRestore';
 import { planRestore } from '../core/operations/restore/planRestore';
 import type { PlanOptions } from '../core/operations/restore/planRestore';
@@ -12,21 +11,21 @@ import { isInBackupFolder, deleteBackup } from '../core/operations/prune/deleteB
 import { withRestoreRecorded, restore } from '../core/operations/restore/restore';
 import type { StoredSource } from '../core/operations/storedSource';
 import { reportDamageBehind } from '../core/operations/verify/recordDamage';
-import { isDamageCode } from '../core/operations/verify/verifySource';
+import { isDamageCode } from '../core/operations/verifySource';
 import { defined } from '../core/util/defined';
 import { isHostedPlan } from '../core/plan';
 import type { AnyRestorePlan, RemovePlan } from '../core/plan';
-import { isHostedMode } from '../core/policy/hostedPolicy';
-import type { DecryptionSecrets, RunContext } from '../core/ports';
+import { isHostedMode } from '../core/backups/hostedPolicy';
+import type { DecryptionSecrets, RunContext, ClusterDependencies } from '../core/ports';
 import { openBackupFolder } from '../backupFolder/backupFolder';
-import { openFolderOrCopies } from './openFolderOrCopies';
+import { openFolderOrCopies } from './storage/openFolderOrCopies';
 import { createClusterOperations } from './calls/clusterOperations';
 import { createContentsOperations } from './calls/contentsOperations';
 import { createHistoryOperations } from './calls/historyOperations';
 import { createIndexOperations } from './calls/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
 import { readSource } from './reading/readSource';
-import { createVerifyCopiesOperation } from './reading/verifyCopiesOperation';
+import { createVerifyCopiesOperation } from './calls/verifyCopiesOperation';
 import { createVerifyOperation } from './calls/verifyOperation';
 import { createCopyOperations } from './calls/copyOperations';
 import { inspectOperations } from './calls/inspectOperations';
@@ -35,24 +34,24 @@ import {
   formatToRestore,
   loadEncryptor,
   withClusterDependencies,
-} from './createClusterDependencies';
-import type { SourceRef } from './createClusterDependencies';
+} from './cluster/createClusterDependencies';
+import type { SourceRef } from './cluster/createClusterDependencies';
 import { createEncryptionOperations } from './calls/encryptionOperations';
 import { createPassphraseOperations } from './calls/passphraseOperations';
 import { planWithDifferences } from './calls/planWithDifferences';
 import { createPolicyOperations } from './calls/policyOperations';
 import { createRefillOperations } from './calls/refillOperations';
 import { createRehearsalOperations } from './calls/rehearsalOperations';
-import type { ResolvedCluster } from './setup/resolvedCluster';
+import type { ResolvedCluster } from './cluster/resolvedCluster';
 import { createRuntime } from './calls/runtime';
 import type { ActivityParams } from './calls/runtime';
 import { createUndoOperations } from './calls/undoOperations';
 import { createVerdictOperations } from './calls/verdictOperations';
 import { createSearchOperations } from './calls/searchOperations';
 import { createBackupFolderOperations } from './calls/backupFolderOperations';
-import { backupFolderOptions } from './backupFolderOptions';
-import { createIncrementalSetupOperations } from './setup/incrementalSetupOperations';
-import { freeUnusedData, keepDataForTrash } from './repositories/unusedData';
+import { backupFolderOptions } from './storage/backupFolderOptions';
+import { createIncrementalSetupOperations } from './calls/incrementalSetupOperations';
+import { freeUnusedData, keepDataForTrash } from './storage/unusedData';
 
 export type { ActivityParams } from './calls/runtime';
 export type { OperationsOptions } from './messages/workerMessages';

@@ -1,12 +1,12 @@
-import { takenAtOf } from '../core/policy/policyBackup';
-import { isOtherFileCode } from '../core/operations/verify/otherFiles';
+import { takenAtOf } from '../core/backups/policyBackup';
+import { isOtherFileCode } from '../core/backups/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
 import type { StoredBackup } from '../core/backups/backup';
 import { safetyBackupName } from '../core/backups/safetyName';
 import { locationText } from '../core/copies/copyAddress';
-import { copyStateText } from '../core/copies/copyText';
+import { copyStateText } from '../core/operations/copy/copyText';
 import { missingObjectsText, readLiveText } from '../core/model';
-import { pathsText, undecidedFoldersOf } from '../core/folders/undecided';
+import { pathsText, undecidedFoldersOf } from '../core/mountedFolders/undecided';
 import type { BackupFile, Differences, Manifest } from '../core/model';
 import type { InspectedFile, SystemDefinition } from '../core/ports';
 import { factsWithValues, applicableEntries } from '../core/sheet';

@@ -1,6 +1,6 @@
 import type { ErrorInfo } from '../core/errors';
 import type { SystemDefinition } from '../core/ports';
-import type { ClusterEntry } from '../runtime/clusterEntry';
+import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
 
 /** Returns the terms for a system's files in the backup folder, or undefined if the system stores none there. */
 export function backupFolderLabels({

@@ -1,5 +1,5 @@
-import { backupFolderErrorOf } from '../runtime/clusterEntry';
-import type { ClusterEntry } from '../runtime/clusterEntry';
+import { backupFolderErrorOf } from '../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
 import { applicableEntries } from '../core/sheet';
 import type { SystemDefinition } from '../core/ports';
 import type { Fact } from '../core/sheet';

@@ -1,6 +1,6 @@
 import { pickNextStep } from '../core/advice';
-import type { ClusterEntry } from '../runtime/clusterEntry';
-import type { Verdict } from '../core/backups/verdict';
+import type { ClusterEntry } from '../runtime/cluster/clusterEntry';
+import type { Verdict } from '../core/verdict/verdict';
 import type { ErrorInfo } from '../core/errors';
 import type { Activity } from '../core/operations/activity';
 import { unfinishedText } from '../core/operations/replace/unfinishedText';

@@ -2,7 +2,7 @@ import { SAFETY_LABEL } from '../core/backups/platformBackups';
 import { SAFETY_BACKUP } from '../core/backups/safetyName';
 import type { ErrorInfo } from '../core/errors';
 import type { HostedBackup, HostedPart, HostedState } from '../core/model';
-import { parseScheduledLabel } from '../core/policy/hostedPolicy';
+import { parseScheduledLabel } from '../core/backups/hostedPolicy';
 import type { SystemDefinition } from '../core/ports';
 import type { RetentionDecision } from '../core/retention/decide';
 import { applicableEntries } from '../core/sheet';

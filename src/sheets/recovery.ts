@@ -1,6 +1,6 @@
-import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/recovery/quorumRecovery';
 import { errorNotice } from '../core/sheet';
 import type { Notice, Question, Sheet } from '../core/sheet';
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../core/ports';
 
 /** The editor's state of a recovery. It contains no secret. */
 export interface RecoveryState {

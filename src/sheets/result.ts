@@ -2,12 +2,12 @@
 import { nextStep, pickNextStep } from '../core/advice';
 import { locationText } from '../core/copies/copyAddress';
 import type { CopyResult } from '../core/operations/verify/verifyCopies';
-import { isOtherFileCode } from '../core/operations/verify/otherFiles';
+import { isOtherFileCode } from '../core/backups/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
-import { foldersText, undecidedFoldersOf, undecidedWarning } from '../core/folders/undecided';
+import { foldersText, undecidedFoldersOf, undecidedWarning } from '../core/mountedFolders/undecided';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { BackupFile, HostedBackup, Verification } from '../core/model';
-import type { VerifyResult } from '../core/operations/verify/verifySource';
+import type { VerifyResult } from '../core/operations/verifySource';
 import type { Capabilities } from '../core/ports';
 import { applicableEntries } from '../core/sheet';
 import type { Fact, Notice, Sheet } from '../core/sheet';

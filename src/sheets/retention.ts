@@ -1,11 +1,11 @@
 import type { ForecastBackup } from '../core/retention/lifetimes';
 import { keepReasonsAt, backupsPresentAt } from '../core/retention/forecast';
-import { formatIntervalText } from '../core/retention/interval';
-import type { RetentionPolicy, RetentionSettings } from '../core/retention/settings';
+import { formatIntervalText } from '../core/time/interval';
 import { applicableEntries } from '../core/sheet';
 import type { Cell, Table } from '../core/sheet';
 import { counted, spanText } from '../text/figures';
 import { timeText } from '../text/localTime';
+import type { RetentionPolicy, RetentionSettings } from '../core/ports';
 
 type Backups = readonly ForecastBackup[];
 

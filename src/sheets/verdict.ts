@@ -1,5 +1,5 @@
-import type { Verdict } from '../core/backups/verdict';
-import { VERDICT_TITLES, verdictHeadline, verdictReport } from '../core/backups/verdictReport';
+import type { Verdict } from '../core/verdict/verdict';
+import { VERDICT_TITLES, verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
 import type { Notice, Tone } from '../core/sheet';
 import { spanText } from '../text/figures';
 

@@ -1,6 +1,6 @@
 import { openWalker } from '../core/contents/checkedWalk';
 import { hasCode, rewordError, toErrorInfo } from '../core/errors';
-import { isOtherFileCode } from '../core/operations/verify/otherFiles';
+import { isOtherFileCode } from '../core/backups/otherFiles';
 import type {
   FileKind,
   ObjectWalker,

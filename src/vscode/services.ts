@@ -3,15 +3,15 @@ import type { ActivityStore } from '../core/operations/activity';
 import type { OperationsClient } from '../runtime/workers/operationsClient';
 import type { ClusterEntry, ClusterStore } from './store/clusterStore';
 import type { ContentsStore, HostedStore } from './store/onDemandStore';
-import type { ScheduledRuns } from './schedules/scheduledRuns';
+import type { ScheduledRuns } from './store/scheduledRuns';
 import type { ChangesStore } from './store/changesStore';
 import type { PolicyStatusStore } from './store/policyStatusStore';
 import type { ClusterTreeNode } from './tree/nodes';
-import type { ActivityTree } from './tree/activityTree';
+import type { ActivityTree } from './activity/activityTree';
 import type { HealthChecks } from './tree/healthChecks';
 import type { SecretStore } from './secrets/secretStore';
 import type { AgentState } from '../core/agent/ports';
-import type { StatusBar } from './ui/statusBar';
+import type { StatusBar } from './status/statusBar';
 import type { Ui } from './ui/ui';
 
 /** The shared dependencies of commands, trees, editors and panels. Created once, in `activate`. */

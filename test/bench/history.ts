@@ -4,7 +4,7 @@ import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { withClusterDependencies } from '../../src/runtime/createClusterDependencies';
+import { withClusterDependencies } from '../../src/runtime/cluster/createClusterDependencies';
 import type { BackupFile } from '../../src/core/model';
 import { backUp } from '../../src/core/operations/backup/backup';
 import { INDEX_FILE } from '../../src/backupFolder/names';

@@ -44,9 +44,11 @@ const EXCEPTIONS: Record<string, string[]> = {
   // The name of the YAML form of an object. It is part of the addresses of tabs that the editor reopens.
   'core/ports/inspect.ts': ['compose'],
   'runtime/messages/fileMessages.ts': ['compose'],
-  'vscode/editors/': ['compose'],
+  'vscode/contents/': ['compose'],
+  'vscode/documents/': ['compose'],
   // The released name of the backup folder: in paths, in the configuration and in the JSON of `doctor`.
   'runtime/environment/': ['vault'],
+  'runtime/storage/snapMigration.ts': ['vault'],
   'cli/agent/units/container.ts': ['vault'],
   'cli/agent/units/userSetup.ts': ['vault'],
   'cli/commands/setup/doctor.ts': ['vault'],

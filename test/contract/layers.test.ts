@@ -24,7 +24,7 @@ function importsOf(file: string): string[] {
 /** Returns all relative imports of a file, including types and lazy imports. */
 function specifiersOf(file: string): string[] {
   const text = readFileSync(join(source, file), 'utf8');
-  return Array.from(text.matchAll(/(?:\bfrom |\bimport\()'(\.[^']+)'/g), ([, name = '']) =>
+  return Array.from(text.matchAll(/(?:\bfrom |\bimport\(\s*)'(\.[^']+)'/g), ([, name = '']) =>
     relative(source, resolve(source, dirname(file), name)),
   );
 }
@@ -47,9 +47,34 @@ function transitiveImports(entry: string): { files: Set<string>; modules: Set<st
 }
 
 const all = new Set(
-  readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((f) => f.endsWith('.ts')),
+  readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((f) => /\.tsx?$/.test(f)),
 );
 const under = (folder: string): string[] => [...all].filter((f) => f.startsWith(`${folder}/`));
+
+/** Returns the folders that contain a module, outermost first. `core/ports.ts` counts as part of `core/ports`. */
+function foldersOf(module: string): string[] {
+  const parts = module.split('/');
+  const paths = parts.map((_, at) => parts.slice(0, at + 1).join('/'));
+  return existsSync(join(source, module)) ? paths : paths.slice(0, -1);
+}
+
+/** Maps each folder to the sibling folders that it imports, with one such import. */
+function importsBetweenFolders(): Map<string, Map<string, string>> {
+  const imports = new Map<string, Map<string, string>>();
+  for (const file of all) {
+    const own = foldersOf(file.replace(/\.tsx?$/, ''));
+    for (const name of specifiersOf(file)) {
+      const other = foldersOf(name);
+      const depth = own.findIndex((folder, at) => folder !== other[at]);
+      const from = own[depth];
+      const to = other[depth];
+      if (from === undefined || to === undefined) continue;
+      const siblings = imports.get(from) ?? new Map<string, string>();
+      imports.set(from, siblings.set(to, `${file} imports ${name}`));
+    }
+  }
+  return imports;
+}
 
 describe('the layers', () => {
   it('all contain source files whose imports are found', () => {
@@ -94,12 +119,12 @@ describe('the layers', () => {
     });
     assert.deepEqual(found.sort(), [
       // These read /proc, our own state, or a configuration that was read before.
-      'runtime/environment/container.ts',
       'backupFolder/locks/processOwner.ts',
+      'runtime/environment/container.ts',
       'systems/docker/data/pause/ownContainer.ts',
       'systems/docker/data/pause/pauseRules.ts',
       'systems/docker/swarm/raftState.ts',
-      'vscode/commands/backup/createBackup.ts',
+      'vscode/backup/createBackup.ts',
     ]);
   });
 
@@ -119,6 +144,22 @@ describe('the layers', () => {
         );
       }
     }
+  });
+
+  it('have no sibling folders that import each other in a circle, even for types or lazily', () => {
+    const imports = importsBetweenFolders();
+    assert.ok(imports.get('core/operations')?.has('core/ports'));
+    const done = new Set<string>();
+    const visit = (folder: string, path: { folder: string; example: string }[]): void => {
+      const start = path.findIndex((step) => step.folder === folder);
+      if (start >= 0) assert.fail(path.slice(start).map(({ example }) => example).join('\n'));
+      if (done.has(folder)) return;
+      for (const [next, example] of imports.get(folder) ?? []) {
+        visit(next, [...path, { folder, example }]);
+      }
+      done.add(folder);
+    };
+    for (const folder of imports.keys()) visit(folder, []);
   });
 
   it('let only the systems import a system', () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ClusterEntry } from '../../src/runtime/clusterEntry';
+import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
 import type { HostedBackup } from '../../src/core/model';
 import { views } from '../../src/ids';
 import type { ClusterProblem } from '../../src/sheets/clusterState';
 import { systems } from '../../src/systems/registry';
 import { backupMenu, backupsMenu, clusterMenu, hostedMenu } from '../../src/vscode/tree/menus';
-import { remedyFor } from '../../src/vscode/tree/remedies';
+import { remedyFor } from '../../src/vscode/ui/remedies';
 import { sampleBackup, sampleEntry } from '../support/editor/entries';
 import { sampleVerdict } from '../support/editor/verdicts';
 

@@ -1,9 +1,9 @@
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { createClusterEntry } from '../../src/runtime/clusterEntry';
-import type { ClusterEntry } from '../../src/runtime/clusterEntry';
-import { resolveCluster } from '../../src/runtime/setup/resolvedCluster';
-import { dependsOnPlatform, judgedCluster } from '../../src/runtime/verdictSources';
+import { createClusterEntry } from '../../src/runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../../src/runtime/cluster/clusterEntry';
+import { resolveCluster } from '../../src/runtime/cluster/resolvedCluster';
+import { dependsOnPlatform, judgedCluster } from '../../src/runtime/cluster/verdictSources';
 import type { OperationsClient } from '../../src/runtime/workers/operationsClient';
 import { parseConfig } from '../../src/core/config/parse';
 import { systems } from '../../src/systems/registry';

@@ -1,11 +1,11 @@
 import { basename, dirname } from 'node:path/posix';
 import { joinAddress, locationText } from '../../core/copies/copyAddress';
-import { hiddenTexts, unreadableTexts } from '../../core/copies/copyText';
+import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';
 import { coreErrors } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
 import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
-import type { CopyListing, StoredCopy } from '../../core/operations/copy/copyTypes';
-import type { CopyStore, Log, BackupFolder, BackupFolderProblem } from '../../core/ports';
+import type { CopyListing } from '../../core/operations/copy/copyTypes';
+import type { CopyStore, Log, BackupFolder, BackupFolderProblem, StoredCopy } from '../../core/ports';
 import { copyErrors } from './errors';
 import { listCopies } from './listCopies';
 import { withCopyTimeouts } from './timeouts';

@@ -1,6 +1,6 @@
 import { addAbortSignal, pipeline, Transform } from 'node:stream';
 import type { Readable } from 'node:stream';
-import { verifyErrors } from '../../core/operations/verify/verifySource';
+import { verifyErrors } from '../../core/operations/verifySource';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import type { CopiedFile, CopyStore, ProgressUpdate, BackupFolderLock } from '../../core/ports';
 import { copyErrors } from './errors';

@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { LocalFile, RunContext, CopyStore } from '../../core/ports';
 import { throwIfCancelled } from '../../core/errors';
-import { verifyErrors } from '../../core/operations/verify/verifySource';
+import { verifyErrors } from '../../core/operations/verifySource';
 import { backupFolderError } from '../errors';
 import { openNoFollow } from '../fs/files';
 import { copyErrors } from './errors';

@@ -1,5 +1,5 @@
 import type { AgentClusterState } from '../../core/agent/ports';
-import { VERDICT_TITLES } from '../../core/backups/verdictReport';
+import { VERDICT_TITLES } from '../../core/verdict/verdictReport';
 import { locationText } from '../../core/copies/copyAddress';
 import { VERSION } from '../../core/version';
 import { SEVERITY, worstState, type ReportedState } from './readiness';

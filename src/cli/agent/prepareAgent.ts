@@ -1,9 +1,9 @@
-import { createAgentConfiguration, findMissingSecrets } from '../../runtime/unattended/agentConfiguration';
-import type { AgentConfiguration } from '../../runtime/unattended/agentConfiguration';
+import { createAgentConfiguration, findMissingSecrets } from '../../runtime/setup/agentConfiguration';
+import type { AgentConfiguration } from '../../runtime/setup/agentConfiguration';
 import { createAgentWork } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';
 import { openAgentMemory } from '../../runtime/state/agentMemory';
-import { ListingGuard } from '../../runtime/unattended/listingGuard';
+import { ListingGuard } from '../../runtime/storage/listingGuard';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { configErrors } from '../../core/config/configErrors';
 import { untilCancelled } from '../../core/util/untilCancelled';

@@ -10,7 +10,7 @@ import type {
 } from '../../core/agent/ports';
 import { failureOf } from '../../core/agent/runs';
 import { withVerdict } from '../../core/agent/verdictTracker';
-import type { VerdictReport } from '../../core/backups/verdictReport';
+import type { VerdictReport } from '../../core/verdict/verdictReport';
 
 /**
  * How often to check that the program file exists. It must be missing twice in a row, because an update takes a moment.

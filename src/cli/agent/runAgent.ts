@@ -3,7 +3,7 @@ import { createAgent } from '../../core/agent/agent';
 import { scheduleBackupsOf } from '../../core/backups/backupList';
 import type { AgentCluster, AgentDependencies } from '../../core/agent/ports';
 import { toErrorInfo } from '../../core/errors';
-import { formatIntervalText } from '../../core/retention/interval';
+import { formatIntervalText } from '../../core/time/interval';
 import { backupDueOf } from '../../core/schedule/backupDue';
 import { VERSION } from '../../core/version';
 import type { Cli } from '../cli';

@@ -1,7 +1,7 @@
 import { createAgent } from '../../core/agent/agent';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentState } from '../../core/agent/ports';
-import { verdictText } from '../../core/backups/verdictReport';
+import { verdictText } from '../../core/verdict/verdictReport';
 import { throwIfCancelled } from '../../core/errors';
 import type { Cli } from '../cli';
 import { EXIT } from '../cliErrors';

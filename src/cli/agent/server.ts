@@ -7,7 +7,7 @@ import type { Clock, Log } from '../../core/ports';
 import { listenAddressText, isHostAllowed } from './listenAddress';
 import type { ListenAddress } from './listenAddress';
 import type { AgentState } from '../../core/agent/ports';
-import type { VerdictReport } from '../../core/backups/verdictReport';
+import type { VerdictReport } from '../../core/verdict/verdictReport';
 import { locationText } from '../../core/copies/copyAddress';
 
 export interface ServerOptions {

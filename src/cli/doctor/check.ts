@@ -1,5 +1,5 @@
 import type { RunnerKind } from '../../backupFolder/runners';
-import type { VerdictReport } from '../../core/backups/verdictReport';
+import type { VerdictReport } from '../../core/verdict/verdictReport';
 
 /** The result of one check of `doctor`, as in the `--json` output. Fields may be added, never changed. */
 export interface Check {

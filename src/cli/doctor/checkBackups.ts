@@ -1,6 +1,6 @@
 import { isStored } from '../../core/backups/backup';
 import { hasAllData } from '../../core/backups/restorable';
-import { verdictReport } from '../../core/backups/verdictReport';
+import { verdictReport } from '../../core/verdict/verdictReport';
 import type { ClusterConfig } from '../../core/config/parse';
 import { readLiveText } from '../../core/model';
 import { verdictNotice } from '../../sheets/verdict';

@@ -2,7 +2,7 @@ import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { filesInFolder, isStored } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
-import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { rehearsalState } from '../../core/policy/rehearsalDue';
 import { ageText, spanText } from '../../text/figures';
 import { checkBackups, checkDamagedBackups, checkVerdict } from './checkBackups';
@@ -10,7 +10,7 @@ import { checkCopies } from './checkCopies';
 import { checkCopyVerification } from './checkCopyVerification';
 import { judgeCluster, type JudgedBackups } from '../lookup/clusterVerdict';
 import { scheduleBackupsOf } from '../../core/backups/backupList';
-import { dependsOnPlatform } from '../../runtime/verdictSources';
+import { dependsOnPlatform } from '../../runtime/cluster/verdictSources';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
 import { loadRecoverySheetCluster } from '../lookup/recoverySheetCluster';
@@ -126,7 +126,7 @@ async function checkEncryption(cli: Cli, cluster: ClusterConfig): Promise<Check>
         next: `Correct the passphrase. To see which passphrase opens which backup, run "cluster-backup passphrase ${cluster.name}".`,
       };
     }
-    const { loadEncryptor } = await import('../../runtime/createClusterDependencies');
+    const { loadEncryptor } = await import('../../runtime/cluster/createClusterDependencies');
     const [warning] = (await (await loadEncryptor()).warnings?.(encryption)) ?? [];
     return warning === undefined
       ? {

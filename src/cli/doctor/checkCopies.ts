@@ -2,7 +2,7 @@ import { toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import { locationText } from '../../core/copies/copyAddress';
 import { lockFrom } from '../../core/copies/copyLock';
-import { noCopiesReason } from '../../core/policy/hostedPolicy';
+import { noCopiesReason } from '../../core/backups/hostedPolicy';
 import { filesInFolder, isStored, isUsableFile } from '../../core/backups/backup';
 import { ageText, counted } from '../../text/figures';
 import type { Check } from './check';
@@ -37,7 +37,7 @@ export async function checkCopies(
     locations.map(async ({ to, lock }): Promise<Check> => {
       const location = locationText(to);
       try {
-        const { copyStatusAt } = await import('../../runtime/openFolderOrCopies');
+        const { copyStatusAt } = await import('../../runtime/storage/openFolderOrCopies');
         const copyStatus = await copyStatusAt(to, name, newest, context.signal);
         if (newest === undefined) {
           if (wanted?.files.some((file) => file.location === to && isUsableFile(file))) {
@@ -119,7 +119,7 @@ export async function withCopiesAsBackupFolder<T>(
 ): Promise<T> {
   const { openCopiesAsBackupFolder } =
     await import('../../backupFolder/copies/copiesAsBackupFolder');
-  const store = await (await import('../../runtime/openFolderOrCopies')).openCopyLocation(to);
+  const store = await (await import('../../runtime/storage/openFolderOrCopies')).openCopyLocation(to);
   try {
     return await read(openCopiesAsBackupFolder(store, to, cli.context.log));
   } finally {

@@ -68,7 +68,7 @@ export async function findDamage(
   { services, context }: Cli,
   cluster: ClusterConfig,
 ): Promise<Check[]> {
-  const { findStoredDamage } = await import('../../core/operations/verify/verifySource');
+  const { findStoredDamage } = await import('../../core/operations/verifySource');
   const { recordDamage } = await import('../../core/operations/verify/recordDamage');
   const backupFolder = await services.openFolderOrCopies(cluster.backupFolder, context.log);
   const next = `Check the disk of the backup folder, then run "cluster-backup create ${cluster.name}".`;
@@ -100,7 +100,7 @@ async function assertDecryptable(
 ): Promise<void> {
   if (file.manifest.encryption.kind === 'none') return;
   const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster);
-  const decryptor = await (await import('../../runtime/createClusterDependencies')).loadEncryptor();
+  const decryptor = await (await import('../../runtime/cluster/createClusterDependencies')).loadEncryptor();
   const decrypt = async (storage: BackupFolder) => {
     const stream = (await storage.read(file)).on('error', () => undefined);
     try {
@@ -121,7 +121,7 @@ async function assertRepositoriesOpen(
   keys: PasswordKeys,
 ): Promise<void> {
   if (incremental === undefined) return;
-  const { folderOfFile } = await import('../../runtime/reading/dataOfSource');
+  const { folderOfFile } = await import('../../runtime/storage/dataOfSource');
   const { openRepository } = await import('../../restic/read/dataReader');
   const options = { ...keys, backups: folderOfFile(path), state: (await services.folders()).state };
   const snapshots = new Map(incremental.contents.map((one) => [one.repository, one.snapshot]));

@@ -7,7 +7,7 @@ import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { policyKey } from '../../core/policy/effectivePolicy';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { backupDueOf } from '../../core/schedule/backupDue';
 import { ageText, counted } from '../../text/figures';
 import type { CheckFinding } from './check';
@@ -71,7 +71,7 @@ export async function checkInterruptedRuns(
     return { state: 'warning', message, next: 'Fix the connection first.' };
   }
   const { services, context, terminal } = cli;
-  const { withClusterDependencies } = await import('../../runtime/createClusterDependencies');
+  const { withClusterDependencies } = await import('../../runtime/cluster/createClusterDependencies');
   const { activities, state } = await services.folders();
   const options = {
     activities,

@@ -6,8 +6,8 @@ import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { askChoice, askSetupQuestions } from './questions';
-import type { Fields } from './questions';
+import { askChoice, askSetupQuestions } from '../terminal/questions';
+import type { Fields } from '../terminal/questions';
 
 export interface ChosenCluster {
   system: SystemDefinition;

@@ -1,7 +1,7 @@
 import { adviceText } from '../../core/advice';
 import type { ClusterConfig } from '../../core/config/parse';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
-import { decideAdvice } from '../../core/folders/undecided';
+import { decideAdvice } from '../../core/mountedFolders/undecided';
 import type { SurveyedFolder, SystemDefinition } from '../../core/ports';
 import type { Cli } from '../cli';
 import {
@@ -9,7 +9,7 @@ import {
   foldersTable,
   listFolders,
   undecidedRows,
-} from '../folders/decideFolders';
+} from './decideFolders';
 
 const SURVEY_TIMEOUT_MS = 60_000;
 

@@ -5,7 +5,7 @@ import { largeDataText, turnOnAdvice } from '../../core/incremental/advice';
 import type { SystemDefinition } from '../../core/ports';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
-import { askYesOrNo } from './questions';
+import { askYesOrNo } from '../terminal/questions';
 
 /** Proposes incremental backups for a cluster that was just added, if its data is large. */
 export async function initIncremental(

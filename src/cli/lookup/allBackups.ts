@@ -1,4 +1,4 @@
-import type { ListedCluster } from '../../runtime/clusterBackups';
+import type { ListedCluster } from '../../runtime/cluster/clusterBackups';
 import { mapLimited } from '../../backupFolder/fs/files';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList, UnknownPart } from '../../core/backups/backupList';

@@ -1,12 +1,12 @@
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { Command } from 'commander';
-import { judgedCluster } from '../../runtime/verdictSources';
+import { judgedCluster } from '../../runtime/cluster/verdictSources';
 import { isStored, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { isProtection } from '../../core/backups/restorable';
-import { verdictOf } from '../../core/backups/verdict';
+import { verdictOf } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
 import {
@@ -16,9 +16,9 @@ import {
   skipReasonOf,
 } from '../../core/history/backupAtTime';
 import type { BackupAtTime, SkipReason } from '../../core/history/backupAtTime';
-import { zonedTimeText } from '../../core/history/zonedTime';
-import type { TimeProblem } from '../../core/history/zonedTime';
-import { isHostedByDefault, isHostedMode } from '../../core/policy/hostedPolicy';
+import { zonedTimeText } from '../../core/time/zonedTime';
+import type { TimeProblem } from '../../core/time/zonedTime';
+import { isHostedByDefault, isHostedMode } from '../../core/backups/hostedPolicy';
 import type { SystemDefinition } from '../../core/ports';
 import { listText } from '../../text/figures';
 import type { Cli } from '../cli';

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import type { ListedCluster } from '../../runtime/clusterBackups';
+import type { ListedCluster } from '../../runtime/cluster/clusterBackups';
 import type { BackupList, BackupSources, LocationsToList } from '../../core/backups/backupList';
 import { hasCode, toErrorInfo } from '../../core/errors';
 import type { Cli } from '../cli';
@@ -26,14 +26,14 @@ export async function listBackupsOf(
   { locations, isPatient = false, skipImport, listPlatform }: ListOptions,
 ): Promise<BackupList> {
   if (!skipImport) await importWaitingFiles(cli, cluster.backupFolder);
-  const { backupsOfCluster } = await import('../../runtime/clusterBackups');
+  const { backupsOfCluster } = await import('../../runtime/cluster/clusterBackups');
   return backupsOfCluster(cluster, locations, cli.context, {
     backupFolder: await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log),
     listPlatform,
     async listLocation(at, { inFolder, isNeeded }) {
       const { unreachable } = memoryOf(cli);
       if (unreachable.has(at)) throw unreachable.get(at);
-      const { listLocation } = await import('../../runtime/listLocation');
+      const { listLocation } = await import('../../runtime/storage/listLocation');
       const request = { cluster: cluster.name, inFolder, isNeeded: isNeeded || isPatient };
       return listLocation(at, request, cli.context.signal).catch((error: unknown) => {
         if (hasCode(error, 'copies.unreachable')) unreachable.set(at, error);

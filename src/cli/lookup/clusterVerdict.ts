@@ -1,7 +1,7 @@
 import type { Backup } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
-import { verdictOf } from '../../core/backups/verdict';
-import type { Verdict } from '../../core/backups/verdict';
+import { verdictOf } from '../../core/verdict/verdict';
+import type { Verdict } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
 import { fromErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
@@ -34,7 +34,7 @@ export async function judgeCluster(
   { locations = 'ifNeeded', platformTimeoutMs, platformError }: VerdictOptions = {},
 ): Promise<JudgedBackups> {
   const { services } = cli;
-  const { dependsOnPlatform, judgedCluster } = await import('../../runtime/verdictSources');
+  const { dependsOnPlatform, judgedCluster } = await import('../../runtime/cluster/verdictSources');
   const definition = (await services.systems()).find(({ id }) => id === cluster.system);
   const listPlatform = () =>
     platformError === undefined

@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedListing, HostedRef } from '../../core/model';
@@ -10,7 +10,7 @@ import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
 import { applicableEntries } from '../../core/sheet';
 import type { ErrorInfo } from '../../core/errors';
-import { isHostedByDefault } from '../../core/policy/hostedPolicy';
+import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 
 /** A cluster whose platform stores backups. */
 export interface HostedCluster {

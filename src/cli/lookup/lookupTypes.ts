@@ -1,4 +1,4 @@
-import type { ListedCluster } from '../../runtime/clusterBackups';
+import type { ListedCluster } from '../../runtime/cluster/clusterBackups';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
 import type { BackupFile } from '../../core/model';

@@ -1,4 +1,4 @@
-import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { decideRetention } from '../../core/retention/decide';
 import { isVerificationOverdue } from '../../core/schedule/verificationDue';
 import type { PolicyFacts } from '../../sheets/backup';

@@ -13,7 +13,7 @@ export async function loadRecoverySheetCluster(
   withPassphrase = false,
 ): Promise<RecoverySheetCluster> {
   const { services, terminal } = cli;
-  const { describeCopyRemotes } = await import('../../runtime/copyRemotes');
+  const { describeCopyRemotes } = await import('../../runtime/storage/copyRemotes');
   const system = (await services.systems()).find(({ id }) => id === config.system);
   const secrets = withPassphrase ? await resolveDecryptionSecrets(cli, config) : {};
   return recoverySheetCluster(config, system, {

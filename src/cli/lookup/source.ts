@@ -2,9 +2,9 @@ import { realpath, stat } from 'node:fs/promises';
 import { basename, dirname, isAbsolute, relative } from 'node:path';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { BackupRef, SourceRef } from '../../runtime/createClusterDependencies';
-import { readKeyFile } from '../../runtime/setup/resolvedCluster';
-import { STDIN } from '../../runtime/stdinSource';
+import type { BackupRef, SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
+import { STDIN } from '../../runtime/storage/stdinSource';
 import { isUsableFile } from '../../core/backups/backup';
 import { configErrors } from '../../core/config/configErrors';
 import {

@@ -1,13 +1,15 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { STDIN } from '../../runtime/stdinSource';
+import { STDIN } from '../../runtime/storage/stdinSource';
 import { defined } from '../../core/util/defined';
 import type { AskKey, RunContext } from '../../core/ports';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
-import { readSecretVariable } from '../secrets';
+import { readSecretVariable, resolveDecryptionSecrets } from '../secrets';
 import { promptLine } from '../terminal/prompt';
 import { readSecretFile, readSecretFromStdin } from './secretValues';
+import { isClusterBackupError } from '../../core/errors';
+import type { ClusterConfig } from '../../core/config/parse';
 
 export interface KeyOptions {
   keysFile?: string;
@@ -78,3 +80,15 @@ function promptForKey({ out, terminal, context: { signal } }: Cli): AskKey {
     return key;
   };
 }
+
+/** If the decryption secrets are missing, the stored bytes are still verified. */
+export async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
+  try {
+    return await resolveDecryptionSecrets(cli, cluster);
+  } catch (error) {
+    if (!isClusterBackupError(error) || error.code !== 'config.secretMissing') throw error;
+    cli.out.warn(`${error.message} Only the checksum of the stored file is verified.`);
+    return {};
+  }
+}
+

@@ -1,20 +1,15 @@
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { coreErrors } from '../../core/errors';
-import { intervalProblem } from '../../core/retention/interval';
-import type { StorageKind } from '../../core/retention/interval';
-import type {
-  RetentionPolicy,
-  RetentionSchedule,
-  RetentionOfKind,
-  RetentionSettings,
-} from '../../core/retention/settings';
+import { intervalProblem } from '../../core/time/interval';
+import type { StorageKind } from '../../core/time/interval';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
+import type { RetentionPolicy, RetentionSchedule, RetentionOfKind, RetentionSettings } from '../../core/ports';
 
 /** The options that override parts of the current policy. */
 export interface PolicyOptions {

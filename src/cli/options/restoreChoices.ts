@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { defined } from '../../core/util/defined';
 import { parseSelector } from '../../core/model';
 import type { ConflictPolicy, ItemSelector, RestoreChoices } from '../../core/model';
-import { isDamageCode } from '../../core/operations/verify/verifySource';
+import { isDamageCode } from '../../core/operations/verifySource';
 import type { AnyRestorePlan, PlanLine } from '../../core/plan';
 import type { AnswerFlag } from '../../core/ports';
 import { selectorMatches } from '../../core/restoreChoices';

@@ -1,7 +1,7 @@
-import { NAMED_ZONE, parsePastTime } from '../../core/history/pastTime';
-import type { PastTime } from '../../core/history/pastTime';
-import { zonedTimeText } from '../../core/history/zonedTime';
-import { machineZone } from '../../core/retention/timeZone';
+import { NAMED_ZONE, parsePastTime } from '../../core/time/pastTime';
+import type { PastTime } from '../../core/time/pastTime';
+import { zonedTimeText } from '../../core/time/zonedTime';
+import { machineZone } from '../../core/time/timeZone';
 import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 

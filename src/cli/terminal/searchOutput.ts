@@ -1,8 +1,9 @@
-import type { DatedBackup, NotSearched } from '../../core/search/searchResults';
+import type { NotSearched } from '../../core/search/searchResults';
 import { notSearchedHint, notSearchedNames, notSearchedText } from '../../sheets/search';
 import { truncatedListText } from '../../text/figures';
 import { utcTimeText } from '../../text/terminal';
 import type { Cli } from '../cli';
+import type { DatedBackup } from '../../core/backups/datedBackup';
 
 export function backupTimeText({ created, undated }: DatedBackup): string {
   return undated ? 'an unknown time' : utcTimeText(created);

@@ -1,5 +1,5 @@
 import { toErrorInfo } from '../errors';
-import type { Verdict } from '../backups/verdict';
+import type { Verdict } from '../verdict/verdict';
 import type { Log } from '../ports';
 
 /** A cluster, with the configuration file that has its entry. */

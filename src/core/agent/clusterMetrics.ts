@@ -1,7 +1,7 @@
 import { defined } from '../util/defined';
 import { newerFirst } from '../backups/backup';
 import { isProtection } from '../backups/restorable';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { policyStatusOf } from '../policy/policyStatus';
 import type { PolicyStatus } from '../policy/policyStatus';
 import { isVerificationOverdue } from '../schedule/verificationDue';

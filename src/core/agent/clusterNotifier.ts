@@ -1,14 +1,14 @@
 import { defined } from '../util/defined';
 import type { BackupList } from '../backups/backupList';
-import { isMissingFromFolder } from '../backups/verdict';
-import type { Verdict, VerdictReason } from '../backups/verdict';
+import { isMissingFromFolder } from '../verdict/verdict';
+import type { Verdict, VerdictReason } from '../verdict/verdict';
 import { isCalledFor } from '../config/hooks';
 import type { EventKind, Hook } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import { locationText } from '../copies/copyAddress';
 import type { ErrorInfo } from '../errors';
 import { hasRetentionLimits } from '../policy/effectivePolicy';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { copyScheduleOf } from '../schedule/copyVerificationDue';
 import type { ClusterMemory } from './clusterMemory';
 import type { ClusterNotice, OpenProblems } from './openProblems';

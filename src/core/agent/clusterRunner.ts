@@ -1,11 +1,11 @@
 import { defined } from '../util/defined';
 import { scheduleBackupsOf } from '../backups/backupList';
 import type { BackupList } from '../backups/backupList';
-import { withoutUndelivered } from '../backups/undelivered';
+import { withoutUndelivered } from '../verdict/undelivered';
 import { toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { rehearsalState } from '../policy/rehearsalDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
 import type { BackupDue } from '../schedule/backupDue';

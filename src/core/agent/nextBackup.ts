@@ -1,5 +1,5 @@
 import type { ErrorCategory } from '../errors';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { backupDueOf, newestScheduled } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { BackupAttempts } from './backOff';

@@ -1,5 +1,5 @@
 import type { BackupList } from '../backups/backupList';
-import type { VerdictReport } from '../backups/verdictReport';
+import type { VerdictReport } from '../verdict/verdictReport';
 import type { EventKind } from '../config/hooks';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
@@ -8,7 +8,7 @@ import type { CopyReport } from '../operations/copy/copyTypes';
 import type { PruneResult } from '../operations/prune/prune';
 import type { CopyResult, CopyVerificationReport } from '../operations/verify/verifyCopies';
 import type { CopySchedule } from '../schedule/copyVerificationDue';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import type { RetentionStop } from '../retention/guards';
 import type { PolicyStatus } from '../policy/policyStatus';
 import type { Clock, FolderDecisions, Log } from '../ports';

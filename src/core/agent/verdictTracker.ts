@@ -1,12 +1,12 @@
 import { dependsOnCopies } from '../backups/backupList';
 import type { BackupList } from '../backups/backupList';
-import { verdictOf } from '../backups/verdict';
-import type { Verdict } from '../backups/verdict';
-import { verdictReport, verdictText } from '../backups/verdictReport';
-import type { VerdictReport } from '../backups/verdictReport';
+import { verdictOf } from '../verdict/verdict';
+import type { Verdict } from '../verdict/verdict';
+import { verdictReport, verdictText } from '../verdict/verdictReport';
+import type { VerdictReport } from '../verdict/verdictReport';
 import type { Failure } from './clusterNotifier';
 import { failureOf } from './runs';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import type { AgentCluster, AgentDependencies, AgentEvent } from './ports';
 
 type List = BackupList<PolicyBackup>;

@@ -1,5 +1,5 @@
 import { nextToVerify, nextVerificationAt } from '../schedule/verificationDue';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { RetryTimer, firstRetryDelay, retryDelay } from './backOff';
 import type { ClusterRunner } from './clusterRunner';
 import type { AgentDependencies } from './ports';

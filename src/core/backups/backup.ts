@@ -1,8 +1,7 @@
 import type { BackupFile, HostedBackup, Manifest } from '../model';
-import { toPolicyBackup } from '../policy/policyBackup';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { isUsable, isVerified } from '../retention/guards';
-import { olderFirst } from '../retention/order';
+import { toPolicyBackup, isUsable, isVerified } from './policyBackup';
+import type { PolicyBackup } from './policyBackup';
+import { olderFirst } from './order';
 import { applicableEntries } from '../sheet';
 import { defined } from '../util/defined';
 

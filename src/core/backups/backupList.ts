@@ -1,16 +1,16 @@
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from './policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
 import type { Undelivered } from '../ports/backupFolder';
-import { isDatedBy } from '../retention/guards';
 import { asCopyAt, factsOfBackup, newerFirst } from './backup';
 import type { Backup } from './backup';
 import { backupsWithPauses } from './backupsWithPauses';
 import { platformBackupsOf } from './platformBackups';
 import { hasAllData, hasIntactFile, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
+import { isDatedBy } from './policyBackup';
 
 /** All backups of one cluster, computed from what is stored. */
 export interface BackupList<B extends PolicyBackup = Backup> {

@@ -1,5 +1,5 @@
 import type { HostedBackup, HostedListing } from '../model';
-import { hostedPolicyBackup } from '../policy/hostedPolicy';
+import { hostedPolicyBackup } from './hostedPolicy';
 import type { PlatformBackup } from './backup';
 
 /** Platforms store only a name for us, so it says that a backup was made before a restore. */

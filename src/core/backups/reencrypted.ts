@@ -1,6 +1,5 @@
 import type { BackupFile, Manifest } from '../model';
-import { toPolicyBackup } from '../policy/policyBackup';
-import { isVerified } from '../retention/guards';
+import { toPolicyBackup, isVerified } from './policyBackup';
 
 /** Whether a file exists and was verified as intact. Only such a file replaces another. */
 export function isVerifiedFile(file: BackupFile): boolean {

@@ -1,7 +1,7 @@
 import type { PolicyConfig } from '../config/policy';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { isDatedBy, isVerified } from '../retention/guards';
+import type { PolicyBackup } from './policyBackup';
 import { newerFirst } from './backup';
+import { isDatedBy, isVerified } from './policyBackup';
 
 /** What the user wants a cluster's backups to contain. */
 export interface Requirement {

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { intervalProblem } from '../retention/interval';
+import { intervalProblem } from '../time/interval';
 
 /** `30s`, `5m`, `2h`, `1d`, `1w`, `1M`, `1y`. */
 export const interval = z.string().superRefine((text, context) => {

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../util/defined';
 import { decodeText } from './textFile';
+import type { PassphraseRule } from '../ports';
 
 /** A secret that a cluster needs, and where it comes from. */
 export interface SecretNeed {
@@ -15,13 +16,6 @@ export interface SecretNeed {
   opens?: { backupFolder: string; cluster: string };
   /** For a passphrase: the rule of the cluster type. */
   rule?: PassphraseRule;
-}
-
-/** A longer minimum for new passphrases than the usual one. */
-export interface PassphraseRule {
-  minLength: number;
-  /** A sentence that names the minimum, and what needs it. */
-  advice: string;
 }
 
 /** The lists of hooks that a policy may have. */

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import type { ContentsObject, WalkedObject, WalkSummary } from '../ports';
 import { MASK } from '../util/redact';
 import { fingerprintOf } from './fingerprint';
-import { containsText } from '../search/textSearch';
+import { containsText } from './textSearch';
 
 /** An object without its value. */
 export interface ValueRecord extends Omit<

@@ -4,7 +4,7 @@ import {
   compareIntervals,
   intervalProblem,
   parseInterval,
-} from '../retention/interval';
+} from '../time/interval';
 
 const lockMode = z.enum(['governance', 'compliance']);
 

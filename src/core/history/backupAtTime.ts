@@ -5,8 +5,8 @@ import { covers } from '../backups/covers';
 import { lacksParts } from '../backups/restorable';
 import type { Requirement } from '../backups/restorable';
 import type { SystemDefinition } from '../ports';
-import { wallTimeText, zonedTimeText } from './zonedTime';
-import type { TimeProblem } from './zonedTime';
+import { wallTimeText, zonedTimeText } from '../time/zonedTime';
+import type { TimeProblem } from '../time/zonedTime';
 
 /**
  * Why a backup does not show what is asked for. `undated`: the time of its state is not known. `unavailable`: the

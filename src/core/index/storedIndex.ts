@@ -4,15 +4,14 @@ import type { StoredBackup } from '../backups/backup';
 import { covers } from '../backups/covers';
 import { toErrorInfo } from '../errors';
 import type { BackupFile } from '../model';
-import type { ClusterDependencies } from '../operations/clusterDependencies';
-import type { Log } from '../ports';
-import { isReadable } from '../search/notSearched';
-import { datedBackup } from '../search/searchResults';
+import type { Log, ClusterDependencies } from '../ports';
 import { readBackupSecret, UNPROTECTED } from './backupSecret';
 import type { BackupSecret } from './backupSecret';
 import { readIndexHeader, encryptIndex, decryptIndex, unwrapKey, wrapKey } from './encryptedIndex';
 import type { Listing } from './listing';
 import { IndexTable } from './table';
+import { isReadable } from '../backups/policyBackup';
+import { datedBackup } from '../backups/datedBackup';
 
 export type IndexDependencies = Pick<
   ClusterDependencies,

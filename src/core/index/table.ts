@@ -7,11 +7,11 @@ import { PathIndex } from '../contents/pathIndex';
 import { withPauses } from '../contents/withPauses';
 import type { Differences } from '../model';
 import type { Contents, ContentsQuery, CoverageRule } from '../ports';
-import type { DatedBackup } from '../search/searchResults';
 import { compareBytes, DIGEST_BYTES, FACTS, inPathOrder, pathEnd, pathStart } from './listing';
 import type { Listing } from './listing';
 import { ABSENT, NO_OBJECT, RowReader, RowWriter, runOf } from './rows';
 import type { Run, State } from './rows';
+import type { DatedBackup } from '../backups/datedBackup';
 
 /** A backup in the index. */
 export interface IndexedBackup extends DatedBackup, Pick<Listing, 'snapshots'> {

@@ -1,7 +1,6 @@
 import { toErrorInfo } from '../errors';
 import type { BackupFile } from '../model';
-import type { ClusterDependencies } from '../operations/clusterDependencies';
-import type { Log, SnapshotChecker } from '../ports';
+import type { Log, SnapshotChecker, ClusterDependencies } from '../ports';
 import { Lister } from './lister';
 import { MAX_OBJECTS_ON_THE_WAY } from './listing';
 import { StoredIndex } from './storedIndex';

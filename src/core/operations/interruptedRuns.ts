@@ -1,5 +1,4 @@
-import type { Adapter, RunContext, BackupFolderLock } from '../ports';
-import type { ClusterDependencies } from './clusterDependencies';
+import type { Adapter, RunContext, BackupFolderLock, ClusterDependencies } from '../ports';
 import { lockIfPossible, runWithLock } from './optionalWrite';
 import { listUnfinished, resumeRestores } from './replace/resumeRestores';
 

@@ -4,9 +4,9 @@ import {
   presentInBackupFolder,
   storageDuringPeriod,
 } from '../retention/forecastBackupFolder';
-import { isUsable } from '../retention/guards';
 import type { ScheduleSettings } from '../schedule/scheduledTimes';
-import type { PolicyBackup } from './policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { isUsable } from '../backups/policyBackup';
 
 /** The current and future copies at a location, according to the backup folder's records. */
 export interface CopyForecast {

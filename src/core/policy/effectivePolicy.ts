@@ -3,7 +3,7 @@ import type { EditedPolicy } from '../config/editPolicy';
 import { decideRetention } from '../retention/decide';
 import type { RetentionStop } from '../retention/guards';
 import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from './policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 
 /** Returns the policy that applies to a cluster: its own fields override the file's. */
 export function effectivePolicy({

@@ -4,9 +4,9 @@ import { editPolicy, parsePolicy, readPolicy } from '../config/editPolicy';
 import type { EditedPolicy } from '../config/editPolicy';
 import type { PlanLine } from '../plan';
 import type { SystemDefinition } from '../ports';
-import { policyProblems, retentionPolicyOf } from '../retention/settings';
+import { policyProblems, retentionPolicyOf } from '../config/retentionPolicy';
 import { effectivePolicy, prunableNow } from './effectivePolicy';
-import type { PolicyBackup } from './policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 
 /** A change of a cluster's policy, before it is written. */
 export interface PolicyPlan {

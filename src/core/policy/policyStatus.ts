@@ -5,14 +5,14 @@ import { newestRestorable } from '../backups/restorable';
 import type { PolicyConfig } from '../config/policy';
 import type { ErrorInfo } from '../errors';
 import { decideRetention } from '../retention/decide';
-import { formatIntervalText } from '../retention/interval';
+import { formatIntervalText } from '../time/interval';
 import { isVerificationOverdue } from '../schedule/verificationDue';
 import { backupDueOf } from '../schedule/backupDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
 import { overdueCopies } from './copyDue';
 import { rehearsalState } from './rehearsalDue';
-import type { PolicyBackup } from './policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 
 /** A problem with a cluster's backups. */
 export interface PolicyStatusLine extends NextStep {

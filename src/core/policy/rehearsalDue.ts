@@ -1,8 +1,8 @@
 import { newerFirst } from '../backups/backup';
 import { newestRestorable } from '../backups/restorable';
 import type { PolicyConfig } from '../config/policy';
-import { addInterval, parseInterval } from '../retention/interval';
-import type { PolicyBackup } from './policyBackup';
+import { addInterval, parseInterval } from '../time/interval';
+import type { PolicyBackup } from '../backups/policyBackup';
 
 /** A rehearsal is due after this fraction of its interval, so that it does not become overdue while it runs. */
 const DUE_FRACTION = 3 / 4;

@@ -1,10 +1,10 @@
 import type { BackupScope, ContentsGroup, ItemSelector, Manifest } from '../model';
-import type { Recovery } from '../recovery/quorumRecovery';
 import type { BackupPlan, BackupRequest } from './backup';
 import type { MountedFolders } from './folders';
 import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';
 import type { Undoer } from './undo';
+import type { Recovery } from './quorumRecovery';
 
 /** A way in which a system can be backed up. */
 export interface BackupModeInfo {

@@ -2,6 +2,7 @@ import type { Readable } from 'node:stream';
 import type { CopyLock } from '../copies/copyLock';
 import type { RunContext } from './run';
 import type { BackupFolderLock } from './backupFolder';
+import type { BackupFile } from '../model';
 
 /** A file at a copy location. */
 export interface CopiedFile {
@@ -115,3 +116,11 @@ export interface CopyStore {
   keptVersions?(folder: string, signal: AbortSignal): Promise<string[]>;
   close(): void;
 }
+
+/** A copy at a location. */
+export interface StoredCopy {
+  backup: BackupFile;
+  /** The name of the file at the location. */
+  name: string;
+}
+

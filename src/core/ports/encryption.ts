@@ -56,3 +56,11 @@ export interface Encryptor {
   /** Never throws: an unreadable key is returned as a warning. */
   warnings?(request: EncryptionRequest): Promise<EncryptionWarning[]>;
 }
+
+/** A longer minimum for new passphrases than the usual one. */
+export interface PassphraseRule {
+  minLength: number;
+  /** A sentence that names the minimum, and what needs it. */
+  advice: string;
+}
+

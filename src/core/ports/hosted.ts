@@ -6,9 +6,9 @@ import type {
   BackupChoices,
 } from '../model';
 import type { PlanLine, RemovePlan } from '../plan';
-import type { RetentionChange, RetentionPlan, RetentionSettings } from '../retention/settings';
 import type { BackupRequest, BackupSource } from './backup';
 import type { RunContext } from './run';
+import type { RetentionChange, RetentionPlan, RetentionSettings } from './retention';
 
 /** The backups that are stored on the platform. As in `Capabilities`, an action is offered if it is implemented. */
 export interface HostedBackups {

@@ -1,6 +1,5 @@
 import type { Readable } from 'node:stream';
 import type * as z from 'zod';
-import type { PassphraseRule } from '../config/secrets';
 import type { Manifest, RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
 import type { Capabilities } from './capabilities';
@@ -9,6 +8,7 @@ import type { RunContext } from './run';
 import type { SnapshotReport, FileKind } from './snapshot';
 import type { SnapshotFormat } from './format';
 import type { ServiceNeeds } from './serviceNeeds';
+import type { PassphraseRule } from './encryption';
 
 export type Packing = 'gzip' | 'tar' | 'text' | 'binary';
 

@@ -3,8 +3,8 @@ import { backupsOf, filesInFolder, isStored, isUsableFile } from '../backups/bac
 import type { Backup } from '../backups/backup';
 import type { BackupList } from '../backups/backupList';
 import { newestRestorable } from '../backups/restorable';
-import type { Verdict } from '../backups/verdict';
-import { verdictHeadline, verdictReport, type VerdictReport } from '../backups/verdictReport';
+import type { Verdict } from '../verdict/verdict';
+import { verdictHeadline, verdictReport, type VerdictReport } from '../verdict/verdictReport';
 import type { ClusterConfig } from '../config/parse';
 import type { EncryptionConfig } from '../config/schema';
 import { readLiveText, type BackupFile } from '../model';

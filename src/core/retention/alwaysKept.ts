@@ -1,7 +1,8 @@
 import { newestRestorable } from '../backups/restorable';
 import type { Requirement } from '../backups/restorable';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { isCompleteBackup, isDatedBy, isUsable, isVerified, lastRestored } from './guards';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { lastRestored } from './guards';
+import { isCompleteBackup, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
 
 /**
  * Returns the backups you would restore from: the one that the verdict rests on, and the newest that is complete and

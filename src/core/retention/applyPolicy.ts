@@ -1,13 +1,13 @@
 import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from '../policy/policyBackup';
-import type { DateFormatter } from './dateText';
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { DateFormatter } from '../time/dateText';
 import { alwaysKeptBackups } from './alwaysKept';
-import { isDatedBy, isUsable } from './guards';
 import { byKind } from './kinds';
 import type { BackupKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
 import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
 import type { SplitReason } from './scheduleRule';
+import { isDatedBy, isUsable } from '../backups/policyBackup';
 
 /** A backup, and what the rules say about it. It is deleted if it ends up without a reason to keep it. */
 export interface Candidate extends PolicyBackup {

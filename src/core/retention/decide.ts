@@ -1,11 +1,12 @@
 import type { FolderRetention } from '../config/policy';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { createDateFormatter } from './dateText';
-import { isDatedBy, pruneStopOf } from './guards';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { createDateFormatter } from '../time/dateText';
+import { pruneStopOf } from './guards';
 import { applyPolicy, isKept } from './applyPolicy';
 import type { Candidate } from './applyPolicy';
-import { olderFirst } from './order';
+import { olderFirst } from '../backups/order';
 import type { RetentionStop } from './guards';
+import { isDatedBy } from '../backups/policyBackup';
 
 /** Whether one backup is kept, and why. */
 export interface RetentionDecision {

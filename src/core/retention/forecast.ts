@@ -1,8 +1,8 @@
 import { computeLifetimes } from './lifetimes';
 import type { ForecastEntry, ForecastBackup } from './lifetimes';
-import { addInterval, compareIntervals } from './interval';
+import { addInterval, compareIntervals } from '../time/interval';
 import { validSchedules } from './scheduleRule';
-import type { RetainedBackup, RetentionPolicy, ExistingBackup } from './settings';
+import type { RetainedBackup, RetentionPolicy, ExistingBackup } from '../ports';
 
 /**
  * Forecasts which backups will exist under a policy, and for how long: a pure function of the policy, the backups and

@@ -1,4 +1,4 @@
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import type { ScheduleSettings } from '../schedule/scheduledTimes';
 import { scheduledTimesFor } from '../schedule/scheduledTimes';
 import { backupDueOf } from '../schedule/backupDue';
@@ -6,10 +6,10 @@ import { computeLifetimes } from './lifetimes';
 import type { ForecastPeriod, ForecastBackup } from './lifetimes';
 
 import type { FolderRetention } from '../config/policy';
-import { isUsable } from './guards';
-import { olderFirst } from './order';
-import { retentionPolicyOf } from './settings';
+import { olderFirst } from '../backups/order';
+import { retentionPolicyOf } from '../config/retentionPolicy';
 import { baseOf, storageOf } from './storage';
+import { isUsable } from '../backups/policyBackup';
 
 /** The size of future backups is the mean of this many recent ones. */
 const SIZE_SAMPLES = 10;

@@ -1,33 +1,10 @@
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import type { FolderRetention } from '../config/policy';
-import type { DateFormatter } from './dateText';
+import type { DateFormatter } from '../time/dateText';
+import { isUsable } from '../backups/policyBackup';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
 export const DEFAULT_SMALLER_BY_PERCENT = 50;
-
-/** Whether a backup's file exists and was not found damaged. */
-export function isUsable({ missing, check }: PolicyBackup): boolean {
-  return !missing && check !== 'damaged';
-}
-
-/** Whether a backup's file exists and was verified as intact. */
-export function isVerified({ missing, check }: PolicyBackup): boolean {
-  return !missing && check === 'ok';
-}
-
-/** Whether a backup is known to be from this time or earlier. */
-export function isDatedBy({ created, undated }: PolicyBackup, time: number): boolean {
-  return !undated && created <= time;
-}
-
-/** Whether a backup covers the whole cluster: nothing was deliberately left out, and nothing is missing or half restored. */
-export function isCompleteBackup({
-  part,
-  incomplete,
-  halfRestored,
-}: Pick<PolicyBackup, 'part' | 'incomplete' | 'halfRestored'>): boolean {
-  return part !== true && incomplete === undefined && halfRestored === undefined;
-}
 
 /** Returns the backup that was restored last, if any was. */
 export function lastRestored<T extends Pick<PolicyBackup, 'restored'>>(

@@ -1,4 +1,4 @@
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 
 type Origin = Pick<
   PolicyBackup,

@@ -1,13 +1,14 @@
 import { hasAllData, isProtection } from '../backups/restorable';
 import type { Requirement } from '../backups/restorable';
 import { defined } from '../util/defined';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { isCompleteBackup, lastRestored } from './guards';
-import type { StorageKind } from './interval';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { lastRestored } from './guards';
+import type { StorageKind } from '../time/interval';
 import { byKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
 import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
-import type { RetentionPolicy } from './settings';
+import { isCompleteBackup } from '../backups/policyBackup';
+import type { RetentionPolicy } from '../ports';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
 interface KeepReason {

@@ -1,8 +1,8 @@
-import type { PolicyBackup } from '../policy/policyBackup';
-import { bucketOf, parseInterval } from './interval';
-import type { Interval, StorageKind } from './interval';
-import { durationText } from './dateText';
-import type { RetentionPolicy, RetentionSchedule } from './settings';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { bucketOf, parseInterval } from '../time/interval';
+import type { Interval, StorageKind } from '../time/interval';
+import { durationText } from '../time/dateText';
+import type { RetentionPolicy, RetentionSchedule } from '../ports';
 
 // The one rule for a backup among others of its kind. `applyPolicy` uses it for what is kept now, and `computeLifetimes`
 // for how long.

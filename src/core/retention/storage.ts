@@ -1,5 +1,5 @@
-import type { PolicyBackup } from '../policy/policyBackup';
-import { olderFirst } from './order';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { olderFirst } from '../backups/order';
 
 /** Returns the oldest incremental backup. It stands for the data that the later ones share. */
 export function baseOf(backups: readonly PolicyBackup[]): PolicyBackup | undefined {

@@ -1,4 +1,4 @@
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { scheduledTimesFor } from './scheduledTimes';
 import type { ScheduledTimes, ScheduleSettings } from './scheduledTimes';
 import type { LastScheduled } from '../ports/backupFolder';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { bytesOfSize } from '../config/policy';
 import type { CopyTarget, PolicyConfig } from '../config/policy';
-import { addInterval, parseInterval } from '../retention/interval';
+import { addInterval, parseInterval } from '../time/interval';
 import { DEFAULT_MB_PER_SECOND, DUE_FRACTION } from './verificationDue';
 
 const HOUR = 3_600_000;

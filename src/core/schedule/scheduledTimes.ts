@@ -4,8 +4,8 @@ import {
   nextBucket,
   parseInterval,
   startOfBucket,
-} from '../retention/interval';
-import { toWallTime } from '../retention/timeZone';
+} from '../time/interval';
+import { toWallTime } from '../time/timeZone';
 import type { PolicyConfig } from '../config/policy';
 
 const SECOND = 1000;

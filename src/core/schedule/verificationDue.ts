@@ -1,7 +1,7 @@
 import type { PolicyConfig } from '../config/policy';
-import type { PolicyBackup } from '../policy/policyBackup';
-import { addInterval, parseInterval } from '../retention/interval';
-import type { Interval } from '../retention/interval';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { addInterval, parseInterval } from '../time/interval';
+import type { Interval } from '../time/interval';
 import type { Verification } from '../model';
 
 export const DUE_FRACTION = 3 / 4;

@@ -1,7 +1,7 @@
 import type { DataObject, FileVisitor, WalkedFile } from '../ports';
 import { MAX_FILE_BYTES, PRIVATE_KEY_MARK } from '../contents/storedFile';
 import type { SearchOutcome, SkipReason } from './search';
-import { TextSearch } from './textSearch';
+import { TextSearch } from '../contents/textSearch';
 
 /** A zero byte within this many bytes marks a file as binary, as in git (xdiff-interface.c, buffer_is_binary). */
 const BINARY_PROBE_BYTES = 8000;

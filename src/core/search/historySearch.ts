@@ -1,5 +1,5 @@
 import { isInRepository } from '../contents/data/lookUp';
-import { versionsOf } from '../contents/history';
+import { versionsOf } from '../history/objectHistory';
 import { throwIfCancelled, toErrorInfo } from '../errors';
 import type { ErrorInfo } from '../errors';
 import type { IndexedBackup, Span } from '../index/table';
@@ -11,7 +11,8 @@ import type { SearchedBackup } from './periods';
 import { searchValue } from './search';
 import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
-import type { DatedBackup, FoundMatches, HistoryMatch, NotSearched } from './searchResults';
+import type { FoundMatches, HistoryMatch, NotSearched } from './searchResults';
+import type { DatedBackup } from '../backups/datedBackup';
 
 interface IndexedObject {
   path: string;

@@ -1,13 +1,9 @@
 import type { BackupList } from '../backups/backupList';
 import { coreErrors, toErrorInfo } from '../errors';
-import type { PolicyBackup } from '../policy/policyBackup';
+import type { PolicyBackup } from '../backups/policyBackup';
 import { unreadPart } from './searchResults';
 import type { NotSearched } from './searchResults';
-
-/** Whether search and history read a backup: it is in the backup folder, or a copy replaces its missing file. */
-export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean {
-  return copyOnly === undefined && (!missing || copies !== undefined);
-}
+import { isReadable } from '../backups/policyBackup';
 
 /** Returns what search and history leave out of a cluster's backups, before any of them is read. */
 export function notSearchedIn({

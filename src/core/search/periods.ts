@@ -1,7 +1,8 @@
 import { isCovered } from '../contents/compare';
 import type { IndexedBackup, Span } from '../index/table';
 import type { SearchOutcome } from './search';
-import type { DatedBackup, HistoryMatch, Period } from './searchResults';
+import type { HistoryMatch, Period } from './searchResults';
+import type { DatedBackup } from '../backups/datedBackup';
 
 /** A backup that is searched. */
 export interface SearchedBackup extends DatedBackup {

@@ -1,30 +1,12 @@
 import type { ErrorInfo } from '../errors';
-import type { PolicyBackup } from '../policy/policyBackup';
 import type { SearchMatch, SkipReason } from './search';
-
-export interface DatedBackup {
-  id: string;
-  /** The time of its state, in ISO 8601. If `undated`, when it was imported. */
-  created: string;
-  /** The time of its state is not known, so it is neither before nor after another backup. */
-  undated?: true | undefined;
-}
-
-export function datedBackup({ id, created, undated }: PolicyBackup): DatedBackup {
-  return { id, created: new Date(created).toISOString(), ...(undated && { undated }) };
-}
+import type { DatedBackup } from '../backups/datedBackup';
+import type { ObjectChange } from '../history/objectHistory';
 
 /** Backups in a row that contain a text. One that does not cover the object, or lacks its value, does not end a period. */
 export interface Period {
   first: DatedBackup;
   last: DatedBackup;
-}
-
-/** A change of an object, with the first backup that shows it. */
-export interface ObjectChange extends DatedBackup {
-  change: 'added' | 'changed' | 'removed';
-  /** The last backup before the change. Absent for the version in the oldest backup, and in an undated one. */
-  after?: { id: string; created: string };
 }
 
 /** A path that matches in some backups of a cluster. */

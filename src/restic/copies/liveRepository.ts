@@ -8,7 +8,7 @@ import { makeFolder, openNewFile, renameSynced } from '../../backupFolder/fs/fil
 import { rm } from '../../backupFolder/fs/retryingFs';
 import { locationText } from '../../core/copies/copyAddress';
 import { sha256Of } from '../../core/operations/streams';
-import { verifyErrors } from '../../core/operations/verify/verifySource';
+import { verifyErrors } from '../../core/operations/verifySource';
 import type { CopyStore, LocalFile } from '../../core/ports';
 import { filesInFolder, withStore, type RepositoryFiles } from '../files';
 import { PASSWORDS_FOLDER } from '../passwords';

@@ -8,7 +8,7 @@ import { locationText, nameInAddress } from '../../core/copies/copyAddress';
 import { hasCode } from '../../core/errors';
 import { defined } from '../../core/util/defined';
 import type { Copy, DataState, RefillData } from '../../core/operations/refill/refillPlan';
-import { verifyErrors } from '../../core/operations/verify/verifySource';
+import { verifyErrors } from '../../core/operations/verifySource';
 import type { CopyStore, RunContext } from '../../core/ports';
 import { PASSWORDS_FOLDER } from '../passwords';
 import { addressIn, placeOf, readRecord, writeRecord } from '../places';

@@ -1,8 +1,8 @@
 import { dirname, join } from 'node:path';
 import { createHash } from 'node:crypto';
-import { importFile } from '../../core/operations/backup/importFile';
-import type { ImportOptions } from '../../core/operations/backup/importFile';
-import { filesToImport } from '../../core/operations/backup/renamedFiles';
+import { importFile } from '../../core/operations/import/importFile';
+import type { ImportOptions } from '../../core/operations/import/importFile';
+import { filesToImport } from '../../core/operations/import/renamedFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import { clusterOfFolder } from '../../core/util/paths';
@@ -19,19 +19,19 @@ import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { isPlainName, MANIFEST_SUFFIX } from '../../backupFolder/names';
 import { rm, open, rename } from '../../backupFolder/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
-import { loadEncryptor, openFileSource, formatOfSource } from '../createClusterDependencies';
-import type { BackupRef } from '../createClusterDependencies';
+import { loadEncryptor, openFileSource, formatOfSource } from '../cluster/createClusterDependencies';
+import type { BackupRef } from '../cluster/createClusterDependencies';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import { selfContainedExport } from '../reading/selfContained';
 import type { Runtime, ActivityParams } from './runtime';
-import { isBackupWithGenericEnding, backupFolderOptions } from '../backupFolderOptions';
+import { isBackupWithGenericEnding, backupFolderOptions } from '../storage/backupFolderOptions';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
-import { isUnsupportedFileCode } from '../../core/operations/verify/otherFiles';
-import { verifyErrors } from '../../core/operations/verify/verifySource';
+import { isUnsupportedFileCode } from '../../core/backups/otherFiles';
+import { verifyErrors } from '../../core/operations/verifySource';
 import type { IncrementalData } from '../../core/incremental/incrementalData';
-import { assertDataIn, dataOfEncryptedFile } from '../repositories/importGuard';
+import { assertDataIn, dataOfEncryptedFile } from '../reading/importGuard';
 
 type ExportParams = ActivityParams &
   Omit<BackupRef, 'kind'> & { to: string; decryption?: DecryptionSecrets };

@@ -1,6 +1,6 @@
 import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
-import { listHosted } from '../../core/operations/clusterDependencies';
+import { listHosted } from '../../core/operations/backupStorage';
 import {
   hasRestoreRecords,
   interruptedWork,
@@ -9,9 +9,8 @@ import {
 import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/platformRetention';
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
-import type { RunContext } from '../../core/ports';
-import type { RetentionChange, RetentionPlan } from '../../core/retention/settings';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
+import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 
 interface StatusParams {

@@ -3,7 +3,7 @@ import { shownVersionOf } from '../../core/contents/changeTexts';
 import { compareContents } from '../../core/contents/compare';
 import { findObject, isSameObject, listFolder } from '../../core/contents/data/lookUp';
 import { pathNotFoundError } from '../../core/contents/errors';
-import { readLiveContents } from '../../core/contents/liveContents';
+import { readLiveContents } from '../../core/operations/liveContents';
 import { searchContents } from '../../core/search/search';
 import type { BackupScope } from '../../core/model';
 import type { SearchQuery } from '../../core/search/search';
@@ -18,7 +18,7 @@ import type {
   DecryptionSecrets,
   RunContext,
 } from '../../core/ports';
-import type { SourceRef } from '../createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
 import { tableOf } from '../indexing/tableOf';
 import type { OpenSide } from '../indexing/tableOf';
 import { openBackupContents, withTempFiles } from './openContents';

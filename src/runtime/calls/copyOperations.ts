@@ -1,4 +1,4 @@
-import { assertLocationResponds, listLocation } from '../listLocation';
+import { assertLocationResponds, listLocation } from '../storage/listLocation';
 import { locationText } from '../../core/copies/copyAddress';
 import { toErrorInfo } from '../../core/errors';
 import { copyBackups } from '../../core/operations/copy/copyBackups';
@@ -13,10 +13,10 @@ import { writeIfPossible } from '../../core/operations/optionalWrite';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { openCopyLocation } from '../openFolderOrCopies';
+import { openCopyLocation } from '../storage/openFolderOrCopies';
 import type { Runtime, ActivityParams } from './runtime';
 import type { BackupFolderLocation } from './policyOperations';
-import { backupFolderOptions } from '../backupFolderOptions';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 
 interface CopyParams
   extends

@@ -17,11 +17,11 @@ import type {
 import { assertSafePassphrase, planEncryption } from '../../core/operations/encrypt/planEncryption';
 import type { RunContext } from '../../core/ports';
 import { systemById } from '../../systems/registry';
-import { backupFolderOptions } from '../backupFolderOptions';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
-import { loadEncryptor } from '../createClusterDependencies';
-import { assertLocationResponds } from '../listLocation';
-import { openCopyLocation } from '../openFolderOrCopies';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { assertLocationResponds } from '../storage/listLocation';
+import { openCopyLocation } from '../storage/openFolderOrCopies';
 import { assertNotBackupFolder, dataAt } from './copyOperations';
 import { runWithLock } from '../../core/operations/optionalWrite';
 import type { BackupFolderLocation } from './policyOperations';

@@ -3,13 +3,13 @@ import { readManifestOfFile } from '../../backupFolder/manifestReader';
 import { defined } from '../../core/util/defined';
 import { coreErrors, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
-import { isOtherFileCode, isUnsupportedFileCode } from '../../core/operations/verify/otherFiles';
+import { isOtherFileCode, isUnsupportedFileCode } from '../../core/backups/otherFiles';
 import type { StoredSource } from '../../core/operations/storedSource';
 import {
   assertMatchesManifest,
   damageBehind,
   openPlainOrDamaged,
-} from '../../core/operations/verify/verifySource';
+} from '../../core/operations/verifySource';
 import type {
   DecryptionSecrets,
   Description,
@@ -24,10 +24,10 @@ import type {
 import { FileKindChecker } from '../../systems/formatDetection';
 import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
 import { damagedNotice, verifiedNotice } from '../../systems/shared/sheetParts';
-import { loadEncryptor } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
 import { readSource } from '../reading/readSource';
-import { readToEnd } from '../readToEnd';
+import { readToEnd } from '../reading/readToEnd';
 import { isDataDamage } from '../../core/incremental/dataDamage';
 import type { Verification } from '../../core/model';
 import { resticErrors } from '../../restic/errors';

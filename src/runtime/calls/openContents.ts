@@ -8,13 +8,13 @@ import type {
   FileVisitor,
   RunContext,
 } from '../../core/ports';
-import { formatOfSource } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
-import { createPlainBytesReader } from '../decryptedBytes';
+import { formatOfSource } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
+import { createPlainBytesReader } from '../reading/decryptedBytes';
 import { openDataOrCopy } from '../indexing/openDataOf';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { readSource } from '../reading/readSource';
-import { readToEnd } from '../readToEnd';
+import { readToEnd } from '../reading/readToEnd';
 import { createTempFileSet } from '../state/encryptedTempFile';
 
 export interface OpenContents {

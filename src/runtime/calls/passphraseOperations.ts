@@ -10,10 +10,10 @@ import type {
   BackupFolder,
 } from '../../core/ports';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
-import { canDecryptHead } from '../previousPassphrases';
-import { loadEncryptor } from '../createClusterDependencies';
+import { canDecryptHead } from '../secrets/previousPassphrases';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
 import type { BackupFolderLocation } from './policyOperations';
-import { backupFolderOptions } from '../backupFolderOptions';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 
 /** A backup with a passphrase, and which passphrase decrypts it. */
 export interface PassphraseTestResult {

@@ -1,21 +1,20 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { countByKind } from '../../core/contents/compare';
-import { readLiveListing } from '../../core/contents/liveContents';
+import { readLiveListing } from '../../core/operations/liveContents';
 import { fromErrorInfo, throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
-import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import type { PlanOptions } from '../../core/operations/restore/planRestore';
 import type { StoredSource } from '../../core/operations/storedSource';
-import { isDamageCode } from '../../core/operations/verify/verifySource';
+import { isDamageCode } from '../../core/operations/verifySource';
 import type { DifferingPaths, RestorePlan } from '../../core/plan';
 import { isItemised } from '../../core/ports';
-import type { RunContext } from '../../core/ports';
-import { isVerified } from '../../core/retention/guards';
+import type { RunContext, ClusterDependencies } from '../../core/ports';
 import { openClusterIndex } from '../indexing/clusterIndex';
 import type { ClusterIndex } from '../indexing/clusterIndex';
+import { isVerified } from '../../core/backups/policyBackup';
 
 /** A plan names up to this many added, removed and changed objects each. */
 const MAX_PATHS = 200;

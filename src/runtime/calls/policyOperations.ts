@@ -2,8 +2,8 @@ import type { FolderRetention } from '../../core/config/policy';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
-import { backupStorageOf } from '../../core/operations/clusterDependencies';
-import type { BackupStorage } from '../../core/operations/clusterDependencies';
+import { backupStorageOf } from '../../core/operations/backupStorage';
+import type { BackupStorage } from '../../core/operations/backupStorage';
 import {
   isStoppedByGuard,
   planPrune,
@@ -25,20 +25,20 @@ import { verifyUnattended } from '../../core/operations/verify/verifyBackup';
 import type { CheckResult } from '../../core/operations/verify/verifyBackup';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
 import type { RetentionStop } from '../../core/retention/guards';
-import { formatIntervalText } from '../../core/retention/interval';
+import { formatIntervalText } from '../../core/time/interval';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import {
   loadEncryptor,
   formatOfSource,
   withClusterDependencies,
-} from '../createClusterDependencies';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
+} from '../cluster/createClusterDependencies';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';
-import { backupFolderOptions } from '../backupFolderOptions';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { sharedReadingSince } from '../../core/schedule/verificationDue';
-import { dataVerifier } from '../repositories/dataVerifier';
-import { freeUnusedData } from '../repositories/unusedData';
+import { dataVerifier } from '../reading/dataVerifier';
+import { freeUnusedData } from '../storage/unusedData';
 
 /** A cluster's subfolder of a backup folder. Using it needs no connection and no secret. */
 export interface BackupFolderLocation {

@@ -16,11 +16,11 @@ import {
 import type { Copy, RefillData, RefillPlan } from '../../core/operations/refill/refillPlan';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { backupFolderOptions } from '../backupFolderOptions';
-import { backupsOfCluster } from '../clusterBackups';
-import type { ListedCluster } from '../clusterBackups';
-import { listLocation } from '../listLocation';
-import { openCopyLocation } from '../openFolderOrCopies';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
+import { backupsOfCluster } from '../cluster/clusterBackups';
+import type { ListedCluster } from '../cluster/clusterBackups';
+import { listLocation } from '../storage/listLocation';
+import { openCopyLocation } from '../storage/openFolderOrCopies';
 import { openCopy } from '../reading/backupFiles';
 import { recordCopyResult } from '../reading/copyResults';
 import { createPolicyOperations } from './policyOperations';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { advise, cliOnly, commandPart } from '../../core/advice';
 import type { ClusterConfig } from '../../core/config/parse';
 import { compareContents } from '../../core/contents/compare';
-import { readLiveContents } from '../../core/contents/liveContents';
+import { readLiveContents } from '../../core/operations/liveContents';
 import { ContentsReader } from '../../core/contents/contentsReader';
 import { defined } from '../../core/util/defined';
 import {
@@ -15,23 +15,13 @@ import {
   toErrorInfo,
 } from '../../core/errors';
 import type { HostedRef, Rehearsal, RestoreChoices } from '../../core/model';
-import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import { planRestore } from '../../core/operations/restore/planRestore';
 import { restore } from '../../core/operations/restore/restore';
 import { openPlain } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { writeIfPossible } from '../../core/operations/optionalWrite';
 import type { PlannedChange } from '../../core/plan';
-import type {
-  Contents,
-  DecryptionSecrets,
-  ObjectWalker,
-  RunContext,
-  RehearsalHost,
-  RehearsalResult,
-  RehearsalSystem,
-  SystemDefinition,
-} from '../../core/ports';
+import type { Contents, DecryptionSecrets, ObjectWalker, RunContext, RehearsalHost, RehearsalResult, RehearsalSystem, SystemDefinition, ClusterDependencies } from '../../core/ports';
 import { isActiveChange } from '../../core/restoreChoices';
 import { VERSION } from '../../core/version';
 import { systemById } from '../../systems/registry';
@@ -41,13 +31,13 @@ import {
   formatOfSource,
   loadEncryptor,
   withClusterDependencies,
-} from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
-import { createPlainBytesReader } from '../decryptedBytes';
-import { readToEnd } from '../readToEnd';
+} from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
+import { createPlainBytesReader } from '../reading/decryptedBytes';
+import { readToEnd } from '../reading/readToEnd';
 import type { Runtime, ActivityParams } from './runtime';
 import { createTempFileSet } from '../state/encryptedTempFile';
-import { STDIN } from '../stdinSource';
+import { STDIN } from '../storage/stdinSource';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';
 import { selfContainedSource } from '../reading/selfContained';

@@ -2,12 +2,11 @@ import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import { recordActivity } from '../../core/operations/activity';
 import type { Activity } from '../../core/operations/activity';
-import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
-import type { RunContext, SnapshotFormat, DecryptionSecrets } from '../../core/ports';
+import type { RunContext, SnapshotFormat, DecryptionSecrets, ClusterDependencies } from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
-import { withClusterDependencies } from '../createClusterDependencies';
-import { secretValues } from '../setup/resolvedCluster';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
+import { withClusterDependencies } from '../cluster/createClusterDependencies';
+import { secretValues } from '../cluster/resolvedCluster';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { openActivityFolder } from '../state/activityFolder';
 import { threadedFormat } from '../workers/threadedFormat';
 

@@ -4,18 +4,19 @@ import type { PolicyConfig } from '../../core/config/policy';
 import { HistorySearch } from '../../core/search/historySearch';
 import type { HistoryQuery, SearchableBackups } from '../../core/search/historySearch';
 import { notSearchedIn } from '../../core/search/notSearched';
-import { datedBackup, unreadPart } from '../../core/search/searchResults';
+import { unreadPart } from '../../core/search/searchResults';
 import type { FoundMatches, NotSearched } from '../../core/search/searchResults';
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { Listing } from '../../core/index/listing';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
-import { isHostedByDefault } from '../../core/policy/hostedPolicy';
+import { isHostedByDefault } from '../../core/backups/hostedPolicy';
 import { systemById } from '../../systems/registry';
-import { backupsOfCluster } from '../clusterBackups';
+import { backupsOfCluster } from '../cluster/clusterBackups';
 import { backupRefIn, openClusterIndex, readListing } from '../indexing/clusterIndex';
 import { openBackupContents } from './openContents';
 import type { Runtime } from './runtime';
+import { datedBackup } from '../../core/backups/datedBackup';
 
 export interface SearchedCluster {
   backupFolder: string;

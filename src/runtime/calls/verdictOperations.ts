@@ -1,11 +1,11 @@
 import { factsOf } from '../../core/backups/backupList';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
 import { fromErrorInfo } from '../../core/errors';
-import { listHosted } from '../../core/operations/clusterDependencies';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
+import { listHosted } from '../../core/operations/backupStorage';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { RunContext } from '../../core/ports';
-import { backupsOfCluster } from '../clusterBackups';
-import type { VerdictSources } from '../verdictSources';
+import { backupsOfCluster } from '../cluster/clusterBackups';
+import type { VerdictSources } from '../cluster/verdictSources';
 import type { Runtime } from './runtime';
 
 type ListParams = VerdictSources & { locations?: LocationsToList };

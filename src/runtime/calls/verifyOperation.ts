@@ -1,11 +1,11 @@
 import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { verifyBackup } from '../../core/operations/verify/verifyBackup';
-import { verifySource } from '../../core/operations/verify/verifySource';
-import type { VerifyResult } from '../../core/operations/verify/verifySource';
+import { verifySource } from '../../core/operations/verifySource';
+import type { VerifyResult } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
+import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';
 import { findBackupFiles } from '../reading/backupFiles';
 import type { BackupFiles, BackupSource } from '../reading/backupFiles';
@@ -14,7 +14,7 @@ import { otherFileText, readFiles, readSource } from '../reading/readSource';
 import type { ActivityParams, Runtime } from './runtime';
 import { withVerifiedData } from '../../core/operations/verify/dataResult';
 import { sharedReadingSince } from '../../core/schedule/verificationDue';
-import { dataVerifier } from '../repositories/dataVerifier';
+import { dataVerifier } from '../reading/dataVerifier';
 
 type VerifyParams = ActivityParams & { source: SourceRef; decryption: DecryptionSecrets };
 

@@ -10,17 +10,17 @@ import { StoredIndex } from '../../core/index/storedIndex';
 import type { IndexTable } from '../../core/index/table';
 import { noIndexWithoutKeyText } from '../../core/index/updateIndex';
 import type { Contents, DecryptionSecrets, Progress, RunContext } from '../../core/ports';
-import { isUsable } from '../../core/retention/guards';
-import { datedBackup } from '../../core/search/searchResults';
 import { counted } from '../../text/figures';
-import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
-import type { BackupRef, SourceRef } from '../createClusterDependencies';
+import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
+import type { BackupRef, SourceRef } from '../cluster/createClusterDependencies';
 import { userFolders } from '../environment/userFolders';
-import { openFolderOrCopies } from '../openFolderOrCopies';
+import { openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { readSource } from '../reading/readSource';
-import { readToEnd } from '../readToEnd';
+import { readToEnd } from '../reading/readToEnd';
 import { openEncryptedTempFile } from '../state/encryptedTempFile';
 import { openDataOf } from './openDataOf';
+import { isUsable } from '../../core/backups/policyBackup';
+import { datedBackup } from '../../core/backups/datedBackup';
 
 /** While many backups are read, the index is saved this often, so that a crash loses little. */
 const SAVE_INTERVAL_MS = 10_000;

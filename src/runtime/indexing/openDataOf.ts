@@ -2,10 +2,10 @@ import type { OpenDataReader } from '../../core/contents/data/repositoryFiles';
 import { noRepositoriesError } from '../../core/contents/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { DataReader, DecryptionSecrets, RunContext } from '../../core/ports';
-import { loadEncryptor } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
 import { readSource } from '../reading/readSource';
-import { dataDamageBehind } from '../repositories/dataVerifier';
+import { dataDamageBehind } from '../reading/dataVerifier';
 
 /** Opens the repositories next to a stored file. */
 export async function openDataOf(

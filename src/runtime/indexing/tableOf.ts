@@ -1,13 +1,13 @@
-import { readLiveListing } from '../../core/contents/liveContents';
+import { readLiveListing } from '../../core/operations/liveContents';
 import { listingWithData } from '../../core/index/dataListing';
 import type { ListingTarget } from '../../core/index/dataListing';
 import type { Listing } from '../../core/index/listing';
 import { IndexTable } from '../../core/index/table';
 import type { BackupScope } from '../../core/model';
 import type { Contents, DecryptionSecrets, RunContext } from '../../core/ports';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
-import { withClusterDependencies } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { withClusterDependencies } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { findBackupFiles } from '../reading/backupFiles';
 import { openClusterIndex, readListing } from './clusterIndex';

@@ -2,9 +2,8 @@ import type { BackupFile } from '../../core/model';
 import { Lister } from '../../core/index/lister';
 import { MAX_OBJECTS_ON_THE_WAY } from '../../core/index/listing';
 import { isIndexed, addToIndex } from '../../core/index/updateIndex';
-import type { ClusterDependencies } from '../../core/operations/clusterDependencies';
 import type { CheckResult } from '../../core/operations/verify/verifyBackup';
-import type { Log, SnapshotChecker } from '../../core/ports';
+import type { Log, SnapshotChecker, ClusterDependencies } from '../../core/ports';
 
 type Dependencies = Pick<
   ClusterDependencies,

@@ -1,5 +1,5 @@
 import type { VersionLines } from '../../core/contents/changeLines';
-import type { ObjectVersion } from '../../core/contents/history';
+import type { ObjectVersion } from '../../core/history/objectHistory';
 import type { Notice } from '../../core/sheet';
 
 /** The values of this many versions are read and shown at once. Each takes reading a backup. */

@@ -1,4 +1,4 @@
-import type { Verdict } from '../../core/backups/verdict';
+import type { Verdict } from '../../core/verdict/verdict';
 import type { Tone } from '../../core/sheet';
 import type { Mark } from './timelineMark';
 

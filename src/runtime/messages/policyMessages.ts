@@ -3,9 +3,9 @@ import { policySchema } from '../../core/config/policy';
 import type { CopyTarget } from '../../core/config/policy';
 import type { EditedPolicy, SetIn } from '../../core/config/editPolicy';
 import type { PlanLine } from '../../core/plan';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
-import type { RetentionSettings } from '../../core/retention/settings';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
 import type { ShownProblem } from './shownProblem';
+import type { RetentionSettings } from '../../core/ports';
 
 export interface NamedBackup extends PolicyBackup {
   label?: string;

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
 import { isCalledFor } from '../../core/config/hooks';
-import { hooksOf } from '../unattended/runHook';
-import type { ClusterHook } from '../unattended/runHook';
+import { hooksOf } from '../hooks/runHook';
+import type { ClusterHook } from '../hooks/runHook';
 import type { Message } from './outbox';
 
 /** A hook in `notices`. */

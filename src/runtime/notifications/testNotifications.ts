@@ -5,7 +5,7 @@ import { throwIfCancelled } from '../../core/errors';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import { defined } from '../../core/util/defined';
 import { counted, truncatedListText } from '../../text/figures';
-import { createAgentConfiguration } from '../unattended/agentConfiguration';
+import { createAgentConfiguration } from '../setup/agentConfiguration';
 import { sendEvent } from './delivery';
 import type { Delivery } from './delivery';
 import { Notifications } from './notifications';

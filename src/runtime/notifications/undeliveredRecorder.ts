@@ -4,8 +4,8 @@ import type { ClusterConfig } from '../../core/config/parse';
 import { messageOf } from '../../core/errors';
 import type { Log } from '../../core/ports';
 import type { Undelivered } from '../../core/ports/backupFolder';
-import type { ListingGuard } from '../unattended/listingGuard';
-import { backupFolderOptions } from '../backupFolderOptions';
+import type { ListingGuard } from '../storage/listingGuard';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 import type { Delivery } from './delivery';
 import { hashOf } from './recipients';
 

@@ -12,11 +12,11 @@ import { verificationOfDamage } from '../../core/operations/verify/recordDamage'
 import { folderSource } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { BackupFolder, RunContext } from '../../core/ports';
-import type { BackupRef } from '../createClusterDependencies';
-import { listLocation } from '../listLocation';
-import { openCopyLocation, openFolderOrCopies } from '../openFolderOrCopies';
+import type { BackupRef } from '../cluster/createClusterDependencies';
+import { listLocation } from '../storage/listLocation';
+import { openCopyLocation, openFolderOrCopies } from '../storage/openFolderOrCopies';
 import { recordCopyResult, recordLocalDamage } from './copyResults';
-import { dataNextTo } from './dataOfSource';
+import { dataNextTo } from '../storage/dataOfSource';
 
 export type ReadingContext = Pick<RunContext, 'signal' | 'clock' | 'log'>;
 

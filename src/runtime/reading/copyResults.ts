@@ -10,9 +10,9 @@ import type { CopyRecord } from '../../core/operations/copy/copyRecords';
 import { recordDamage, verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import type { BackupFolder, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
-import { backupFolderOptions } from '../backupFolderOptions';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { userFolders } from '../environment/userFolders';
-import { openCopyLocation } from '../openFolderOrCopies';
+import { openCopyLocation } from '../storage/openFolderOrCopies';
 import { foldersWithId } from '../state/knownBackupFolders';
 
 type Context = Pick<RunContext, 'signal' | 'clock' | 'log'>;

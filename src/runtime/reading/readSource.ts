@@ -6,15 +6,15 @@ import { locationText } from '../../core/copies/copyAddress';
 import { coreErrors, hasCode, rewordError, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { StoredSource } from '../../core/operations/storedSource';
-import { backupFolderOptions } from '../backupFolderOptions';
-import { openFileSource } from '../createClusterDependencies';
-import type { SourceRef } from '../createClusterDependencies';
-import { STDIN } from '../stdinSource';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
+import { openFileSource } from '../cluster/createClusterDependencies';
+import type { SourceRef } from '../cluster/createClusterDependencies';
+import { STDIN } from '../storage/stdinSource';
 import { findBackupFiles } from './backupFiles';
 import type { BackupFiles, BackupSource, ReadingContext } from './backupFiles';
 import { recordLocalDamage } from './copyResults';
 import type { DecryptionSecrets } from '../../core/ports';
-import { dataDamageBehind } from '../repositories/dataVerifier';
+import { dataDamageBehind } from './dataVerifier';
 
 export interface ReadOptions {
   /** Whether the reader has printed or sent something, so that it can't start again. */

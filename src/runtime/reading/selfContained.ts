@@ -1,9 +1,9 @@
 import { coreErrors, fromErrorInfo, hasCode } from '../../core/errors';
 import { openHead } from '../../core/operations/restore/planRestore';
 import type { StoredSource } from '../../core/operations/storedSource';
-import { verifySource } from '../../core/operations/verify/verifySource';
+import { verifySource } from '../../core/operations/verifySource';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
-import { formatOfSource, loadEncryptor } from '../createClusterDependencies';
+import { formatOfSource, loadEncryptor } from '../cluster/createClusterDependencies';
 
 /**
  * Returns an incremental backup as the plain bytes of a backup in one file, or undefined for any other backup. Its

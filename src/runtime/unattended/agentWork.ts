@@ -3,28 +3,28 @@ import { systemById } from '../../systems/registry';
 import { agentErrors } from '../../core/agent/clusterProblem';
 import type { AgentCluster, AgentWork } from '../../core/agent/ports';
 import type { BackupList } from '../../core/backups/backupList';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
-import { isHostedMode } from '../../core/policy/hostedPolicy';
+import { isHostedMode } from '../../core/backups/hostedPolicy';
 import { DEFAULT_MB_PER_SECOND } from '../../core/schedule/verificationDue';
 import { defined } from '../../core/util/defined';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
 import type { PolicyLocation } from '../calls/policyOperations';
-import { backupSourceOf } from '../clusterEntry';
-import { resolveCluster } from '../setup/resolvedCluster';
-import type { ResolvedCluster } from '../setup/resolvedCluster';
-import { folderDecisionsOf, schedulesExports, verdictSourcesOf } from '../verdictSources';
-import type { AgentConfiguration } from './agentConfiguration';
-import { ListingGuard } from './listingGuard';
+import { backupSourceOf } from '../cluster/clusterEntry';
+import { resolveCluster } from '../cluster/resolvedCluster';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { folderDecisionsOf, schedulesExports, verdictSourcesOf } from '../cluster/verdictSources';
+import type { AgentConfiguration } from '../setup/agentConfiguration';
+import { ListingGuard } from '../storage/listingGuard';
 import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
 import type { RunnerKind } from '../../backupFolder/runners';
 import { recordRunner } from '../../backupFolder/runners';
-import { secretsToFreeSpace } from '../repositories/unusedData';
+import { secretsToFreeSpace } from '../storage/unusedData';
 
 /** The operations that the agent calls. In the editor, they run in separate processes. */
 export type AgentOperations = Pick<

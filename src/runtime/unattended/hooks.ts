@@ -3,7 +3,7 @@ import { isCalledFor } from '../../core/config/hooks';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import { Notifications } from '../notifications/notifications';
 import type { NotificationOptions } from '../notifications/notifications';
-import { hooksOf, runHook } from './runHook';
+import { hooksOf, runHook } from '../hooks/runHook';
 
 export interface HooksOptions extends NotificationOptions {
   /** How long a notification may still take after `signal` has stopped the agent. Default: 5 seconds. */

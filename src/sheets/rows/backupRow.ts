@@ -1,6 +1,5 @@
 import type { StoredBackup } from '../../core/backups/backup';
 import { SAFETY_BACKUP, safetyOccasion } from '../../core/backups/safetyName';
-import { isVerified } from '../../core/retention/guards';
 import { applicableEntries, factsWithValues } from '../../core/sheet';
 import type { Fact } from '../../core/sheet';
 import { timeText } from '../../text/localTime';
@@ -9,6 +8,7 @@ import type { BackupContext } from '../backup';
 import { rowFacts, rowTitle } from '../row';
 import type { RowSheet } from '../row';
 import { incrementalSizeText } from './sizeFacts';
+import { isVerified } from '../../core/backups/policyBackup';
 
 /** Marks the backup that a cluster's verdict rests on. */
 export const NEWEST_RESTORABLE = 'newest restorable';

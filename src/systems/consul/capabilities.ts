@@ -9,7 +9,7 @@ export const consulCapabilities: Capabilities = {
   undo: {
     kinds: ['key', 'config', 'intention'],
     changeKinds: ['kv', 'config', 'intention'],
-    undoer: lazy(async () => (await import('./undo/undoer')).createConsulUndoer),
+    undoer: lazy(async () => (await import('./restore/undoer')).createConsulUndoer),
   },
   recovery: { read: lazy(async () => (await import('./recovery')).readRecovery) },
   modes: [

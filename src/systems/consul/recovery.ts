@@ -1,7 +1,6 @@
 import * as z from 'zod';
 import { coreErrors } from '../../core/errors';
-import type { RunContext } from '../../core/ports';
-import type { Recovery, RecoveryStep } from '../../core/recovery/quorumRecovery';
+import type { RunContext, Recovery, RecoveryStep } from '../../core/ports';
 import { shellWord } from '../../text/escape';
 import { counted, listText } from '../../text/figures';
 import type { ConsulConnections } from './connections';

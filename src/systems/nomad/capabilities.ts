@@ -1,6 +1,6 @@
 import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
-import { TREE_GROUPS } from './view/groups';
+import { TREE_GROUPS } from './groups';
 
 export const nomadCapabilities: Capabilities = {
   inside: {
@@ -11,7 +11,7 @@ export const nomadCapabilities: Capabilities = {
     groups: Object.values(TREE_GROUPS),
     icons: { jobs: 'server-process', job: 'server-process', variables: 'key', variable: 'key' },
     scopes: [],
-    list: lazy(async () => (await import('./view/clusterTree')).readClusterTree),
+    list: lazy(async () => (await import('./clusterTree')).readClusterTree),
   },
   undo: {
     kinds: ['job', 'generated job', 'source', 'variable', 'policy', 'namespace'],

@@ -1,5 +1,4 @@
-import type { RunContext } from '../../core/ports';
-import type { Recovery } from '../../core/recovery/quorumRecovery';
+import type { RunContext, Recovery } from '../../core/ports';
 import { readRecovery, runRecoveryStep } from '../docker/swarm/recovery/recovery';
 import { recoveryErrors } from '../docker/swarm/recovery/run';
 import { listNodes } from '../docker/swarm/recovery/survey';

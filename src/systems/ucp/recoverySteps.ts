@@ -1,4 +1,3 @@
-import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/recovery/quorumRecovery';
 import { productName } from './archive/layout';
 import { isAbsent, isInstalled, type UcpInstallation } from './installed';
 import { pingResultText } from './health/ping';
@@ -6,6 +5,7 @@ import { isAtLeast, type UcpImage } from './images';
 import { UNINSTALL_EFFECTS } from './restore/uninstall';
 import { commentText, shellWord } from '../../text/escape';
 import type { ManagersHealth } from './health/managerHealth';
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../core/ports';
 
 const NO_QUORUM = { state: 'waiting', reason: 'The swarm has no quorum yet.' } as const;
 const SOCKET_OPTION = '-v /var/run/docker.sock:/var/run/docker.sock';

@@ -1,5 +1,5 @@
-import { backupSourceOf } from '../../runtime/clusterEntry';
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ComparedSide } from '../../runtime/indexing/tableOf';
 import { isStored } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';

@@ -1,11 +1,11 @@
-import type { ClusterEntry } from '../../runtime/clusterEntry';
-import { verdictSourcesOf } from '../../runtime/verdictSources';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
-import { verdictOf } from '../../core/backups/verdict';
-import type { VerdictReason } from '../../core/backups/verdict';
+import { verdictOf } from '../../core/verdict/verdict';
+import type { VerdictReason } from '../../core/verdict/verdict';
 import { secondsBefore } from '../../core/history/backupAtTime';
-import { remedyFor } from '../tree/remedies';
+import { remedyFor } from '../ui/remedies';
 import { findCluster, findClusters, labelOf, listBackups, nameOf } from './lookup';
 import { notListed, parseTime } from './lookup';
 import {

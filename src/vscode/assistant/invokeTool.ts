@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { isCancellation, toErrorInfo } from '../../core/errors';
-import { machineZone } from '../../core/retention/timeZone';
+import { machineZone } from '../../core/time/timeZone';
 import type { ToolName } from '../../ids';
 import { editorErrors } from '../editorErrors';
 import { configuredDecryption } from '../secrets/decryption';

@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { isStored, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
@@ -7,8 +7,8 @@ import { newestRestorable } from '../../core/backups/restorable';
 import { fromErrorInfo, isCancellation, toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import { chooseBackupAtTime } from '../../core/history/backupAtTime';
-import { parsePastTime } from '../../core/history/pastTime';
-import type { PastTime } from '../../core/history/pastTime';
+import { parsePastTime } from '../../core/time/pastTime';
+import type { PastTime } from '../../core/time/pastTime';
 import { suggestsSecret } from '../../core/search/guardedSearch';
 import { defined } from '../../core/util/defined';
 import { tools } from '../../ids';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import { backupSourceOf } from '../../runtime/clusterEntry';
-import type { SourceRef } from '../../runtime/createClusterDependencies';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { totalDifferences } from '../../core/contents/compare';

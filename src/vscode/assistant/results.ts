@@ -1,9 +1,9 @@
 import * as z from 'zod';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { zoneOffset } from '../../core/retention/timeZone';
-import type { DatedBackup } from '../../core/search/searchResults';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
+import { zoneOffset } from '../../core/time/timeZone';
 import { MASK } from '../../core/util/redact';
 import type { ToolContext } from './tool';
+import type { DatedBackup } from '../../core/backups/datedBackup';
 
 /** Of one list, as JSON. A longer result would crowd out the conversation. */
 const MAX_LIST_LENGTH = 20_000;

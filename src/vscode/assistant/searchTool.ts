@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { HistoryMatch, NotSearched } from '../../core/search/searchResults';
 import { findClusters, nameOf } from './lookup';
 import { reportProblem } from './problems';

@@ -1,6 +1,6 @@
 import * as z from 'zod';
-import type { ClusterEntry } from '../../runtime/clusterEntry';
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { ErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';

@@ -14,8 +14,8 @@ import { verdictDisplay } from '../../sheets/clusterState';
 import { hostedRow } from '../../sheets/rows/hostedRow';
 import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
-import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './palette/filters';
-import type { Advice, Filter } from './palette/filters';
+import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './filters';
+import type { Advice, Filter } from './filters';
 
 const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 

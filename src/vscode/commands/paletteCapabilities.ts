@@ -1,6 +1,6 @@
 import { lostFilesOf } from '../../core/backups/lostBackups';
-import { copyTargets } from '../copyLocations';
-import { canPrune } from '../pruning';
+import { copyTargets } from '../store/copyLocations';
+import { canPrune } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupFolderLabels, restoresFromBackupFolder } from '../../sheets/backupFolder';
 

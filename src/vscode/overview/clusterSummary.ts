@@ -1,5 +1,5 @@
-import { unfinishedRestoresOf } from '../../runtime/clusterEntry';
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import { unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import type { ShownCluster } from '../../runtime/messages/overviewMessages';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
@@ -17,8 +17,8 @@ import type { ClusterProblem, ClusterState } from '../../sheets/clusterState';
 import { RESTORE_UNFINISHED, wayButtons } from '../../sheets/unfinished';
 import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
-import { copyTargets } from '../copyLocations';
-import { remedyFor } from '../tree/remedies';
+import { copyTargets } from '../store/copyLocations';
+import { remedyFor } from '../ui/remedies';
 
 /** A cluster, and all that is known about it. */
 export interface ClusterFindings {

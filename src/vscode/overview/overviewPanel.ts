@@ -11,7 +11,7 @@ import { defined } from '../../core/util/defined';
 import { commands, views } from '../../ids';
 import { sortWorstFirst } from '../../sheets/clusterState';
 import type { ClusterArgument } from '../commands/choose';
-import { pageHtml, pageOptions } from '../panels/webviewPage';
+import { pageHtml, pageOptions } from '../ui/webviewPage';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { backupMarks } from './backupMarks';

@@ -2,11 +2,11 @@
 import { existsSync } from 'node:fs';
 import { ulid } from 'ulid';
 import type * as vscode from 'vscode';
-import { createAgentConfiguration, findMissingSecrets } from '../../runtime/unattended/agentConfiguration';
+import { createAgentConfiguration, findMissingSecrets } from '../../runtime/setup/agentConfiguration';
 import { createAgentWork } from '../../runtime/unattended/agentWork';
 import type { AgentOperations } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';
-import { ListingGuard } from '../../runtime/unattended/listingGuard';
+import { ListingGuard } from '../../runtime/storage/listingGuard';
 import { systemClock } from '../../runtime/unattended/systemClock';
 import { openAgentMemory } from '../../runtime/state/agentMemory';
 import { createAgent } from '../../core/agent/agent';

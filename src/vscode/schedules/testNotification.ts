@@ -2,7 +2,7 @@ import { testNotifications } from '../../runtime/notifications/testNotifications
 import { webhookNeeds } from '../../core/config/secretNeeds';
 import { chooseCluster } from '../commands/choose';
 import type { ClusterArgument } from '../commands/choose';
-import { OPEN_CONFIG, filterOf } from '../commands/palette/filters';
+import { OPEN_CONFIG, filterOf } from '../commands/filters';
 import type { Services } from '../services';
 import type { ClusterEntry } from '../store/clusterStore';
 import { withStatusBarProgress } from '../ui/progress';

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { BackupScope } from '../../core/model';
 import type { SystemDefinition } from '../../core/ports';
 import { systemById } from '../../systems/registry';

@@ -1,7 +1,7 @@
 import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
 import { newPassphraseProblem, secretProblem } from '../../core/config/secrets';
-import type { PassphraseRule, SecretNeed } from '../../core/config/secrets';
-import type { DecryptionSecrets } from '../../core/ports';
+import type { SecretNeed } from '../../core/config/secrets';
+import type { DecryptionSecrets, PassphraseRule } from '../../core/ports';
 import type { Ui } from '../ui/ui';
 
 /** Tries a passphrase on a cluster's newest encrypted backup. Returns undefined if there is none. */

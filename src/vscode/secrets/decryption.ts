@@ -1,10 +1,10 @@
 import { defined } from '../../core/util/defined';
 import type { DecryptionSecrets } from '../../core/ports';
-import { readKeyFile } from '../../runtime/setup/resolvedCluster';
+import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import { ENCRYPTION_BINDING } from '../../core/config/secrets';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import type { Services } from '../services';
-import type { ClusterEntry } from '../store/clusterStore';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { basename } from 'node:path';
 import { toErrorInfo } from '../../core/errors';
 

@@ -29,7 +29,7 @@ export class SecretStore {
   readonly stored: SecretLookup = Object.assign(
     async ({ reference, binding }: SecretNeed) =>
       'env' in reference
-        ? (await import('../../runtime/setup/environmentSecret')).readEnvironmentSecret(
+        ? (await import('../../runtime/secrets/environmentSecret')).readEnvironmentSecret(
             this.env,
             reference.env,
           )
@@ -128,7 +128,7 @@ export class SecretStore {
 
   async #previousPassphrases({ reference, binding }: SecretNeed): Promise<string[]> {
     if ('env' in reference) {
-      return (await import('../../runtime/setup/environmentSecret')).readPreviousSecrets(
+      return (await import('../../runtime/secrets/environmentSecret')).readPreviousSecrets(
         this.env,
         reference.env,
       );

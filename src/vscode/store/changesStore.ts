@@ -1,5 +1,4 @@
 import type * as vscode from 'vscode';
-import { isUsable } from '../../core/retention/guards';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { Differences } from '../../core/model';
@@ -7,6 +6,7 @@ import { toErrorInfo } from '../../core/errors';
 import type { DecryptionSecrets } from '../../core/ports';
 import type { ClusterEntry } from './clusterStore';
 import { Observable } from './observable';
+import { isUsable } from '../../core/backups/policyBackup';
 
 /** A backup that is not in the index is read only if it is one of the newest, and small. */
 const MAX_READ_BACKUPS = 11;

@@ -3,22 +3,22 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { isStored } from '../../core/backups/backup';
 import { userFolders } from '../../runtime/environment/userFolders';
 import type { UserFolders } from '../../runtime/environment/userFolders';
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, toErrorInfo } from '../../core/errors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
-import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../runtime/clusterEntry';
-import type { ClusterEntry, ListedBackup } from '../../runtime/clusterEntry';
+import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
 import { LocationListings } from './locationListings';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../backupFolder/watch';
 
-export type { ClusterEntry, ListedBackup } from '../../runtime/clusterEntry';
+export type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
 
 /** Loaded when the configuration is first read, so that it does not slow down activation. */
 const loadDependencies = () => import('./lazyDependencies');

@@ -1,10 +1,10 @@
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { factsOfBackup, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
-import { verdictOf } from '../../core/backups/verdict';
-import type { Verdict } from '../../core/backups/verdict';
+import { verdictOf } from '../../core/verdict/verdict';
+import type { Verdict } from '../../core/verdict/verdict';
 import type { ErrorInfo } from '../../core/errors';
 import type { HostedListingState } from './onDemandStore';
 

@@ -1,6 +1,6 @@
 import { basename } from 'node:path';
-import { backupSourceOf } from '../../runtime/clusterEntry';
-import type { SourceRef } from '../../runtime/createClusterDependencies';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
 import { isRemote } from '../../core/copies/copyAddress';
 import { isInside, samePath } from '../../core/util/paths';
 import type { ClusterEntry, ClusterStore, ListedBackup } from './clusterStore';

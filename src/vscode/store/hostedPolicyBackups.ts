@@ -1,7 +1,7 @@
 import type * as vscode from 'vscode';
 import { toErrorInfo } from '../../core/errors';
-import type { PolicyBackup } from '../../core/policy/policyBackup';
-import { prunesOnPlatform } from '../pruning';
+import type { PolicyBackup } from '../../core/backups/policyBackup';
+import { prunesOnPlatform } from './pruning';
 import type { ClusterStore, ClusterEntry } from './clusterStore';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';

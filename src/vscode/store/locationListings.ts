@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { BackupSources } from '../../core/backups/backupList';

@@ -1,4 +1,4 @@
-import type { ResolvedCluster } from '../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
 import { toErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { ContentsGroup, HostedListing } from '../../core/model';

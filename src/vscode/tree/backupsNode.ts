@@ -8,7 +8,7 @@ import { backupsMenu } from './menus';
 import { errorNode, noteNode } from './nodes';
 import type { BackupNode, ClusterTreeNode, SheetNode } from './nodes';
 import { newestAndOlder, problemCounts } from './olderBackups';
-import { BACK_UP } from './remedies';
+import { BACK_UP } from '../ui/remedies';
 
 type Listings = Pick<HostedStore, 'of' | 'open' | 'close'>;
 

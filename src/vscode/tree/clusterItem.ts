@@ -1,5 +1,5 @@
 import * as vscode from 'vscode';
-import type { Verdict } from '../../core/backups/verdict';
+import type { Verdict } from '../../core/verdict/verdict';
 import { clusterSheet } from '../../sheets/cluster';
 import type { ClusterState } from '../../sheets/clusterState';
 import { sheetTreeItem } from '../ui/renderSheet';

@@ -1,11 +1,11 @@
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ErrorInfo } from '../../core/errors';
 import type { HostedBackup, HostedPart, HostedRestore } from '../../core/model';
-import { hostedPolicyBackup } from '../../core/policy/hostedPolicy';
+import { hostedPolicyBackup } from '../../core/backups/hostedPolicy';
 import { commands } from '../../ids';
 import { hostedPartRow, hostedRow } from '../../sheets/rows/hostedRow';
 import { ageText } from '../../text/figures';
-import { HostedRetentionCache } from '../pruning';
+import { HostedRetentionCache } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
 import type { HostedListingState } from '../store/onDemandStore';
 import { hostedMenu } from './menus';

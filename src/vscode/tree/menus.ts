@@ -5,7 +5,7 @@ import { healthText } from '../../sheets/cluster';
 import { SCHEDULES_NOT_RUNNING } from '../../sheets/clusterState';
 import type { ClusterState } from '../../sheets/clusterState';
 import { PALETTE_CAPABILITIES as CAN } from '../commands/paletteCapabilities';
-import { prunesOnPlatform } from '../pruning';
+import { prunesOnPlatform } from '../store/pruning';
 import type { ClusterEntry } from '../store/clusterStore';
 import { contextValue } from './nodes';
 

@@ -11,7 +11,7 @@ import type { ClusterEntry, ClusterStore } from '../store/clusterStore';
 import { editorAdvice } from '../ui/messages/errorMessage';
 import { errorNode, noteNode } from './nodes';
 import type { SheetNode } from './nodes';
-import { remedyFor } from './remedies';
+import { remedyFor } from '../ui/remedies';
 
 /** Returns the rows above all clusters: the mistakes in the configuration files. */
 export function configProblemNodes({

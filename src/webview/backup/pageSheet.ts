@@ -1,6 +1,6 @@
 import type { FilePage } from '../../runtime/messages/fileMessages';
 import { locationText } from '../../core/copies/copyAddress';
-import { hiddenTexts } from '../../core/copies/copyText';
+import { hiddenTexts } from '../../core/operations/copy/copyText';
 import { errorNotice, applicableEntries } from '../../core/sheet';
 import type { Action, Fact, Notice, Sheet } from '../../core/sheet';
 import { backupSheet, fileSheet } from '../../sheets/backup';

@@ -9,7 +9,7 @@ import type {
 } from '../../runtime/messages/historyMessages';
 import type { Excerpt, Line, VersionLines } from '../../core/contents/changeLines';
 import { applicableEntries } from '../../core/sheet';
-import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/history/versions';
+import { CHANGE_ICONS, CHANGE_WORDS, versionTexts } from '../../sheets/versions';
 import { counted } from '../../text/figures';
 import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon } from '../components/controls';

@@ -7,7 +7,7 @@ import type {
   ShownHistory,
 } from '../../runtime/messages/historyMessages';
 import type { Sheet } from '../../core/sheet';
-import { CHANGE_WORDS, versionTexts } from '../../sheets/history/versions';
+import { CHANGE_WORDS, versionTexts } from '../../sheets/versions';
 import { pageText } from '../../text/escape';
 import { counted, countText } from '../../text/figures';
 import { Button } from '../components/controls';

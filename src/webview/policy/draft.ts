@@ -1,11 +1,11 @@
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { defined } from '../../core/util/defined';
-import { intervalProblem, parseInterval } from '../../core/retention/interval';
-import type { StorageKind } from '../../core/retention/interval';
-import { policyProblems, retentionPolicyOf } from '../../core/retention/settings';
-import type { RetentionOfKind, RetentionSchedule } from '../../core/retention/settings';
-import { isTimeZone } from '../../core/retention/timeZone';
+import { intervalProblem, parseInterval } from '../../core/time/interval';
+import type { StorageKind } from '../../core/time/interval';
+import { policyProblems, retentionPolicyOf } from '../../core/config/retentionPolicy';
+import { isTimeZone } from '../../core/time/timeZone';
+import type { RetentionOfKind, RetentionSchedule } from '../../core/ports';
 
 /** The policy that is edited: a cluster's, or a platform's for one kind of environment. */
 export interface PolicySubject extends Partial<RetentionOfKind> {

@@ -1,6 +1,6 @@
 import type { ComponentChild } from 'preact';
 import type { ShownPolicy } from '../../runtime/messages/policyMessages';
-import { UNIT_NAMES } from '../../core/retention/interval';
+import { UNIT_NAMES } from '../../core/time/interval';
 import { retentionPolicyText } from '../../sheets/retention';
 import { Button, Expander, IconButton, Select, TextField } from '../components/controls';
 import {

@@ -3,8 +3,8 @@ import type { ShownPolicy } from '../../runtime/messages/policyMessages';
 import type { EditedPolicy } from '../../core/config/editPolicy';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../core/retention/forecast';
 import { forecastBackupFolder, storageAt } from '../../core/retention/forecastBackupFolder';
-import { addInterval } from '../../core/retention/interval';
-import { retentionPolicyOf } from '../../core/retention/settings';
+import { addInterval } from '../../core/time/interval';
+import { retentionPolicyOf } from '../../core/config/retentionPolicy';
 import { applicableEntries } from '../../core/sheet';
 import {
   backupsOnDateTable,

@@ -13,13 +13,13 @@ import { defined } from '../../core/util/defined';
 import { effectivePolicy } from '../../core/policy/effectivePolicy';
 import type { Action } from '../../core/sheet';
 import { planNotices } from '../../sheets/planLines';
-import { policyFormSheet } from '../../sheets/policy/policy';
+import { policyFormSheet } from '../../sheets/policy';
 import {
   policyChangeText,
   forecastPolicy,
   forecastSection,
   prunedTable,
-} from '../../sheets/policy/policyForecast';
+} from '../../sheets/policyForecast';
 import { Age, Button, Icon, Region } from '../components/controls';
 import { Actions, SectionView, SheetView } from '../components/sheet';
 import { TableView } from '../components/table';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { startConsul } from '../../programs/consul/server';
 import { exists, repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { httpRequest } from '../../programs/http';

@@ -8,7 +8,7 @@ import { toErrorInfo } from '../../../src/core/errors';
 import { prune } from '../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../src/core/operations/scheduledRuns';
 import { listOf } from '../../support/backupList';
-import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../src/core/backups/policyBackup';
 import type { RunContext } from '../../../src/core/ports';
 import { backupDueOf } from '../../../src/core/schedule/backupDue';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';

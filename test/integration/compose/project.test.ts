@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
 import type { RestorePlan } from '../../../src/core/plan';
 import { actions } from '../swarm/support/swarmFixture';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { expectError } from '../../support/expectError';
 import { DcosFixture, LIST, LOGIN, PASSWORD } from './fixture';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { expectError } from '../../support/expectError';
 import { CREATE, DcosFixture, LOGIN, POLL, RESTORE } from './fixture';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { readdir, readFile, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import { loadEncryptor } from '../../../src/runtime/createClusterDependencies';
+import { loadEncryptor } from '../../../src/runtime/cluster/createClusterDependencies';
 import type { Check } from '../../../src/cli/doctor/check';
-import type { BackupDocument } from '../../../src/cli/terminal/backupOutput';
+import type { BackupDocument } from '../../../src/cli/lookup/backupOutput';
 import { readPassword } from '../../../src/restic/passwords';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { onTerminal } from '../cli/support/onTerminal';

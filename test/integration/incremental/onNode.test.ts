@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { delimiter, join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
 import { selectorOfId } from '../../../src/core/restoreChoices';
 import { ensureDebianPackage } from '../../programs/debian';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir, readFile, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
 import { revertOf } from '../../../src/core/operations/restore/revert';
 import { ensureDebianPackage } from '../../programs/debian';

@@ -3,7 +3,7 @@ import { mkdir, readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { backupsOf } from '../../../src/core/backups/backup';
 import { covers } from '../../../src/core/backups/covers';
-import { verdictOf } from '../../../src/core/backups/verdict';
+import { verdictOf } from '../../../src/core/verdict/verdict';
 import { sharedKubernetes } from '../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../programs/kubernetes/cluster';
 import { waitFor } from '../../programs/wait';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:tls';
 import * as z from 'zod';
-import { callWebhook } from '../../../src/runtime/unattended/webhook';
+import { callWebhook } from '../../../src/runtime/hooks/webhook';
 import { makeEngineCertificates } from '../../programs/docker/certificates';
 import { loadHttpSettings, resolveTarget } from '../../../src/systems/consul/api/connection';
 import { findConsul } from '../../../src/systems/consul/find';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toErrorInfo } from '../../../src/core/errors';
 import type { BackupFile, Verification } from '../../../src/core/model';
 import type { ProgressUpdate, SnapshotReport } from '../../../src/core/ports';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { ensureGpg } from '../../programs/tools/gpg';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';

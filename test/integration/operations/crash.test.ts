@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createOperations } from '../../../src/runtime/operations';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { startConsul } from '../../programs/consul/server';
 import { snapOf } from '../../support/snapshots/archives';
 import { kv, stateBin } from '../../support/snapshots/records';

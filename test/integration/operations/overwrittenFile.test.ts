@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import type { RunContext } from '../../../src/core/ports';
 import { repositoryRoot } from '../../programs/folders';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';

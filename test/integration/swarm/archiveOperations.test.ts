@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { Verification } from '../../../src/core/model';
 import type { ArchiveFindings } from '../../../src/systems/docker/sheet';

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import type { Manifest, Verification } from '../../../src/core/model';
 import type { RunContext, SnapshotReport } from '../../../src/core/ports';
 import { ensureGpg } from '../../programs/tools/gpg';

@@ -5,7 +5,7 @@ import { createUcpAdapter } from '../../../src/systems/ucp/adapter';
 import { ucpConnectionSchema } from '../../../src/systems/ucp/definition';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import type { ConnectedCluster, EncryptionRequest, WholeAdapter } from '../../../src/core/ports';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { run } from '../../programs/processes';

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import type { HostedBackup } from '../../../src/core/model';
 import { startSwarm } from '../../programs/docker/swarm';
 import type { RunningSwarm } from '../../programs/docker/swarm';

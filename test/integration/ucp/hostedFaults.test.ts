@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { createOperations } from '../../../src/runtime/operations';
 import type { HostedBackup } from '../../../src/core/model';
 import { createUcpAdapter } from '../../../src/systems/ucp/adapter';

@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations, OperationsOptions } from '../../../src/runtime/operations';
-import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 
 /** A folder with a backup folder and an activity log, and the operations as callers use them. */

@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Recovery, RecoveryStep } from '../../../src/core/recovery/quorumRecovery';
 import type { RunningEngine } from '../../programs/docker/engine';
 import { startSwarm } from '../../programs/docker/swarm';
 import type { RunningSwarm } from '../../programs/docker/swarm';
@@ -9,6 +8,7 @@ import { lineOf, RestoreSite, volumeChecksums } from '../../support/ucp/restoreS
 import { createTestFolders } from '../operations/support';
 import type { TestFolders } from '../operations/support';
 import { expectFilePlan } from '../../support/expectResult';
+import type { Recovery, RecoveryStep } from '../../../src/core/ports';
 
 const VERSION = '3.2.6';
 

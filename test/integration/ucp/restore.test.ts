@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import { isClusterBackupError } from '../../../src/core/errors';
 import type { ClusterBackupError } from '../../../src/core/errors';
 import { startEngine } from '../../programs/docker/engine';

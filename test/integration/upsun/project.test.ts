@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { SHOP } from '../../mocks/upsun/sample';
 import { UpsunFixture } from './fixture';
 import { expectHosted } from '../../support/expectResult';

@@ -7,17 +7,13 @@ import { UpsunConnections } from '../../../src/systems/upsun/api/connections';
 import { UpsunRetention } from '../../../src/systems/upsun/retention/retention';
 import { createOperations } from '../../../src/runtime/operations';
 import type { Operations } from '../../../src/runtime/operations';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
-import type {
-  RetentionPolicy,
-  RetentionPlan,
-  RetentionSettings,
-} from '../../../src/core/retention/settings';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { waitFor } from '../../programs/wait';
 import { startUpsunMock } from '../../mocks/upsun/server';
 import type { UpsunMock, UpsunMockOptions } from '../../mocks/upsun/contract';
 import { makeBackup, platformTimestamp } from '../../mocks/upsun/factories';
 import { context, expectError } from '../swarm/support/adapterFixture';
+import type { RetentionPolicy, RetentionPlan, RetentionSettings } from '../../../src/core/ports';
 
 const DAY = 86_400_000;
 const daily = (count: number, more: Partial<RetentionPolicy> = {}): RetentionPolicy => ({

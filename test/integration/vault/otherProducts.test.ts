@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { mkdir, readFile, utimes, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { findNewClusters } from '../../../src/runtime/setup/findNewClusters';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { isUsableFile } from '../../../src/core/backups/backup';
 import { planRestore } from '../../../src/core/operations/restore/planRestore';
-import { openFileSource } from '../../../src/runtime/createClusterDependencies';
+import { openFileSource } from '../../../src/runtime/cluster/createClusterDependencies';
 import { backupSheet } from '../../../src/sheets/backup';
 import { isBinaryBackup, possibleFormats } from '../../../src/systems/formats';
 import { systemById, systems } from '../../../src/systems/registry';

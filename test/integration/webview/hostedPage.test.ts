@@ -5,7 +5,7 @@ import type { PlanRequest, ShownPlan } from '../../../src/runtime/messages/planM
 import { ScreenPage } from '../../support/pages/screenPage';
 import { hostedSheet } from '../../../src/sheets/hosted';
 import { systemById } from '../../../src/systems/registry';
-import type { SheetRequest } from '../../../src/vscode/panels/statefulPage';
+import type { SheetRequest } from '../../../src/vscode/ui/webviewPage';
 
 const backup: HostedBackup = {
   id: 'nightly-0b7c1a52-33f1-4a54-9d0c-0d9a3b1c2d3e',

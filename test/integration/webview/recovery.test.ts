@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
-import type { Recovery, RecoveryStep } from '../../../src/core/recovery/quorumRecovery';
 import { ScreenPage } from '../../support/pages/screenPage';
 import { quorumRecoverySheet } from '../../../src/sheets/recovery';
 import type { RecoveryState } from '../../../src/sheets/recovery';
-import type { SheetRequest } from '../../../src/vscode/panels/statefulPage';
+import type { Recovery, RecoveryStep } from '../../../src/core/ports';
+import type { SheetRequest } from '../../../src/vscode/ui/webviewPage';
 
 const step = (
   change: Partial<RecoveryStep> & Pick<RecoveryStep, 'id' | 'title'>,

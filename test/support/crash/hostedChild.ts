@@ -1,6 +1,6 @@
 import { createOperations } from '../../../src/runtime/operations';
 import type { OperationsOptions } from '../../../src/runtime/operations';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 
 /** Downloads a backup from a manager, and kills itself partway through. */
 async function main(): Promise<void> {

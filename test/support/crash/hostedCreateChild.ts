@@ -1,6 +1,6 @@
 import { createOperations } from '../../../src/runtime/operations';
 import type { OperationsOptions } from '../../../src/runtime/operations';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 
 /** Starts a backup on a platform, and kills itself at the first progress report. */
 async function main(): Promise<void> {

@@ -1,11 +1,10 @@
 import { createOperations } from '../../../src/runtime/operations';
-import { withClusterDependencies } from '../../../src/runtime/createClusterDependencies';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { withClusterDependencies } from '../../../src/runtime/cluster/createClusterDependencies';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { backUp } from '../../../src/core/operations/backup/backup';
 import { planRestore } from '../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../src/core/operations/restore/restore';
-import type { ClusterDependencies } from '../../../src/core/operations/clusterDependencies';
-import type { RunContext } from '../../../src/core/ports';
+import type { RunContext, ClusterDependencies } from '../../../src/core/ports';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { clusterAt } from '../../integration/operations/support';
 

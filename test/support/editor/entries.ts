@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ClusterEntry } from '../../../src/runtime/clusterEntry';
+import type { ClusterEntry } from '../../../src/runtime/cluster/clusterEntry';
 import { backupOfFile } from '../../../src/core/backups/backup';
 import type { StoredBackup } from '../../../src/core/backups/backup';
 import type { ClusterConfig } from '../../../src/core/config/parse';

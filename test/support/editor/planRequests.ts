@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { withConflictPolicy } from '../../../src/core/restoreChoices';
-import type { AnySession } from '../../../src/vscode/panels/planSession';
-import { handlePlanRequest, pageKey } from '../../../src/vscode/panels/restorePlanPanel';
+import type { AnySession } from '../../../src/vscode/restore/planSession';
+import { handlePlanRequest, pageKey } from '../../../src/vscode/restore/restorePlanPanel';
 import { until } from './hostServices';
 
 /** Selects the button that starts a plan, and waits until it is declined or over. */

@@ -1,5 +1,5 @@
-import type { Verdict, VerdictReason } from '../../../src/core/backups/verdict';
-import type { PolicyBackup } from '../../../src/core/policy/policyBackup';
+import type { Verdict, VerdictReason } from '../../../src/core/verdict/verdict';
+import type { PolicyBackup } from '../../../src/core/backups/policyBackup';
 
 const LABELS = {
   overdue: 'backup overdue',

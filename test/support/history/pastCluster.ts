@@ -1,6 +1,6 @@
 import { join } from 'node:path';
-import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
-import { withClusterDependencies } from '../../../src/runtime/createClusterDependencies';
+import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import { withClusterDependencies } from '../../../src/runtime/cluster/createClusterDependencies';
 import { createOperations } from '../../../src/runtime/operations';
 import { parseConfig } from '../../../src/core/config/parse';
 import { fromErrorInfo } from '../../../src/core/errors';

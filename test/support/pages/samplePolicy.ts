@@ -1,6 +1,6 @@
 import type { NamedBackup, ShownPolicy } from '../../../src/runtime/messages/policyMessages';
 import type { ClusterConfig } from '../../../src/core/config/parse';
-import { fileSettingsOf } from '../../../src/sheets/policy/policy';
+import { fileSettingsOf } from '../../../src/sheets/policy';
 
 /** When the policy of the tests was read. */
 export const POLICY_READ_AT = '2026-05-03T10:00:00.000Z';

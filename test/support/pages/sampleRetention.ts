@@ -1,5 +1,5 @@
-import type { RetentionPlan, RetentionSettings } from '../../../src/core/retention/settings';
 import type { ShownPolicy } from '../../../src/runtime/messages/policyMessages';
+import type { RetentionPlan, RetentionSettings } from '../../../src/core/ports';
 
 /** When the settings of the tests were read. */
 export const READ_AT = '2026-05-03T10:00:00.000Z';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import type { Page } from 'playwright-core';
-import type { Screen } from '../../../src/vscode/panels/webviewPage';
+import type { Screen } from '../../../src/vscode/ui/webviewPage';
 import { repositoryRoot } from '../../programs/folders';
 import { sharedBrowser } from './browser';
 

@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { schemaText } from '../../../src/runtime/configSchema';
+import { schemaText } from '../../../src/runtime/setup/configSchema';
 import { repositoryRoot } from '../../programs/folders';
 import { prose } from './markdown';
 

@@ -1,5 +1,5 @@
 import { Readable, Writable } from 'node:stream';
-import { backupFolderOptions } from '../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { runCli } from '../../../src/cli/runCli';
 import { createServices } from '../../../src/cli/services';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { systemById, systems } from '../../../src/systems/registry';
-import { resolveCluster } from '../../../src/runtime/setup/resolvedCluster';
-import type { SourceRef } from '../../../src/runtime/createClusterDependencies';
-import type { ResolvedCluster } from '../../../src/runtime/setup/resolvedCluster';
+import { resolveCluster } from '../../../src/runtime/cluster/resolvedCluster';
+import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
+import type { ResolvedCluster } from '../../../src/runtime/cluster/resolvedCluster';
 import { parseConfig } from '../../../src/core/config/parse';
 import type { RestoreChoices } from '../../../src/core/model';
 import type { RestoreResult } from '../../../src/core/operations/restore/itemisedRestore';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { appendFile, readFile, truncate, writeFile } from 'node:fs/promises';
-import { toPolicyBackup } from '../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../src/core/backups/policyBackup';
 import type { LocalBackupFolder } from '../../../src/backupFolder/backupFolder';
 import { temporaryBackupFolder, writeBackup } from './fixtures';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { Health } from '../../../src/runtime/clusterEntry';
+import type { Health } from '../../../src/runtime/cluster/clusterEntry';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
 import type { ClusterStatus } from '../../../src/core/model';
 import type { PolicyStatusLine } from '../../../src/core/policy/policyStatus';

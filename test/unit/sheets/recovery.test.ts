@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { Recovery, RecoveryStep } from '../../../src/core/recovery/quorumRecovery';
 import { applicableEntries } from '../../../src/core/sheet';
 import {
   quorumRecoverySheet,
@@ -7,6 +6,7 @@ import {
   stepQuestions,
 } from '../../../src/sheets/recovery';
 import type { RecoveryState } from '../../../src/sheets/recovery';
+import type { Recovery, RecoveryStep } from '../../../src/core/ports';
 
 const step = (change: Partial<RecoveryStep>): RecoveryStep => ({
   id: 'x',

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupsPresentAt, forecastBackups } from '../../../src/core/retention/forecast';
-import type { RetentionPolicy } from '../../../src/core/retention/settings';
-import { policyFormSheet } from '../../../src/sheets/policy/policy';
+import { policyFormSheet } from '../../../src/sheets/policy';
 import {
   backupsOnDateTable,
   retentionPolicyText,
@@ -22,6 +21,7 @@ import {
 import { SPANS, timeRangeOf } from '../../../src/webview/policy/spans';
 import type { Span } from '../../../src/webview/policy/spans';
 import { shownRetention } from '../../support/pages/sampleRetention';
+import type { RetentionPolicy } from '../../../src/core/ports';
 
 const DAY = 86_400_000;
 const policy: RetentionPolicy = {

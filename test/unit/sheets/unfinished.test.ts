@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
-import type { Health } from '../../../src/runtime/clusterEntry';
+import type { Health } from '../../../src/runtime/cluster/clusterEntry';
 import type { ShownPlan } from '../../../src/runtime/messages/planMessages';
-import type { Verdict } from '../../../src/core/backups/verdict';
+import type { Verdict } from '../../../src/core/verdict/verdict';
 import type { UnfinishedRestore } from '../../../src/core/restoreRecord';
 import { applicableEntries } from '../../../src/core/sheet';
 import { commands } from '../../../src/ids';
 import { clusterState } from '../../../src/sheets/clusterState';
 import { stepsOf } from '../../../src/sheets/unfinished';
-import { remedyFor } from '../../../src/vscode/tree/remedies';
+import { remedyFor } from '../../../src/vscode/ui/remedies';
 import { planVerdict } from '../../../src/webview/plan/planSheet';
 import { PlanState } from '../../../src/webview/plan/planState';
 import { plan } from '../cli/mocks';

@@ -1,8 +1,7 @@
 import { dirname, join } from 'node:path/posix';
 import { REPOSITORIES_FOLDER } from '../../../core/incremental/incrementalData';
 import type { BackupFile } from '../../../core/model';
-import type { StoredCopy } from '../../../core/operations/copy/copyTypes';
-import type { CopyStore, FileVersion } from '../../../core/ports';
+import type { CopyStore, FileVersion, StoredCopy } from '../../../core/ports';
 import { counted } from '../../../text/figures';
 import { hiddenSince } from '../copyVersions';
 import { CopiedRepository } from './copiedRepository';

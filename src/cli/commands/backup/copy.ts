@@ -1,18 +1,15 @@
 import type { Command } from 'commander';
 import type { ErrorInfo } from '../../../core/errors';
-import { expandHome } from '../../../core/util/home';
-import { pathProblem } from '../../../core/config/folderProblem';
-import { locationText, parseCopyAddress, withoutLogin } from '../../../core/copies/copyAddress';
-import { noCopiesReason } from '../../../core/policy/hostedPolicy';
-import { locationRemarks } from '../../../core/copies/copyText';
+import { locationText } from '../../../core/copies/copyAddress';
+import { noCopiesReason } from '../../../core/backups/hostedPolicy';
+import { locationRemarks } from '../../../core/operations/copy/copyText';
 import type { CopyReport } from '../../../core/operations/copy/copyTypes';
 import { counted, listText } from '../../../text/figures';
 import { cliErrors } from '../../cliErrors';
 import { requireCluster, assertAllClustersValid } from '../../configuration';
 import { copyBusyText, copyToLocations } from '../../copyToLocations';
 import type { WithCli } from '../../cli';
-import type { Terminal } from '../../terminal/terminal';
-import { absolutePath } from '../../terminal/terminal';
+import { parseLocationOption } from '../../options/optionValues';
 
 interface Options {
   to?: string;
@@ -73,27 +70,6 @@ export function copyCommand(program: Command, withCli: WithCli): void {
         if (name === undefined) assertAllClustersValid(cli.out, configuration);
       }),
     );
-}
-
-/**
- * Validates a typed location for copies, and makes a folder absolute.
- *
- * @throws `cli.usage`
- */
-export function parseLocationOption(
-  { terminal }: { terminal: Pick<Terminal, 'cwd'> },
-  text: string,
-): string {
-  const address = parseCopyAddress(text);
-  const isFolder = typeof address === 'object' && address.kind === 'folder';
-  const problem = isFolder ? pathProblem(address.path) : address;
-  if (typeof problem === 'string') {
-    throw cliErrors.usage({
-      message: `${JSON.stringify(withoutLogin(text))} is not a valid location for copies.`,
-      next: `${problem}.`,
-    });
-  }
-  return isFolder ? absolutePath(terminal, expandHome(address.path)) : text;
 }
 
 /** Removes the details of errors, which are only for the log. */

@@ -5,13 +5,13 @@ import { defined } from '../../../core/util/defined';
 import { toErrorInfo } from '../../../core/errors';
 import type { BackupScope, ItemSelector, BackupChoices } from '../../../core/model';
 import { backupBlockerError, assertValidLabel } from '../../../core/operations/backup/backup';
-import { noCopiesReason } from '../../../core/policy/hostedPolicy';
+import { noCopiesReason } from '../../../core/backups/hostedPolicy';
 import type { BackupModeInfo, BackupPlan, SystemDefinition } from '../../../core/ports';
 import { destructiveLines } from '../../../core/restoreChoices';
 import { listText } from '../../../text/figures';
 import { askPlanQuestions } from '../../terminal/planQuestions';
 import { backupPlanSheet, planNotices } from '../../../sheets/planLines';
-import { printNewBackup } from '../../terminal/backupOutput';
+import { printNewBackup } from '../../lookup/backupOutput';
 import {
   collectPairs,
   assertAnswersMatchPlan,

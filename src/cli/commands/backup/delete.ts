@@ -9,7 +9,7 @@ import {
 import type { Notice } from '../../../core/sheet';
 import { findAnyBackup, onlyCopyError } from '../../lookup/folderBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
-import { backupDocument } from '../../terminal/backupOutput';
+import { backupDocument } from '../../lookup/backupOutput';
 import type { Cli, WithCli } from '../../cli';
 import { hostedRefOf } from '../../lookup/hostedBackups';
 import type { FoundHosted } from '../../lookup/hostedBackups';
@@ -17,7 +17,7 @@ import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { backupDisplayName } from '../../../sheets/backup';
 import { removalSheet } from '../../../sheets/removal';
 import { listText } from '../../../text/figures';
-import { secretsToFreeSpace } from '../../../runtime/repositories/unusedData';
+import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
 import { resolveDecryptionSecrets } from '../../secrets';
 
 interface Options {

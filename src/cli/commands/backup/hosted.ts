@@ -4,7 +4,7 @@ import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
 import type { HostedBackup, HostedState } from '../../../core/model';
-import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
+import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { collectPairs, collectValues } from '../../options/restoreChoices';
 import type { Cli, WithCli } from '../../cli';
 import { assertCanConfirm, promptLine } from '../../terminal/prompt';
@@ -12,7 +12,7 @@ import { resolveHostedCluster, findHostedInCluster } from '../../lookup/hostedBa
 import type { FoundHosted, GroupOptions } from '../../lookup/hostedBackups';
 import { HOSTED_STATES, hostedProblems, hostedSheet, hostedTable } from '../../../sheets/hosted';
 import { readSecretVariable } from '../../secrets';
-import { printNewBackup } from '../../terminal/backupOutput';
+import { printNewBackup } from '../../lookup/backupOutput';
 import { confirmAndDeleteBackup } from './delete';
 import { restoreHostedBackup } from '../restore/restore';
 import type { RestoreOptions } from '../restore/confirmAndRestore';

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
 import { labelProblem } from '../../../core/model';
 import { changeFiles, findBackup } from '../../lookup/folderBackups';
-import { backupDocument } from '../../terminal/backupOutput';
+import { backupDocument } from '../../lookup/backupOutput';
 import type { WithCli } from '../../cli';
 
 export function labelCommand(program: Command, withCli: WithCli): void {

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import { backupOfFile, newerFirst } from '../../../core/backups/backup';
 import type { UnknownPart } from '../../../core/backups/backupList';
 import { locationsOf, locationText } from '../../../core/copies/copyAddress';
-import { hiddenTexts } from '../../../core/copies/copyText';
+import { hiddenTexts } from '../../../core/operations/copy/copyText';
 import { fromErrorInfo } from '../../../core/errors';
 import { backupsTable } from '../../../sheets/backup';
 import { hostedTable } from '../../../sheets/hosted';
@@ -24,9 +24,8 @@ import type { HostedList } from '../../lookup/hostedBackups';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
 import { isAddress, isSelected, selectionOf } from '../../options/listOptions';
 import type { Filter, ListOptions as Options } from '../../options/listOptions';
-import { backupDocument, unreadableDocument } from '../../terminal/backupOutput';
-import { parsePositiveInteger } from '../setup/activities';
-import { parseLocationOption } from './copy';
+import { backupDocument, unreadableDocument } from '../../lookup/backupOutput';
+import { parseLocationOption, parsePositiveInteger } from '../../options/optionValues';
 
 export function listCommand(program: Command, withCli: WithCli): void {
   program

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { PassphraseTestResult } from '../../../runtime/calls/passphraseOperations';
-import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { configErrors } from '../../../core/config/configErrors';
 import {
   passphraseSecretName,
@@ -26,7 +26,7 @@ import {
   NEW_REPOSITORY_TEXT,
   newRepositoryAdvice,
 } from '../../../core/incremental/advice';
-import { askYesOrNo } from '../../init/questions';
+import { askYesOrNo } from '../../terminal/questions';
 
 interface Options extends EncryptOptions {
   encryptAgain?: boolean;

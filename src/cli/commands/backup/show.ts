@@ -4,7 +4,7 @@ import type { Fact } from '../../../core/sheet';
 import { backupSheet } from '../../../sheets/backup';
 import { findAnyBackup } from '../../lookup/folderBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
-import { backupDocument } from '../../terminal/backupOutput';
+import { backupDocument } from '../../lookup/backupOutput';
 import { loadPolicyFacts } from '../../lookup/policyFacts';
 import type { WithCli } from '../../cli';
 import { printHostedBackup } from './hosted';

@@ -1,13 +1,8 @@
 import type { Command } from 'commander';
-import {
-  coreErrors,
-  fromErrorInfo,
-  isClusterBackupError,
-  throwIfCancelled,
-} from '../../../core/errors';
+import { coreErrors, fromErrorInfo, throwIfCancelled } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterConfig } from '../../../core/config/parse';
-import { toPolicyBackup } from '../../../core/policy/policyBackup';
+import { toPolicyBackup } from '../../../core/backups/policyBackup';
 import { isUnwritable } from '../../../core/operations/optionalWrite';
 import { DEFAULT_MB_PER_SECOND, nextToVerify } from '../../../core/schedule/verificationDue';
 import type { VerifySchedule } from '../../../core/schedule/verificationDue';
@@ -15,7 +10,6 @@ import type { Verification } from '../../../core/model';
 import type { Cli, WithCli } from '../../cli';
 import { cliErrors } from '../../cliErrors';
 import { selectClustersWithPolicy } from '../../lookup/clustersWithPolicy';
-import { resolveDecryptionSecrets } from '../../secrets';
 import { counted } from '../../../text/figures';
 import {
   resolveSource,
@@ -28,6 +22,7 @@ import type { DecryptionOptions } from '../../lookup/source';
 import { verificationSheet, verifyResultSheet } from '../../../sheets/result';
 import { warningsOf } from '../../../sheets/row';
 import { failureOfCopies, verifyAllCopies, verifyCopiesOf } from './verifyCopies';
+import { availableDecryption } from '../../options/keys';
 
 interface Options extends DecryptionOptions {
   due?: boolean;
@@ -164,17 +159,6 @@ async function* verifyDueOfCluster(
     if (verification === undefined)
       cli.out.note(`${file} was skipped: another process is verifying backups.`);
     else yield { cluster: name, id, file, verification };
-  }
-}
-
-/** If the decryption secrets are missing, the stored bytes are still verified. */
-export async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
-  try {
-    return await resolveDecryptionSecrets(cli, cluster);
-  } catch (error) {
-    if (!isClusterBackupError(error) || error.code !== 'config.secretMissing') throw error;
-    cli.out.warn(`${error.message} Only the checksum of the stored file is verified.`);
-    return {};
   }
 }
 

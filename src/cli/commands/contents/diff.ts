@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { STDIN } from '../../../runtime/stdinSource';
+import { STDIN } from '../../../runtime/storage/stdinSource';
 import { countByKind } from '../../../core/contents/compare';
 import type { Comparison, Difference } from '../../../core/contents/compare';
 import { throwIfCancelled } from '../../../core/errors';

@@ -4,7 +4,7 @@ import type { ClusterConfig } from '../../../core/config/parse';
 import { comparePaths } from '../../../core/contents/pathIndex';
 import type { SearchMatch } from '../../../core/search/search';
 import { unreadPart } from '../../../core/search/searchResults';
-import type { DatedBackup, HistoryMatch, NotSearched } from '../../../core/search/searchResults';
+import type { HistoryMatch, NotSearched } from '../../../core/search/searchResults';
 import { toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
@@ -19,6 +19,7 @@ import { backupSource, resolveIndexDecryption } from '../../lookup/source';
 import type { DecryptionOptions } from '../../lookup/source';
 import { promptLine } from '../../terminal/prompt';
 import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
+import type { DatedBackup } from '../../../core/backups/datedBackup';
 
 export interface FindOptions extends DecryptionOptions {
   all?: boolean;

@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
 import { isStored } from '../../../core/backups/backup';
 import { locationsOf } from '../../../core/copies/copyAddress';
-import { versionBefore } from '../../../core/contents/history';
-import type { ObjectVersion } from '../../../core/contents/history';
+import { versionBefore } from '../../../core/history/objectHistory';
+import type { ObjectVersion } from '../../../core/history/objectHistory';
 import { hasCode } from '../../../core/errors';
-import { isReadable } from '../../../core/search/notSearched';
 import type { Table } from '../../../core/sheet';
 import { bytesText } from '../../../text/figures';
 import { listBackupsOf } from '../../lookup/clusterBackups';
@@ -15,6 +14,7 @@ import type { DecryptionOptions } from '../../lookup/source';
 import { utcTimeText } from '../../../text/terminal';
 import { backupTimeText, printNotSearched } from '../../terminal/searchOutput';
 import { changePatch } from '../../terminal/unifiedDiff';
+import { isReadable } from '../../../core/backups/policyBackup';
 
 interface Options extends DecryptionOptions {
   patch?: boolean;

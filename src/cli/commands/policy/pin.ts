@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
 import { changeFiles, findBackup } from '../../lookup/folderBackups';
 import type { ListedBackup } from '../../lookup/lookupTypes';
-import { backupDocument } from '../../terminal/backupOutput';
-import type { BackupDocument } from '../../terminal/backupOutput';
+import { backupDocument } from '../../lookup/backupOutput';
+import type { BackupDocument } from '../../lookup/backupOutput';
 import type { WithCli } from '../../cli';
 
 const BACKUPS_HELP = 'IDs, at least 6 characters of their start or end, or file names';

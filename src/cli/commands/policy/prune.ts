@@ -8,9 +8,9 @@ import { isStoppedByGuard, pruneStoppedError } from '../../../core/operations/pr
 import { forecastCopies } from '../../../core/policy/copyForecast';
 import type { CopyForecast } from '../../../core/policy/copyForecast';
 import { policyKey } from '../../../core/policy/effectivePolicy';
-import { isHostedMode } from '../../../core/policy/hostedPolicy';
+import { isHostedMode } from '../../../core/backups/hostedPolicy';
 import type { FolderRetention } from '../../../core/config/policy';
-import { policyProblems } from '../../../core/retention/settings';
+import { policyProblems } from '../../../core/config/retentionPolicy';
 import { pruneResultText, pruneSummary, pruneTable, itemsToDelete } from '../../../sheets/prune';
 import { copiesText, counted } from '../../../text/figures';
 import type { Cli, WithCli } from '../../cli';
@@ -25,7 +25,7 @@ import {
   withPolicyOptions,
 } from '../../options/policyOptions';
 import type { PolicyOptions } from '../../options/policyOptions';
-import { secretsToFreeSpace } from '../../../runtime/repositories/unusedData';
+import { secretsToFreeSpace } from '../../../runtime/storage/unusedData';
 
 interface Options extends PolicyOptions {
   all?: boolean;

@@ -4,8 +4,7 @@ import { assertValidRetention } from '../../../core/operations/prune/platformRet
 import { destructiveLines } from '../../../core/restoreChoices';
 import { byGroup, forecastBackups, backupsPresentAt } from '../../../core/retention/forecast';
 import type { ForecastBackup } from '../../../core/retention/lifetimes';
-import { policyProblems } from '../../../core/retention/settings';
-import type { RetainedBackup } from '../../../core/retention/settings';
+import { policyProblems } from '../../../core/config/retentionPolicy';
 import { cliErrors } from '../../cliErrors';
 import type { WithCli } from '../../cli';
 import { confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
@@ -28,6 +27,7 @@ import {
   withPolicyOptions,
 } from '../../options/policyOptions';
 import type { PolicyOptions } from '../../options/policyOptions';
+import type { RetainedBackup } from '../../../core/ports';
 
 /** Adds `retention`, for a platform's own settings of how long it keeps backups. */
 export function retentionCommand(program: Command, withCli: WithCli): void {

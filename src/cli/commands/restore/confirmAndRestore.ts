@@ -1,6 +1,6 @@
 import type { Advice } from '../../../core/advice';
-import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
-import type { SourceRef } from '../../../runtime/createClusterDependencies';
+import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
+import type { SourceRef } from '../../../runtime/cluster/createClusterDependencies';
 import { toErrorInfo } from '../../../core/errors';
 import { notPossibleError } from '../../../core/operations/planGuards';
 import type { RestoreResult } from '../../../core/operations/restore/itemisedRestore';

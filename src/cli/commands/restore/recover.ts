@@ -1,10 +1,5 @@
 import type { Command } from 'commander';
 import { coreErrors } from '../../../core/errors';
-import type {
-  Recovery,
-  RecoveryQuestion,
-  RecoveryStep,
-} from '../../../core/recovery/quorumRecovery';
 import { collectPairs } from '../../options/restoreChoices';
 import { withKeyOptions, withKeys } from '../../options/keys';
 import type { KeyOptions } from '../../options/keys';
@@ -14,6 +9,7 @@ import { requireCluster } from '../../configuration';
 import { promptLine, confirmByTyping, assertCanConfirm } from '../../terminal/prompt';
 import { readSecretVariable, resolveClusterSecrets } from '../../secrets';
 import { RECOVERY_VERDICTS, answerFlag, recoveryStepNotices } from '../../../sheets/recovery';
+import type { Recovery, RecoveryQuestion, RecoveryStep } from '../../../core/ports';
 
 interface Options extends KeyOptions {
   step?: string;

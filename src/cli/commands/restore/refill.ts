@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ListedCluster } from '../../../runtime/clusterBackups';
+import type { ListedCluster } from '../../../runtime/cluster/clusterBackups';
 import type { FolderRefillPlan, RefilledCluster } from '../../../runtime/calls/refillOperations';
 import { locationText, locationsOf } from '../../../core/copies/copyAddress';
 import { incrementalSettingsIn } from '../../../core/incremental/settings';
@@ -14,8 +14,8 @@ import { cliErrors } from '../../cliErrors';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { unknownTexts } from '../../lookup/allBackups';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
-import { parseLocationOption } from '../backup/copy';
-import { availableDecryption } from '../backup/verify';
+import { parseLocationOption } from '../../options/optionValues';
+import { availableDecryption } from '../../options/keys';
 
 interface Options {
   from?: string;

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, isCancellation, toErrorInfo } from '../../../core/errors';
 import type { HostedRef } from '../../../core/model';
 import { withKeyOptions, withKeys } from '../../options/keys';

@@ -1,8 +1,8 @@
 import type { Command } from 'commander';
-import { STDIN } from '../../../runtime/stdinSource';
+import { STDIN } from '../../../runtime/storage/stdinSource';
 import { toErrorInfo } from '../../../core/errors';
 import { rememberKeys } from '../../../core/operations/restore/rememberKeys';
-import { isHostedByDefault } from '../../../core/policy/hostedPolicy';
+import { isHostedByDefault } from '../../../core/backups/hostedPolicy';
 import { givenAnswerFlags, withChoiceOptions } from '../../options/restoreChoices';
 import { withKeyOptions, withKeys } from '../../options/keys';
 import type { KeyOptions } from '../../options/keys';

@@ -1,5 +1,5 @@
 import { Option, type Command } from 'commander';
-import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
 import { coreErrors, rewordError } from '../../../core/errors';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../../core/operations/replace/waysOut';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
-import { STDIN } from '../../../runtime/stdinSource';
+import { STDIN } from '../../../runtime/storage/stdinSource';
 import { fromErrorInfo } from '../../../core/errors';
 import { selectorsOf } from '../../../core/operations/undo/selection';
 import { assertNotBlocked } from '../../../core/operations/planGuards';

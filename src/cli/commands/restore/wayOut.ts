@@ -1,8 +1,8 @@
 import { advise } from '../../../core/advice';
 import { resumeCommand } from '../../../core/backups/halfRestored';
-import type { ResolvedCluster } from '../../../runtime/setup/resolvedCluster';
-import { withEarlierSecrets } from '../../../runtime/earlierSecrets';
-import { STDIN } from '../../../runtime/stdinSource';
+import type { ResolvedCluster } from '../../../runtime/cluster/resolvedCluster';
+import { withEarlierSecrets } from '../../../runtime/secrets/earlierSecrets';
+import { STDIN } from '../../../runtime/storage/stdinSource';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { coreErrors, hasCode, throwIfCancelled, toErrorInfo } from '../../../core/errors';
 import type { WayOut } from '../../../core/restoreRecord';

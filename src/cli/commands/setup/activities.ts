@@ -1,7 +1,7 @@
-import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import type { WithCli } from '../../cli';
 import { utcTimeText } from '../../../text/terminal';
+import { parsePositiveInteger } from '../../options/optionValues';
 
 interface Options {
   limit: number;
@@ -28,9 +28,3 @@ export function activitiesCommand(program: Command, withCli: WithCli): void {
     );
 }
 
-/** Parses an option that is a whole number of at least 1. */
-export function parsePositiveInteger(text: string): number {
-  if (!/^[1-9]\d{0,8}$/.test(text))
-    throw new InvalidArgumentError('Use a whole number, at least 1.');
-  return Number(text);
-}

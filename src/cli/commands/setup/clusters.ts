@@ -7,22 +7,22 @@ import type { ClusterStatus } from '../../../core/model';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../../core/operations/replace/waysOut';
 import { isStored } from '../../../core/backups/backup';
-import { verdictReport, verdictText } from '../../../core/backups/verdictReport';
-import type { VerdictReport } from '../../../core/backups/verdictReport';
+import { verdictReport, verdictText } from '../../../core/verdict/verdictReport';
+import type { VerdictReport } from '../../../core/verdict/verdictReport';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { queryClusterStatuses } from '../../lookup/clusterStatuses';
 import type { StatusResult } from '../../lookup/clusterStatuses';
 import { judgeCluster } from '../../lookup/clusterVerdict';
 import type { JudgedBackups } from '../../lookup/clusterVerdict';
-import { backupDocument } from '../../terminal/backupOutput';
-import type { BackupDocument } from '../../terminal/backupOutput';
+import { backupDocument } from '../../lookup/backupOutput';
+import type { BackupDocument } from '../../lookup/backupOutput';
 import { assertAllClustersValid } from '../../configuration';
 import type { WithCli } from '../../cli';
 import type { Column, Table } from '../../../core/sheet';
 import { HEALTH_DISPLAY } from '../../../sheets/cluster';
-import { parsePositiveInteger } from './activities';
 import { verdictLabel, verdictTone } from '../../../sheets/verdict';
 import { storageText } from '../../../text/figures';
+import { parsePositiveInteger } from '../../options/optionValues';
 
 interface Options {
   status: boolean;

@@ -9,8 +9,8 @@ import { cliErrors } from '../../cliErrors';
 import { invalidConfigError, configuredBackupFolders } from '../../configuration';
 import { checkBackupFolder } from '../../doctor/checkBackupFolder';
 import { printable } from '../../../text/escape';
-import { parsePositiveInteger } from './activities';
 import { findDamage } from '../../doctor/checkRestore';
+import { parsePositiveInteger } from '../../options/optionValues';
 
 interface Options {
   timeout: number;

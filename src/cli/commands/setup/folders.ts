@@ -2,7 +2,7 @@ import { posix } from 'node:path';
 import type { Command } from 'commander';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { isCancellation, toErrorInfo } from '../../../core/errors';
-import { mountedFoldersOf } from '../../../core/folders/surveyFolders';
+import { mountedFoldersOf } from '../../../core/operations/backup/surveyFolders';
 import type { MountedFolders, SurveyedFolder } from '../../../core/ports';
 import type { Cli, WithCli } from '../../cli';
 import { requireCluster } from '../../configuration';
@@ -13,7 +13,7 @@ import {
   storeFolderChoice,
   undecidedRows,
   warnOfUndecided,
-} from '../../folders/decideFolders';
+} from '../../init/decideFolders';
 import { collectValues } from '../../options/restoreChoices';
 import { requireSystem } from '../../secrets';
 

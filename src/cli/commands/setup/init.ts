@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import type { WithCli } from '../../cli';
-import type { InitOptions } from '../../init/runInit';
+import type { InitOptions } from './runInit';
 import { collectPairs } from '../../options/restoreChoices';
 
 export function initCommand(program: Command, withCli: WithCli): void {
@@ -18,7 +18,7 @@ export function initCommand(program: Command, withCli: WithCli): void {
     .option('--no-encrypt', 'do not turn on encryption')
     .action(
       withCli<InitOptions>(async (cli, [name], options) => {
-        await (await import('../../init/runInit')).runInit(cli, name, options);
+        await (await import('./runInit')).runInit(cli, name, options);
       }),
     );
 }

@@ -1,5 +1,5 @@
 import { locationText } from '../../copies/copyAddress';
-import { defectTexts } from '../../copies/copyText';
+import { defectTexts } from '../../operations/copy/copyText';
 import type { CopyDefect, CopyReport } from '../../operations/copy/copyTypes';
 import { isGoneForGood } from '../../operations/copy/lostCopies';
 import { defined } from '../../util/defined';

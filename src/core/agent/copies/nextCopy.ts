@@ -1,6 +1,6 @@
 import type { PolicyConfig } from '../../config/policy';
 import { locationsWithoutNewest } from '../../policy/copyDue';
-import type { PolicyBackup } from '../../policy/policyBackup';
+import type { PolicyBackup } from '../../backups/policyBackup';
 import type { ClusterMemory, LastCopyRun } from '../clusterMemory';
 
 const MINUTE = 60_000;

@@ -3,24 +3,16 @@ import { encryptionAdvice } from '../../advice';
 import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { ErrorOccurrence } from '../../errors';
-import { readKnownFolders } from '../../folders/knownFolders';
+import { readKnownFolders } from '../../mountedFolders/knownFolders';
 import { labelProblem } from '../../model';
 import type { BackupFile, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
 import { prepareIndexUpdate } from '../../index/updateIndex';
-import { isHostedMode } from '../../policy/hostedPolicy';
-import type {
-  BackupPlan,
-  BackupSource,
-  RunContext,
-  SystemDefinition,
-  BackupRequest,
-  Standstill,
-} from '../../ports';
+import { isHostedMode } from '../../backups/hostedPolicy';
+import type { BackupPlan, BackupSource, RunContext, SystemDefinition, BackupRequest, Standstill, ClusterDependencies } from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import { halfRestoredText } from '../../backups/halfRestored';
-import type { ClusterDependencies } from '../clusterDependencies';
-import { hostedAction, hostedBackupsOf } from '../clusterDependencies';
+import { hostedAction, hostedBackupsOf } from '../backupStorage';
 import { guardClusterChange } from './clusterCheck';
 import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';

@@ -3,9 +3,8 @@ import { backupsOf } from '../../backups/backup';
 import { newestRestorable } from '../../backups/restorable';
 import { coreErrors } from '../../errors';
 import type { BackupFile } from '../../model';
-import { isSafetyBackup } from '../../policy/policyBackup';
-import type { BackupSource, RunContext } from '../../ports';
-import type { ClusterDependencies } from '../clusterDependencies';
+import { isSafetyBackup } from '../../backups/policyBackup';
+import type { BackupSource, RunContext, ClusterDependencies } from '../../ports';
 
 /**
  * Refuses a backup of another cluster than the previous backup's, because it would displace that cluster's backups. If

@@ -3,8 +3,7 @@ import { configErrors } from '../../config/configErrors';
 import { newPassphraseProblem } from '../../config/secrets';
 import { toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
-import type { DecryptionSecrets } from '../../ports';
-import type { ClusterDependencies } from '../clusterDependencies';
+import type { DecryptionSecrets, ClusterDependencies } from '../../ports';
 
 type Dependencies = Pick<
   ClusterDependencies,

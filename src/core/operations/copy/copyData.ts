@@ -1,6 +1,6 @@
-import type { RunContext } from '../../ports';
+import type { RunContext, StoredCopy } from '../../ports';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
-import type { CopyDefect, CopyReport, OpenLocation, StoredCopy } from './copyTypes';
+import type { CopyDefect, CopyReport, OpenLocation } from './copyTypes';
 import { readLocation } from './locationState';
 import type { LocatedBackup, LocationState } from './locationState';
 import { forEachItem } from './runSteps';

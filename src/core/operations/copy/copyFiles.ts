@@ -4,10 +4,10 @@ import { isUsableFile } from '../../backups/backup';
 import { copyName } from '../../copies/copyNames';
 import { coreErrors, hasCode } from '../../errors';
 import type { BackupFile, Manifest } from '../../model';
-import type { BackupFolder, CopyCheck, CopyStore, RunContext } from '../../ports';
+import type { BackupFolder, CopyCheck, CopyStore, RunContext, StoredCopy } from '../../ports';
 import { defined } from '../../util/defined';
 import { sha256Of } from '../streams';
-import type { OpenLocation, StoredCopy } from './copyTypes';
+import type { OpenLocation } from './copyTypes';
 
 export const MANIFEST_SUFFIX = '.manifest.json';
 

@@ -1,9 +1,9 @@
 import { backupsOf, isUsableFile } from '../../backups/backup';
 import type { FolderRetention } from '../../config/policy';
-import { toPolicyBackup } from '../../policy/policyBackup';
+import { toPolicyBackup } from '../../backups/policyBackup';
 import { decideRetention } from '../../retention/decide';
 import { lastRestored } from '../../retention/guards';
-import { addInterval, parseInterval } from '../../retention/interval';
+import { addInterval, parseInterval } from '../../time/interval';
 import { defined } from '../../util/defined';
 import type { LocatedBackup } from './locationState';
 

@@ -1,11 +1,11 @@
 import { toErrorInfo } from '../../errors';
-import type { RunContext } from '../../ports';
+import type { RunContext, StoredCopy } from '../../ports';
 import { defined } from '../../util/defined';
 import { recordDamage } from '../verify/recordDamage';
-import { isDamageCode } from '../verify/verifySource';
+import { isDamageCode } from '../verifySource';
 import { putCopy } from './copyFiles';
 import { recordCopy } from './copyRecords';
-import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
+import type { CopyReport, OpenLocation } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
 /** As `copySource`, and adds the result to a report. */

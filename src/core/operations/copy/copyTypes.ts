@@ -2,7 +2,7 @@ import type { CopyTarget, FolderRetention } from '../../config/policy';
 import type { CopyLock } from '../../copies/copyLock';
 import type { ErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
-import type { BackupFolder, CopyStore, RunContext } from '../../ports';
+import type { BackupFolder, CopyStore, RunContext, StoredCopy } from '../../ports';
 
 /** A copy that exists but can't be read, so it may or may not be intact. It is neither copied again nor deleted. */
 export interface UnreadableCopy {
@@ -57,13 +57,6 @@ export interface CopyReport {
   error?: ErrorInfo;
   /** The later failures. */
   moreErrors?: ErrorInfo[];
-}
-
-/** A copy at a location. */
-export interface StoredCopy {
-  backup: BackupFile;
-  /** The name of the file at the location. */
-  name: string;
 }
 
 /**

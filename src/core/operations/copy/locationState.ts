@@ -3,10 +3,10 @@ import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
 import type { BackupFile, Manifest } from '../../model';
-import type { RunContext } from '../../ports';
+import type { RunContext, StoredCopy } from '../../ports';
 import { isIntactCopy, isVisibleCopy } from './copyFiles';
 import type { CopyRecord } from './copyRecords';
-import type { OpenLocation, StoredCopy, UnreadableCopy } from './copyTypes';
+import type { OpenLocation, UnreadableCopy } from './copyTypes';
 
 /** One backup, with its files in the backup folder and at one location. */
 export interface LocatedBackup {

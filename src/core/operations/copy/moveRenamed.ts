@@ -1,5 +1,5 @@
 import { throwIfCancelled, toErrorInfo } from '../../errors';
-import type { RunContext } from '../../ports';
+import type { RunContext, StoredCopy } from '../../ports';
 import {
   MANIFEST_SUFFIX,
   isIntactCopy,
@@ -9,7 +9,7 @@ import {
   putData,
   writeCopyManifest,
 } from './copyFiles';
-import type { OpenLocation, StoredCopy, UnreadableCopy } from './copyTypes';
+import type { OpenLocation, UnreadableCopy } from './copyTypes';
 
 /**
  * Moves copies out of the folders of the cluster's previous names, newest first. The new manifest is written before

@@ -8,7 +8,7 @@ import {
 } from '../../backups/reencrypted';
 import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { BackupFile } from '../../model';
-import type { RunContext } from '../../ports';
+import type { RunContext, StoredCopy } from '../../ports';
 import {
   hasChecksum,
   isIntactCopy,
@@ -19,7 +19,7 @@ import {
 } from './copyFiles';
 import { recordPreviousIds } from './copyRecords';
 import { copyAndReport } from './copySource';
-import type { CopyReport, OpenLocation, StoredCopy } from './copyTypes';
+import type { CopyReport, OpenLocation } from './copyTypes';
 import type { LocatedBackup } from './locationState';
 
 /**

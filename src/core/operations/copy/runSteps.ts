@@ -1,5 +1,5 @@
 import { throwIfCancelled, toErrorInfo } from '../../errors';
-import { isDamageCode } from '../verify/verifySource';
+import { isDamageCode } from '../verifySource';
 import type { CopyReport } from './copyTypes';
 
 /** After these errors, no other request to the location can succeed. */

@@ -1,7 +1,7 @@
 import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
 import type { BackupFolder, CopyStore, EncryptionWarning, RunContext } from '../../ports';
-import type { ReencryptDependencies } from '../backup/reencrypt';
+import type { ReencryptDependencies } from './reencrypt';
 import type { LocationAccess } from '../copy/lockedLocation';
 import type { OpenLocation } from '../copy/copyTypes';
 

@@ -1,6 +1,6 @@
 import { errorTable, isCancellation, toErrorInfo } from '../../errors';
 import { isRefusal } from '../copy/copyFiles';
-import { isDamageCode } from '../verify/verifySource';
+import { isDamageCode } from '../verifySource';
 import type { LeftFile } from './encryptionTypes';
 
 /** Re-encrypting has left a file without the configured encryption. */

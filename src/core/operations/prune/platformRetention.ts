@@ -1,7 +1,5 @@
 import { coreErrors } from '../../errors';
-import type { HostedRetention, RunContext } from '../../ports';
-import type { RetentionPlan, RetentionSettings } from '../../retention/settings';
-import type { ClusterDependencies } from '../clusterDependencies';
+import type { HostedRetention, RunContext, RetentionPlan, RetentionSettings, ClusterDependencies } from '../../ports';
 import { withClusterLock } from '../interruptedRuns';
 import { assertPlanUnchanged } from '../planGuards';
 

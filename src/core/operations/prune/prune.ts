@@ -9,21 +9,21 @@ import {
   rewordError,
 } from '../../errors';
 import type { BackupFile, HostedRef } from '../../model';
-import { decideHosted } from '../../policy/hostedPolicy';
 import { backupsOf } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { newestRestorable } from '../../backups/restorable';
-import { takenAtOf, toPolicyBackup } from '../../policy/policyBackup';
-import type { PolicyBackup } from '../../policy/policyBackup';
-import type { RunContext, BackupFolder, BackupFolderLock } from '../../ports';
+import { takenAtOf, toPolicyBackup } from '../../backups/policyBackup';
+import type { PolicyBackup } from '../../backups/policyBackup';
+import type { RunContext, BackupFolder, BackupFolderLock, ClusterDependencies } from '../../ports';
 import { decideRetention } from '../../retention/decide';
 import type { RetentionStop } from '../../retention/guards';
-import type { ClusterDependencies, BackupStorage } from '../clusterDependencies';
-import { listHosted } from '../clusterDependencies';
+import type { BackupStorage } from '../backupStorage';
+import { listHosted } from '../backupStorage';
 import { withStorageLock, removeOnPlatform } from './deleteBackup';
 import { matchesManifest, needsVerification, requiredBackups } from '../verify/requiredBackups';
 import { addedBytesOf } from '../../backups/sizes';
 import { baseOf } from '../../retention/storage';
+import { decideHosted } from '../../retention/decideHosted';
 
 /** A row of a prune's plan. */
 export interface PruneItem {

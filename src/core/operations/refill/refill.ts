@@ -9,7 +9,7 @@ import type { ErrorInfo } from '../../errors';
 import type { BackupFile, Manifest, Verification } from '../../model';
 import type { BackupFolder, RunContext } from '../../ports';
 import { runWithLock } from '../optionalWrite';
-import { isDamageCode, verifyErrors } from '../verify/verifySource';
+import { isDamageCode, verifyErrors } from '../verifySource';
 import { dataStateOf, intactCopiesOf, refillBytes } from './refillPlan';
 import type { Copy, RefillData, RefillPlan } from './refillPlan';
 

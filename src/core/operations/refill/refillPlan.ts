@@ -1,7 +1,7 @@
 import { counted } from '../../../text/figures';
 import { filesInFolder, isUsableFile } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
-import { hiddenTexts } from '../../copies/copyText';
+import { hiddenTexts } from '../copy/copyText';
 import { throwIfCancelled, toErrorInfo, type ErrorInfo } from '../../errors';
 import { isDataDamage } from '../../incremental/dataDamage';
 import type { BackupFile } from '../../model';

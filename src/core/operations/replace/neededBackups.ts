@@ -1,6 +1,5 @@
 import { messageOf } from '../../errors';
-import type { RunContext } from '../../ports';
-import type { ClusterDependencies } from '../clusterDependencies';
+import type { RunContext, ClusterDependencies } from '../../ports';
 import { writeIfPossible } from '../optionalWrite';
 
 /**

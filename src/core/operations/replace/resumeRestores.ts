@@ -1,7 +1,6 @@
 import { capitalised } from '../../../text/figures';
-import type { DataSite, RunContext } from '../../ports';
+import type { DataSite, RunContext, ClusterDependencies } from '../../ports';
 import type { UnfinishedRestore } from '../../restoreRecord';
-import type { ClusterDependencies } from '../clusterDependencies';
 import { keepNeededBackups } from './neededBackups';
 import { Records } from './records';
 import { backupsOf } from './replaceData';

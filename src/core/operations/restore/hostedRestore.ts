@@ -3,10 +3,9 @@ import { defined } from '../../util/defined';
 import { coreErrors, throwIfCancelled, rewordError } from '../../errors';
 import type { HostedBackup } from '../../model';
 import type { HostedRestorePlan } from '../../plan';
-import type { HostedRestoreRequest, RunContext } from '../../ports';
+import type { HostedRestoreRequest, RunContext, ClusterDependencies } from '../../ports';
 import { hostedMode } from '../backup/backup';
-import type { ClusterDependencies } from '../clusterDependencies';
-import { hostedAction } from '../clusterDependencies';
+import { hostedAction } from '../backupStorage';
 import { assertRestorable, assertPlanUnchanged } from '../planGuards';
 
 /** Returns the platform's part of a restore plan, and the choices for the safety backup. */

@@ -12,21 +12,14 @@ import type {
 } from '../../plan';
 import { warning, blocker, info } from '../../planLines';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type {
-  ItemisedPlan,
-  RunContext,
-  SnapshotReport,
-  SystemDefinition,
-  WholeRestorePlan,
-} from '../../ports';
-import type { ClusterDependencies } from '../clusterDependencies';
+import type { ItemisedPlan, RunContext, SnapshotReport, SystemDefinition, WholeRestorePlan, ClusterDependencies } from '../../ports';
 import { isPossible } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
-import { isOtherFileCode } from '../verify/otherFiles';
-import { isDamageCode, verifySource } from '../verify/verifySource';
+import { isOtherFileCode } from '../../backups/otherFiles';
+import { isDamageCode, verifySource } from '../verifySource';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { withSafetyEncryption } from './safetyEncryption';

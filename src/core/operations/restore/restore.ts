@@ -8,15 +8,8 @@ import type { BackupFile, HostedRef, MadeBackup } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { RestorePlan } from '../../plan';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type {
-  RunContext,
-  BackupFolder,
-  WholeAdapter,
-  WholeRestoreRequest,
-  Progress,
-} from '../../ports';
+import type { RunContext, BackupFolder, WholeAdapter, WholeRestoreRequest, Progress, ClusterDependencies } from '../../ports';
 import { backUpLocked, type BackupOptions } from '../backup/backup';
-import type { ClusterDependencies } from '../clusterDependencies';
 import { prepareHostedRestore } from './hostedRestore';
 import {
   prepareItemisedRestore,
@@ -34,7 +27,7 @@ import { notRestorableFromBackupFolderError, planFingerprint } from './planResto
 import { withClusterLock } from '../interruptedRuns';
 import { openPlain } from '../storedSource';
 import type { StoredSource } from '../storedSource';
-import { verifySource } from '../verify/verifySource';
+import { verifySource } from '../verifySource';
 import { isUnwritable, writeIfPossible } from '../optionalWrite';
 import { withSafetyEncryption } from './safetyEncryption';
 

@@ -1,5 +1,5 @@
-import type { ClusterDependencies } from '../clusterDependencies';
 import type { StoredSource } from '../storedSource';
+import type { ClusterDependencies } from '../../ports';
 
 /**
  * Returns the cluster as its safety backup needs it. A cluster without encryption, as on a new machine, gets that of the

@@ -1,9 +1,8 @@
 import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { UndoPlan } from '../../plan';
-import type { PreparedUndo, RunContext, Standstill, UndoOutcome } from '../../ports';
+import type { PreparedUndo, RunContext, Standstill, UndoOutcome, ClusterDependencies } from '../../ports';
 import { defined } from '../../util/defined';
-import type { ClusterDependencies } from '../clusterDependencies';
 import { replaceData } from '../replace/replaceData';
 import { makeSafetyBackupOrFail } from '../restore/restore';
 import { DATA_BACKUP_LABEL } from './undoResult';

@@ -1,4 +1,4 @@
-import { takenAtOf } from '../../policy/policyBackup';
+import { takenAtOf } from '../../backups/policyBackup';
 import type { Manifest } from '../../model';
 import type { SnapshotReport } from '../../ports';
 

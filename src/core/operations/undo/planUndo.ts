@@ -6,11 +6,10 @@ import { coreErrors } from '../../errors';
 import type { Manifest } from '../../model';
 import type { PlanLine, UndoChange, UndoChoices, UndoPlan, UndoSide } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
-import { takenAtOf } from '../../policy/policyBackup';
-import type { Contents, RunContext, SnapshotReport, Undoer } from '../../ports';
+import { takenAtOf } from '../../backups/policyBackup';
+import type { Contents, RunContext, SnapshotReport, Undoer, ClusterDependencies } from '../../ports';
 import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
-import type { ClusterDependencies } from '../clusterDependencies';
 import { isPossible } from '../planGuards';
 import {
   keyWarnings,

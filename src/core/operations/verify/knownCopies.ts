@@ -1,12 +1,11 @@
 import { asCopyAt, backupsOf, filesInFolder, isUsableFile } from '../../backups/backup';
-import { copyFileText } from '../../copies/copyCheckText';
+import { copyFileText } from './copyCheckText';
 import { copyName } from '../../copies/copyNames';
 import type { BackupFile } from '../../model';
-import type { BackupFolderProblem } from '../../ports';
+import type { BackupFolderProblem, StoredCopy } from '../../ports';
 import type { CopyChecks, KnownCopy } from '../../schedule/copyVerificationDue';
 import { defined } from '../../util/defined';
-import type { StoredCopy } from '../copy/copyTypes';
-import { damagedVerification } from './verifySource';
+import { damagedVerification } from '../verifySource';
 
 /** A copy at a location, with what the backup folder has of its backup. */
 export interface ListedCopy {

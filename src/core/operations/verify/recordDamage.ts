@@ -5,7 +5,7 @@ import type { BackupFolder, RunContext } from '../../ports';
 import { VERSION } from '../../version';
 import { writeIfPossible } from '../optionalWrite';
 import type { StoredSource } from '../storedSource';
-import { damagedVerification, findStoredDamage } from './verifySource';
+import { damagedVerification, findStoredDamage } from '../verifySource';
 import { isDataDamage } from '../../incremental/dataDamage';
 
 /** Returns the manifest's entry for damage that a reader found. */

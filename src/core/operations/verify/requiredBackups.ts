@@ -2,13 +2,13 @@ import type { Requirement } from '../../backups/restorable';
 import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { Manifest } from '../../model';
-import type { PolicyBackup } from '../../policy/policyBackup';
+import type { PolicyBackup } from '../../backups/policyBackup';
 import type { RunContext, BackupFolder } from '../../ports';
 import { lastGoodBackups } from '../../retention/alwaysKept';
-import { isDatedBy } from '../../retention/guards';
 import { VERSION } from '../../version';
 import { folderSource } from '../storedSource';
-import { damagedVerification, findStoredDamage } from './verifySource';
+import { damagedVerification, findStoredDamage } from '../verifySource';
+import { isDatedBy } from '../../backups/policyBackup';
 
 /** The maximum age of a verification that a prune may rely on. */
 const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;

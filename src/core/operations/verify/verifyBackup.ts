@@ -9,12 +9,12 @@ import type {
   BackupFolder,
 } from '../../ports';
 import { VERSION } from '../../version';
-import { importFile } from '../backup/importFile';
-import { filesToImport } from '../backup/renamedFiles';
+import { importFile } from '../import/importFile';
+import { filesToImport } from '../import/renamedFiles';
 import type { StoredSource } from '../storedSource';
 import { isUnwritable } from '../optionalWrite';
-import type { VerifyResult } from './verifySource';
-import { verifySource, findStoredDamage, damagedVerification } from './verifySource';
+import type { VerifyResult } from '../verifySource';
+import { verifySource, findStoredDamage, damagedVerification } from '../verifySource';
 import { defined } from '../../util/defined';
 import { withVerifiedData, type DataVerifier } from './dataResult';
 

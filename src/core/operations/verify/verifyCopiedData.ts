@@ -5,7 +5,7 @@ import { downloadedBytes } from '../../schedule/copyVerificationDue';
 import type { CopyChecks, CopySchedule } from '../../schedule/copyVerificationDue';
 import type { KnownCopy, KnownRepository } from '../../schedule/copyVerificationDue';
 import { sha256Of, throttleSource } from '../streams';
-import { verifyErrors } from './verifySource';
+import { verifyErrors } from '../verifySource';
 
 interface NeededFile {
   name: string;

@@ -1,8 +1,8 @@
 import type { Readable } from 'node:stream';
 import { isUsableFile } from '../../backups/backup';
 import { locationText } from '../../copies/copyAddress';
-import { copyCheckRemarks, copyFileText, repairText } from '../../copies/copyCheckText';
-import type { CopyCheckRemark } from '../../copies/copyCheckText';
+import { copyCheckRemarks, copyFileText, repairText } from './copyCheckText';
+import type { CopyCheckRemark } from './copyCheckText';
 import { copyName } from '../../copies/copyNames';
 import { hasCode, throwIfCancelled, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
@@ -23,7 +23,7 @@ import { knownCopyOf, matchCopies } from './knownCopies';
 import type { ListedCopy } from './knownCopies';
 import { verificationOfDamage } from './recordDamage';
 import { DataVerification, type NeededData } from './verifyCopiedData';
-import { findStoredDamage } from './verifySource';
+import { findStoredDamage } from '../verifySource';
 
 type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 

@@ -1,5 +1,4 @@
-import type { RunContext } from '../../../core/ports';
-import type { Recovery } from '../../../core/recovery/quorumRecovery';
+import type { RunContext, Recovery } from '../../../core/ports';
 import { containersSchema } from '../cluster/apiSchemas';
 import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
 import { maybe } from '../api/apiSchemas';
-import type { RetentionPolicy, RetentionChange } from '../../../core/retention/settings';
+import type { RetentionPolicy, RetentionChange } from '../../../core/ports';
 
 // `data_retention` of a project's settings. Unknown fields are kept, and sent back unchanged.
 

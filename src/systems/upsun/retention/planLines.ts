@@ -2,9 +2,9 @@ import type { PlanLine } from '../../../core/plan';
 import { blocker, warning, info } from '../../../core/planLines';
 import { earlierDeletions } from '../../../core/retention/forecast';
 import type { EarlierDeletion } from '../../../core/retention/forecast';
-import { policyProblems } from '../../../core/retention/settings';
-import type { RetentionPolicy, RetainedBackup } from '../../../core/retention/settings';
+import { policyProblems } from '../../../core/config/retentionPolicy';
 import { counted, truncatedListText } from '../../../text/figures';
+import type { RetentionPolicy, RetainedBackup } from '../../../core/ports';
 
 /** The facts about a change to the policy of one environment type. */
 export interface ChangeFacts {

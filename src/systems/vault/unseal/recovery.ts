@@ -1,6 +1,5 @@
 import { coreErrors, unlessCancelled } from '../../../core/errors';
-import type { RunContext } from '../../../core/ports';
-import type { Recovery, RecoveryStep } from '../../../core/recovery/quorumRecovery';
+import type { RunContext, Recovery, RecoveryStep } from '../../../core/ports';
 import type { VaultCluster } from '../api/cluster';
 import { readMembers } from '../api/sys';
 import { vaultErrors } from '../errors';

@@ -1,9 +1,9 @@
 import * as vscode from 'vscode';
 import type { Sheet } from '../../../core/sheet';
 import { commands } from '../../../ids';
-import type { SheetRequest } from '../../panels/statefulPage';
-import { openPage } from '../../panels/webviewPage';
+import { openPage } from '../webviewPage';
 import { DETAILS } from './message';
+import type { SheetRequest } from '../webviewPage';
 
 const EXTENSION_ID = 'cluster-backup.cluster-backup';
 

@@ -1,4 +1,4 @@
-import type { ClusterEntry } from '../../../runtime/clusterEntry';
+import type { ClusterEntry } from '../../../runtime/cluster/clusterEntry';
 import { unfinishedText } from '../../../core/operations/replace/unfinishedText';
 import type { UnfinishedRestore } from '../../../core/restoreRecord';
 import { commands } from '../../../ids';

@@ -3,7 +3,7 @@ import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
-import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
+import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import type { Services } from '../../../../src/vscode/services';
 import { removeFolder } from '../../../programs/folders';
 import { writeSampleBackup } from '../../../support/editor/folderBackups';

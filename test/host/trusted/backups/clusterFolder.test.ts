@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
 import { fullTimeText, timeText } from '../../../../src/text/localTime';
-import { clusterFolderUri } from '../../../../src/vscode/editors/clusterFolders';
+import { clusterFolderUri } from '../../../../src/vscode/documents/clusterFolders';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { startConsul } from '../../../programs/consul/server';

@@ -2,25 +2,25 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
-import { showObjectActions } from '../../../../src/vscode/commands/contents/browseContents';
-import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
-import { openObject } from '../../../../src/vscode/commands/contents/objectDocuments';
-import { showHistory } from '../../../../src/vscode/commands/history/showHistory';
-import { showUndoPlan, undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
-import { restoreBackup, restoreFile } from '../../../../src/vscode/commands/restoreBackup';
+import { showObjectActions } from '../../../../src/vscode/contents/browseContents';
+import { compareBackup } from '../../../../src/vscode/contents/compareBackups';
+import { openObject } from '../../../../src/vscode/documents/objectDocuments';
+import { showHistory } from '../../../../src/vscode/history/showHistory';
+import { showUndoPlan, undoChanges } from '../../../../src/vscode/restore/undoChanges';
+import { restoreBackup, restoreFile } from '../../../../src/vscode/restore/restoreBackup';
 import { freePort } from '../../../programs/ports';
-import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
-import { restorableObjects, undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
-import { restoreThis } from '../../../../src/vscode/editors/restoreThis';
+import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
+import { restorableObjects, undoableChanges } from '../../../../src/vscode/documents/comparisonTabs';
+import { restoreThis } from '../../../../src/vscode/restore/restoreThis';
 import {
   handlePlanRequest,
   pageKey,
   shownPlanOf,
-} from '../../../../src/vscode/panels/restorePlanPanel';
+} from '../../../../src/vscode/restore/restorePlanPanel';
 import type { Services } from '../../../../src/vscode/services';
-import { activityTitle } from '../../../../src/vscode/tree/activityRows';
+import { activityTitle } from '../../../../src/vscode/activity/activityRows';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
-import { definitionUri } from '../../../../src/vscode/editors/definitionUris';
+import { definitionUri } from '../../../../src/vscode/documents/definitionUris';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { commands } from '../../../../src/ids';
 import {

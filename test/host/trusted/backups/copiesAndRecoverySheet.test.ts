@@ -8,8 +8,8 @@ import { startConsul } from '../../../programs/consul/server';
 import type { RunningConsul } from '../../../programs/consul/server';
 import { removeFolder } from '../../../programs/folders';
 import type { Services } from '../../../../src/vscode/services';
-import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
-import { restoreBackup } from '../../../../src/vscode/commands/restoreBackup';
+import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/restorePlanPanel';
+import { restoreBackup } from '../../../../src/vscode/restore/restoreBackup';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { commands } from '../../../../src/ids';
 import {

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { systemById } from '../../../../src/systems/registry';
 import { coreErrors } from '../../../../src/core/errors';
-import type { Recovery } from '../../../../src/core/recovery/quorumRecovery';
-import { showRecovery } from '../../../../src/vscode/panels/recoveryPanel';
+import { showRecovery } from '../../../../src/vscode/recovery/recoveryPanel';
 import type { Services } from '../../../../src/vscode/services';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
 import { activatedServices, scriptedUi, until } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
+import type { Recovery } from '../../../../src/core/ports';
 
 const KEY = 'SWMKEY-1-secret';
 

@@ -9,8 +9,8 @@ import {
   handlePlanRequest,
   showRestorePlan,
   shownPlanOf,
-} from '../../../../src/vscode/panels/restorePlanPanel';
-import type { PlanPageOptions } from '../../../../src/vscode/panels/restorePlanPanel';
+} from '../../../../src/vscode/restore/restorePlanPanel';
+import type { PlanPageOptions } from '../../../../src/vscode/restore/restorePlanPanel';
 import { scriptedUi } from '../../../support/editor/hostServices';
 import { change, itemisedPlan } from '../../../support/pages/samplePlans';
 import { projectFolder } from '../../../support/snapshots/fixtures';

@@ -4,8 +4,8 @@ import {
   closeSearch,
   openSearchResult,
   searchBackups,
-} from '../../../../src/vscode/commands/history/searchBackups';
-import { SearchResults } from '../../../../src/vscode/commands/history/searchRows';
+} from '../../../../src/vscode/history/searchBackups';
+import { SearchResults } from '../../../../src/vscode/history/searchRows';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import { removeFolder } from '../../../programs/folders';

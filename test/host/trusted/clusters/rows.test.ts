@@ -5,7 +5,7 @@ import * as vscode from 'vscode';
 import { commands, settings } from '../../../../src/ids';
 import type { Services } from '../../../../src/vscode/services';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
-import { createDropController } from '../../../../src/vscode/tree/dropController';
+import { createDropController } from '../../../../src/vscode/import/dropController';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {
   activatedServices,

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
-import { compareBackup } from '../../../../src/vscode/commands/contents/compareBackups';
-import { undoChanges } from '../../../../src/vscode/commands/history/undoChanges';
-import { undoableChanges } from '../../../../src/vscode/editors/comparisonTabs';
+import { compareBackup } from '../../../../src/vscode/contents/compareBackups';
+import { undoChanges } from '../../../../src/vscode/restore/undoChanges';
+import { undoableChanges } from '../../../../src/vscode/documents/comparisonTabs';
 import { commands } from '../../../../src/ids';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import {
   provideDefinitionText,
   forgetText,
   openBackupText,
-} from '../../../../src/vscode/editors/definitionContent';
-import { BackupDocument } from '../../../../src/vscode/editors/backupDocument';
+} from '../../../../src/vscode/documents/definitionContent';
+import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
 import type { Services } from '../../../../src/vscode/services';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import type { ClusterTreeNode, SheetNode } from '../../../../src/vscode/tree/nodes';
@@ -27,8 +27,8 @@ import {
 import { runPlan } from '../../../support/editor/planRequests';
 import { startShop } from '../../../support/swarm/shopWindow';
 import { itemNode } from '../../../../src/vscode/tree/contentsNodes';
-import { restoreSingleObject } from '../../../../src/vscode/commands/restoreBackup';
-import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/panels/restorePlanPanel';
+import { restoreSingleObject } from '../../../../src/vscode/restore/restoreBackup';
+import { handlePlanRequest, shownPlanOf } from '../../../../src/vscode/restore/restorePlanPanel';
 
 type ItemNode = SheetNode & Required<Pick<SheetNode, 'item' | 'entry'>>;
 
@@ -380,7 +380,7 @@ describe('A swarm in the editor @repeatable', function () {
       assert.match(label ?? '', /^shop_web: backup of .* ↔ prod now$/);
 
       await docker('service', 'rm', 'shop_queue');
-      const { compareArchived } = await import('../../../../src/vscode/commands/compareDefinition');
+      const { compareArchived } = await import('../../../../src/vscode/contents/compareDefinition');
       await compareArchived(services, document, 'service/shop_queue');
       const [was, gone] = await sides();
       assert.match(was ?? '', /shell:1/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../../src/vscode/services';
-import { confirmNewBackupFolder } from '../../../../src/vscode/commands/backup/runBackup';
+import { confirmNewBackupFolder } from '../../../../src/vscode/backup/runBackup';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import {
   activatedServices,

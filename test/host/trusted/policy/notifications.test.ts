@@ -9,7 +9,7 @@ import { writeUndelivered } from '../../../../src/backupFolder/undelivered';
 import { commands } from '../../../../src/ids';
 import type { Activity } from '../../../../src/core/operations/activity';
 import { activityOwnerLabel } from '../../../../src/runtime/state/activityOwnerLabel';
-import { ProblemNotifier } from '../../../../src/vscode/ui/problemNotifier';
+import { ProblemNotifier } from '../../../../src/vscode/status/problemNotifier';
 import type { Services } from '../../../../src/vscode/services';
 import {
   activatedServices,

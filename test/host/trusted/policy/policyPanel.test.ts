@@ -3,8 +3,8 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as vscode from 'vscode';
 import { commands } from '../../../../src/ids';
-import { policyPanels } from '../../../../src/vscode/panels/policyPanel';
-import type { PolicyPanel } from '../../../../src/vscode/panels/policyPanel';
+import { policyPanels } from '../../../../src/vscode/policy/policyPanel';
+import type { PolicyPanel } from '../../../../src/vscode/policy/policyPanel';
 import type { Services } from '../../../../src/vscode/services';
 import { editorUi } from '../../../../src/vscode/ui/ui';
 import {

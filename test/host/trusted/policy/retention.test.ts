@@ -2,10 +2,9 @@ import assert from 'node:assert/strict';
 import * as vscode from 'vscode';
 import { systemById } from '../../../../src/systems/registry';
 import { coreErrors } from '../../../../src/core/errors';
-import type { RetentionPlan, RetentionSettings } from '../../../../src/core/retention/settings';
 import { commands } from '../../../../src/ids';
-import { retentionPanels } from '../../../../src/vscode/panels/retentionPanel';
-import type { RetentionPanel } from '../../../../src/vscode/panels/retentionPanel';
+import { retentionPanels } from '../../../../src/vscode/policy/retentionPanel';
+import type { RetentionPanel } from '../../../../src/vscode/policy/retentionPanel';
 import type { Services } from '../../../../src/vscode/services';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
 import { clusterItem } from '../../../../src/vscode/tree/clusterItem';
@@ -19,6 +18,7 @@ import {
 } from '../../../support/editor/hostServices';
 import type { Answers } from '../../../support/editor/hostServices';
 import { retentionPlan, retentionSettings } from '../../../support/pages/sampleRetention';
+import type { RetentionPlan, RetentionSettings } from '../../../../src/core/ports';
 
 const warning = { severity: 'warning', code: 'upsun.goes', title: 'Backup a2 goes' } as const;
 

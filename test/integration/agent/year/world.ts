@@ -10,7 +10,7 @@ import {
 } from '../../../../src/core/operations/scheduledRuns';
 import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
 import { listOf } from '../../../support/backupList';
-import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { BackupFile } from '../../../../src/core/model';
 import type { RunContext } from '../../../../src/core/ports';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';

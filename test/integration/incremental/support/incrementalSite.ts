@@ -4,18 +4,18 @@ import { buffer } from 'node:stream/consumers';
 import {
   loadEncryptor,
   withClusterDependencies,
-} from '../../../../src/runtime/createClusterDependencies';
-import type { BackupRef } from '../../../../src/runtime/createClusterDependencies';
+} from '../../../../src/runtime/cluster/createClusterDependencies';
+import type { BackupRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { IncrementalData } from '../../../../src/core/incremental/incrementalData';
 import type { Manifest } from '../../../../src/core/model';
 import { backUp, type BackupOptions } from '../../../../src/core/operations/backup/backup';
-import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
 import { openDataReader, type ReadingOptions } from '../../../../src/restic/read/dataReader';
 import { startEngine, type RunningEngine } from '../../../programs/docker/engine';
 import { run } from '../../../programs/processes';
 import { importResticImage } from '../../../programs/storage/restic';
 import { PASSPHRASE, SwarmFixture, wipeEngine } from '../../swarm/support/swarmFixture';
 import type { EngineHosts, RestoreTestOptions } from '../../swarm/support/swarmFixture';
+import type { ClusterDependencies } from '../../../../src/core/ports';
 
 export const NEVER = new AbortController().signal;
 

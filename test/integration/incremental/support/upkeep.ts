@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { chmod, cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { backupsOfCluster } from '../../../../src/runtime/clusterBackups';
+import { backupsOfCluster } from '../../../../src/runtime/cluster/clusterBackups';
 import { createOperations } from '../../../../src/runtime/operations';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
-import { verdictOf } from '../../../../src/core/backups/verdict';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
 import { withFiles } from '../../../../src/restic/files';
 import { placeOf } from '../../../../src/restic/places';

@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { moveBackups } from '../../../../src/runtime/moveBackups';
+import { moveBackups } from '../../../../src/runtime/storage/moveBackups';
 import { readSource } from '../../../../src/runtime/reading/readSource';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import type { RunContext } from '../../../../src/core/ports';

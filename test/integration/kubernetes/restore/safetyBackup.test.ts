@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { loadEncryptor } from '../../../../src/runtime/createClusterDependencies';
+import { loadEncryptor } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../../src/core/model';
 import { revertOf } from '../../../../src/core/operations/restore/revert';
 import { kubernetesCapabilities } from '../../../../src/systems/kubernetes/capabilities';

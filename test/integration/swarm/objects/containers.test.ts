@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
-import type { SourceRef } from '../../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../../src/core/model';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SourceRef } from '../../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { startEngine } from '../../../programs/docker/engine';
 import { startSwarm } from '../../../programs/docker/swarm';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { runInNode } from '../../../programs/docker/labNode';
-import type { SourceRef } from '../../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { CachedReads } from '../../../../src/core/plan';
 import {
   differingPaths,

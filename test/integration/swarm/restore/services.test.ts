@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import type { SourceRef } from '../../../../src/runtime/createClusterDependencies';
+import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { hasHelper } from '../../../support/swarm/engineApi';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { PassThrough, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { judgedCluster, verdictSourcesOf } from '../../../../src/runtime/verdictSources';
+import { judgedCluster, verdictSourcesOf } from '../../../../src/runtime/cluster/verdictSources';
 import { renderMetrics } from '../../../../src/cli/agent/metrics';
 import { prepareAgent } from '../../../../src/cli/agent/prepareAgent';
 import { agentHealth } from '../../../../src/cli/agent/server';
@@ -12,10 +12,10 @@ import { createServices } from '../../../../src/cli/services';
 import type { Terminal } from '../../../../src/cli/terminal/terminal';
 import { createAgent } from '../../../../src/core/agent/agent';
 import type { AgentEvent } from '../../../../src/core/agent/ports';
-import { verdictOf } from '../../../../src/core/backups/verdict';
-import type { VerdictReport } from '../../../../src/core/backups/verdictReport';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
+import type { VerdictReport } from '../../../../src/core/verdict/verdictReport';
 import { clusterState, verdictDisplay } from '../../../../src/sheets/clusterState';
-import { statusBarContent } from '../../../../src/vscode/ui/statusBarText';
+import { statusBarContent } from '../../../../src/vscode/status/statusBarText';
 import type { CliWorkspace } from '../../cli/support/cliWorkspace';
 
 type Shown = Pick<VerdictReport, 'state' | 'backupId'>;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { machineZone } from '../../../../src/core/retention/timeZone';
+import { machineZone } from '../../../../src/core/time/timeZone';
 import type { HostedBackup } from '../../../../src/core/model';
 import { ID, OTHER_ID, backup, cluster, paramsOfCall, run } from '../mocks';
 import type { CliScenario } from '../mocks';

@@ -11,7 +11,7 @@ import type { MemoryEntry, MemoryStore } from '../../../../src/core/agent/cluste
 import type { PolicyConfig } from '../../../../src/core/config/policy';
 import { ClusterBackupError } from '../../../../src/core/errors';
 import type { ErrorCategory } from '../../../../src/core/errors';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { listOf } from '../../../support/backupList';
 import { MockClock } from '../../../support/mockClock';
 

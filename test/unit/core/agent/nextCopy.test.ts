@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { CopyDefect } from '../../../../src/core/operations/copy/copyTypes';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { HOUR, MockAgentWorld, failure, madeAt } from './mockAgent';
 
 const MINUTE = 60_000;

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import {
   estimateBackupSize,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { platformBackupsOf } from '../../../../src/core/backups/platformBackups';
-import { verdictOf } from '../../../../src/core/backups/verdict';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { HostedBackup } from '../../../../src/core/model';
 import { listOf } from '../../../support/backupList';
 

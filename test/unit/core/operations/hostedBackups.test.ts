@@ -7,12 +7,11 @@ import { coreErrors } from '../../../../src/core/errors';
 import type { HostedBackup } from '../../../../src/core/model';
 import { recordActivity } from '../../../../src/core/operations/activity';
 import { backUp, planBackup, downloadHosted } from '../../../../src/core/operations/backup/backup';
-import type { ClusterDependencies } from '../../../../src/core/operations/clusterDependencies';
 import {
   backupStorageOf,
   hostedAction,
   listHosted,
-} from '../../../../src/core/operations/clusterDependencies';
+} from '../../../../src/core/operations/backupStorage';
 import { planRestore } from '../../../../src/core/operations/restore/planRestore';
 import { deleteBackup } from '../../../../src/core/operations/prune/deleteBackup';
 import { restore } from '../../../../src/core/operations/restore/restore';
@@ -26,14 +25,7 @@ import type {
   RemovePlan,
   RestorePlan,
 } from '../../../../src/core/plan';
-import type {
-  Adapter,
-  Capabilities,
-  HostedBackups,
-  HostedRestoreLines,
-  HostedRetention,
-} from '../../../../src/core/ports';
-import type { RetentionPlan, RetentionSettings } from '../../../../src/core/retention/settings';
+import type { Adapter, Capabilities, HostedBackups, HostedRestoreLines, HostedRetention, RetentionPlan, RetentionSettings, ClusterDependencies } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../mocks';

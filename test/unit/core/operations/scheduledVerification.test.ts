@@ -5,7 +5,7 @@ import { coreErrors } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model';
 import { scheduledVerification } from '../../../../src/core/operations/scheduledRuns';
 import { verifyUnattended } from '../../../../src/core/operations/verify/verifyBackup';
-import { toPolicyBackup } from '../../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { Encryptor } from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { sha256, temporaryBackupFolder, writeBackup } from '../../backupFolder/fixtures';

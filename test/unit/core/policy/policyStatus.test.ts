@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { PolicyConfig } from '../../../../src/core/config/policy';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { policyStatusOf } from '../../../../src/core/policy/policyStatus';
 import { HOURLY, madeAt } from '../agent/mockAgent';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import markdownIt from 'markdown-it';
 import { backupsOf, type Backup } from '../../../../src/core/backups/backup';
 import type { BackupList } from '../../../../src/core/backups/backupList';
-import { verdictOf } from '../../../../src/core/backups/verdict';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { toErrorInfo } from '../../../../src/core/errors';
 import type { BackupFile } from '../../../../src/core/model';
 import { downloadSteps } from '../../../../src/core/recovery/downloadSteps';

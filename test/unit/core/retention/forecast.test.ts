@@ -5,8 +5,8 @@ import {
   keepReasonsAt,
   backupsPresentAt,
 } from '../../../../src/core/retention/forecast';
-import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/retention/settings';
 import { slowForecast } from './slowForecast';
+import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/ports';
 
 const FROM = new Date('2026-11-22T02:00:00Z');
 const YEAR = new Date('2027-11-22T02:00:00Z');

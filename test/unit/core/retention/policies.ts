@@ -1,5 +1,5 @@
 import fc from 'fast-check';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { FolderRetention } from '../../../../src/core/config/policy';
 
 export const ZONES = [

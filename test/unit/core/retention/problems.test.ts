@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { earlierDeletions } from '../../../../src/core/retention/forecast';
-import type { RetentionPolicy } from '../../../../src/core/retention/settings';
-import { policyProblems } from '../../../../src/core/retention/settings';
+import { policyProblems } from '../../../../src/core/config/retentionPolicy';
+import type { RetentionPolicy } from '../../../../src/core/ports';
 
 const daily = (count: number, more: Partial<RetentionPolicy> = {}): RetentionPolicy => ({
   schedules: [{ interval: '1d', count }],

@@ -1,4 +1,4 @@
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import type { FolderRetention } from '../../../../src/core/config/policy';
 
 /** The decision of the reference model. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { backupDueOf } from '../../../../src/core/schedule/backupDue';
 import type { ScheduleSettings } from '../../../../src/core/schedule/scheduledTimes';
 

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { isVerificationOverdue, nextToVerify } from '../../../../src/core/schedule/verificationDue';
 
 const NOW = new Date('2026-11-22T00:00:00Z');

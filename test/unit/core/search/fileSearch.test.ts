@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { FileSearch, skipReasonOf } from '../../../../src/core/search/fileSearch';
 import { MAX_FILE_BYTES } from '../../../../src/core/contents/storedFile';
-import { containsText } from '../../../../src/core/search/textSearch';
+import { containsText } from '../../../../src/core/contents/textSearch';
 
 const KEY = '-----BEGIN EC PRIVATE KEY-----\nMC4C\n-----END EC PRIVATE KEY-----\n';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { hookEnvironment, secretsInEnvironment } from '../../../../src/runtime/unattended/runHook';
-import { webhookContent } from '../../../../src/runtime/unattended/webhookFormats';
+import { hookEnvironment, secretsInEnvironment } from '../../../../src/runtime/hooks/runHook';
+import { webhookContent } from '../../../../src/runtime/hooks/webhookFormats';
 import { referencedVariables } from '../../../../src/core/config/secrets';
 import { webhookNeeds } from '../../../../src/core/config/secretNeeds';
 import { event } from './fixtures';

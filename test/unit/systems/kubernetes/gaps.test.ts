@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { PolicyBackup } from '../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../../src/core/retention/decide';
 import { isSameCluster } from '../../../../src/systems/kubernetes/api/identity';
 import type { Gap } from '../../../../src/systems/kubernetes/archive/layout';

@@ -5,7 +5,7 @@ import type { UcpState } from '../../../../src/systems/ucp/recoverySteps';
 import { addUcpSteps } from '../../../../src/systems/ucp/recoverySteps';
 import { planRecovery } from '../../../../src/systems/docker/swarm/recovery/steps';
 import type { SurveyedEngine, Survey } from '../../../../src/systems/docker/swarm/recovery/survey';
-import type { Recovery } from '../../../../src/core/recovery/quorumRecovery';
+import type { Recovery } from '../../../../src/core/ports';
 
 const orphan: SurveyedEngine = {
   where: 'unix:///run/1.sock',

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
-import type { ClusterEntry } from '../../../../src/runtime/clusterEntry';
+import type { ClusterEntry } from '../../../../src/runtime/cluster/clusterEntry';
 import { backupOfFile } from '../../../../src/core/backups/backup';
 import type { StoredBackup } from '../../../../src/core/backups/backup';
-import { verdictOf } from '../../../../src/core/backups/verdict';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { Manifest } from '../../../../src/core/model';
 import { commands } from '../../../../src/ids';
 import { clusterState } from '../../../../src/sheets/clusterState';

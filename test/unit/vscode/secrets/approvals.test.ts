@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { ResolvedCluster } from '../../../../src/runtime/setup/resolvedCluster';
+import type { ResolvedCluster } from '../../../../src/runtime/cluster/resolvedCluster';
 import { askApproval, assertApproved } from '../../../../src/vscode/secrets/approvals';
 import type { Services } from '../../../../src/vscode/services';
 import { expectError } from '../../../support/expectError';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { HostedBackup } from '../../../../src/core/model';
-import type { VerifyResult } from '../../../../src/core/operations/verify/verifySource';
+import type { VerifyResult } from '../../../../src/core/operations/verifySource';
 import { applicableEntries } from '../../../../src/core/sheet';
 import type { Sheet } from '../../../../src/core/sheet';
 import { newBackupSheet, newHostedSheet, verifyResultSheet } from '../../../../src/sheets/result';

@@ -1,5 +1,4 @@
-import type { RunContext } from '../../../../core/ports';
-import type { Recovery } from '../../../../core/recovery/quorumRecovery';
+import type { RunContext, Recovery } from '../../../../core/ports';
 import { swarmStateSchema, type SwarmNode } from '../../cluster/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';

@@ -1,6 +1,6 @@
-import type { RecoveryQuestion } from '../../../../core/recovery/quorumRecovery';
 import { counted } from '../../../../text/figures';
 import { nodeName, type SurveyedEngine, type Situation } from './survey';
+import type { RecoveryQuestion } from '../../../../core/ports';
 
 /** Describes the state of an engine in a few words. */
 export function engineStateText(engine: SurveyedEngine, situation: Situation): string {

@@ -1,10 +1,10 @@
-import type { Recovery, RecoveryStep } from '../../../../core/recovery/quorumRecovery';
 import type { SurveyedEngine, Situation, Survey } from './survey';
 import { managerPortOf, recoverySituationOf } from './survey';
 import { stepsAfterQuorum } from './stepsAfterQuorum';
 import { engineFacts, engineQuestion, situationSummary, unlockKeyQuestion } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
+import type { Recovery, RecoveryStep } from '../../../../core/ports';
 
 /** Derives the recovery steps from the survey alone, so that a recovery can be interrupted and continued. */
 export function planRecovery(survey: Survey): Recovery {

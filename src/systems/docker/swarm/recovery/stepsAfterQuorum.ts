@@ -1,10 +1,10 @@
-import type { RecoveryStep } from '../../../../core/recovery/quorumRecovery';
 import type { SwarmNode } from '../../cluster/apiSchemas';
 import type { Situation } from './survey';
 import { nodeName } from './survey';
 import { engineQuestion, engineStateText } from './stepText';
 import { commentText, shellWord } from '../../../../text/escape';
 import { counted } from '../../../../text/figures';
+import type { RecoveryStep } from '../../../../core/ports';
 
 /** The steps that need a quorum. */
 export function stepsAfterQuorum(situation: Situation): RecoveryStep[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
-import type { PolicyBackup } from '../../../../../src/core/policy/policyBackup';
+import type { PolicyBackup } from '../../../../../src/core/backups/policyBackup';
 import { decideRetention } from '../../../../../src/core/retention/decide';
 import type { FolderRetention } from '../../../../../src/core/config/policy';
 import {

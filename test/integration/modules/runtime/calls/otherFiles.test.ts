@@ -4,7 +4,7 @@ import { mkdir, readdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { enums } from 'openpgp';
-import { backupFolderOptions } from '../../../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../../../src/runtime/storage/backupFolderOptions';
 import { createOperations } from '../../../../../src/runtime/operations';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { backupSheet } from '../../../../../src/sheets/backup';

@@ -8,7 +8,7 @@ import { generateKey } from 'openpgp';
 import { openClusterIndex } from '../../../../../src/runtime/indexing/clusterIndex';
 import { createOperations } from '../../../../../src/runtime/operations';
 import type { Operations } from '../../../../../src/runtime/operations';
-import { backupFolderOptions } from '../../../../../src/runtime/backupFolderOptions';
+import { backupFolderOptions } from '../../../../../src/runtime/storage/backupFolderOptions';
 import type { BackupFile } from '../../../../../src/core/model';
 import { readBackupSecret } from '../../../../../src/core/index/backupSecret';
 import { StoredIndex } from '../../../../../src/core/index/storedIndex';

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createHooks } from '../../../../../src/runtime/unattended/hooks';
-import { callWebhook } from '../../../../../src/runtime/unattended/webhook';
+import { callWebhook } from '../../../../../src/runtime/hooks/webhook';
 import type { AgentCluster, AgentEvent } from '../../../../../src/core/agent/ports';
 import type { ClusterConfig } from '../../../../../src/core/config/parse';
 import type { PolicyConfig } from '../../../../../src/core/config/policy';

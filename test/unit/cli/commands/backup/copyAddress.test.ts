@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { parseLocationOption } from '../../../../../src/cli/commands/backup/copy';
 import { isClusterBackupError } from '../../../../../src/core/errors';
+import { parseLocationOption } from '../../../../../src/cli/options/optionValues';
 
 describe('the address for --to and --at', () => {
   const cwd = resolve('/work');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { ContentsGroup } from '../../../../../src/core/model';
-import type { Recovery, RecoveryStep } from '../../../../../src/core/recovery/quorumRecovery';
 import { paramsOfCall, backup, cluster, ID, run } from '../../mocks';
 import type { CliScenario } from '../../mocks';
+import type { Recovery, RecoveryStep } from '../../../../../src/core/ports';
 
 const swarm = { config: { clusters: [cluster({ name: 'prod', system: 'parted' })] } };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { Operations } from '../../../../../src/runtime/operations';
 import type { PrunePlan } from '../../../../../src/core/operations/prune/prune';
-import { toPolicyBackup } from '../../../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../../../src/core/backups/policyBackup';
 import { paramsOfCall, backup, cluster, ID, OTHER_ID, run } from '../../mocks';
 import type { CliScenario } from '../../mocks';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import type { RetentionPlan, RetentionSettings } from '../../../../../src/core/retention/settings';
 import { paramsOfCall, cluster, run } from '../../mocks';
 import type { CliScenario } from '../../mocks';
+import type { RetentionPlan, RetentionSettings } from '../../../../../src/core/ports';
 
 const settings: RetentionSettings = {
   kinds: [

@@ -11,7 +11,7 @@ import {
 } from '../../../../../src/core/operations/restore/itemisedRestore';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type { RestorePlan } from '../../../../../src/core/plan';
-import { toPolicyBackup } from '../../../../../src/core/policy/policyBackup';
+import { toPolicyBackup } from '../../../../../src/core/backups/policyBackup';
 import type {
   BackupFolder,
   DataSite,

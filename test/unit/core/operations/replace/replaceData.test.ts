@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { dataLines } from '../../../../../src/core/operations/replace/dataLines';
 import {
   replaceData,
@@ -9,7 +8,7 @@ import {
   listUnfinished,
   resumeRestores,
 } from '../../../../../src/core/operations/replace/resumeRestores';
-import type { DataSite, Place, PlaceAccess } from '../../../../../src/core/ports';
+import type { DataSite, Place, PlaceAccess, ClusterDependencies } from '../../../../../src/core/ports';
 import { restoreRecordSchema, type User } from '../../../../../src/core/restoreRecord';
 import { assertFails, coreContext } from '../../mocks';
 import { MemoryCluster } from './memoryCluster';

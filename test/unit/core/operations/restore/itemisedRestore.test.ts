@@ -11,22 +11,17 @@ import type {
   BackupFile,
 } from '../../../../../src/core/model';
 import { backUp } from '../../../../../src/core/operations/backup/backup';
-import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
 import { resumeInterrupted } from '../../../../../src/core/operations/interruptedRuns';
 import { type StoredSource, folderSource } from '../../../../../src/core/operations/storedSource';
 import type { PlannedChange, RestorePlanItem } from '../../../../../src/core/plan';
-import type {
-  ItemisedAdapter,
-  EncryptionRequest,
-  DecryptionSecrets,
-} from '../../../../../src/core/ports';
+import type { ItemisedAdapter, EncryptionRequest, DecryptionSecrets, ClusterDependencies } from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
-import { withPreviousPassphrases } from '../../../../../src/runtime/previousPassphrases';
+import { withPreviousPassphrases } from '../../../../../src/runtime/secrets/previousPassphrases';
 import { keepNeededBackups } from '../../../../../src/core/operations/replace/neededBackups';
-import { reencryptBackup } from '../../../../../src/core/operations/backup/reencrypt';
+import { reencryptBackup } from '../../../../../src/core/operations/encrypt/reencrypt';
 import { expectStored } from '../../../../support/expectResult';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';

@@ -5,18 +5,12 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { setImmediate as turn, setTimeout as pause } from 'node:timers/promises';
 import { coreErrors } from '../../../../../src/core/errors';
-import type { ClusterDependencies } from '../../../../../src/core/operations/clusterDependencies';
 import { planRestore } from '../../../../../src/core/operations/restore/planRestore';
 import { restore } from '../../../../../src/core/operations/restore/restore';
 import type { RestoreOptions } from '../../../../../src/core/operations/restore/itemisedRestore';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type { PlanLine, RestorePlan } from '../../../../../src/core/plan';
-import type {
-  SystemDefinition,
-  WholeAdapter,
-  WholeRestorePlan,
-  WholeRestoreRequest,
-} from '../../../../../src/core/ports';
+import type { SystemDefinition, WholeAdapter, WholeRestorePlan, WholeRestoreRequest, ClusterDependencies } from '../../../../../src/core/ports';
 import { consul } from '../../../../../src/systems/consul/definition';
 import { swarm } from '../../../../../src/systems/docker/swarm/definition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';

@@ -6,7 +6,7 @@ import {
   type SurveyedEngine,
   type Survey,
 } from '../../../../../../src/systems/docker/swarm/recovery/survey';
-import type { Recovery, RecoveryStep } from '../../../../../../src/core/recovery/quorumRecovery';
+import type { Recovery, RecoveryStep } from '../../../../../../src/core/ports';
 
 /* Modelled on the responses of Docker 20.10.24 with three managers, two of them killed. */
 

@@ -1,0 +1,217 @@
+import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
+import { configErrors } from '../../../core/config/configErrors';
+import { addCluster } from '../../../core/config/edit';
+import { parseConfig } from '../../../core/config/parse';
+import type { ClusterConfig } from '../../../core/config/parse';
+import { secretNeeds } from '../../../core/config/secretNeeds';
+import { secretVariable } from '../../../core/config/secrets';
+import { fromErrorInfo, isCancellation, toErrorInfo } from '../../../core/errors';
+import { clusterNameProblem } from '../../../core/model';
+import type { SystemDefinition } from '../../../core/ports';
+import type { Cli } from '../../cli';
+import { cliErrors } from '../../cliErrors';
+import { backUpCluster } from '../backup/create';
+import { invalidConfigError } from '../../configuration';
+import { copyNewBackups } from '../../copyNewBackups';
+import { checkConnection } from '../../doctor/checkCluster';
+import { queryClusterStatuses } from '../../lookup/clusterStatuses';
+import { resolveClusterSecrets } from '../../secrets';
+import { chooseCluster } from '../../init/chooseCluster';
+import type { ChosenCluster, ClusterOptions } from '../../init/chooseCluster';
+import { initFolders } from '../../init/initFolders';
+import { askSetupQuestions, askText, askYesOrNo, SECRET_PLACEHOLDER } from '../../terminal/questions';
+import { initIncremental } from '../../init/initIncremental';
+
+export interface InitOptions extends ClusterOptions {
+  encrypt?: boolean;
+}
+
+interface NewCluster extends ChosenCluster {
+  name: string;
+  file: string;
+}
+
+const TEST_TIMEOUT_SECONDS = 10;
+
+/** Asks for a cluster, its name and its encryption. Nothing is written until the cluster has passed its test. */
+export async function runInit(
+  cli: Cli,
+  givenName: string | undefined,
+  options: InitOptions,
+): Promise<void> {
+  if (!cli.interactive && (givenName === undefined || options.encrypt === undefined)) {
+    throw cliErrors.usage({
+      message: 'The questions of "init" need a terminal, and can\'t be used with --json.',
+      next: 'Answer them with options: "cluster-backup init NAME --encrypt", or with --no-encrypt.',
+    });
+  }
+  const file = await cli.configurationFile();
+  // Not `cli.configuration()`, which would keep the file as it is now for the first backup.
+  const { clusters = [], problems = [] } =
+    (await cli.services.readConfig(file, cli.context.log)) ?? {};
+  const fileProblem = problems.find(({ cluster }) => cluster === undefined);
+  if (fileProblem !== undefined) throw invalidConfigError(file, fileProblem);
+  const taken = [...clusters.map(({ name }) => name), ...problems.flatMap((p) => p.cluster ?? [])];
+  const problem = givenName === undefined ? undefined : clusterNameProblem(givenName, taken);
+  if (problem !== undefined) {
+    throw cliErrors.usage({ message: problem, next: 'Choose another name.' });
+  }
+
+  const chosen = await chooseCluster(cli, clusters, options);
+  const name = givenName ?? (await askName(cli, chosen, taken));
+  const tested = await testUntilPassed(cli, { ...chosen, name, file });
+  const config = await writeCluster(cli, await withEncryption(cli, tested, options.encrypt));
+  cli.out.text(`Added "${name}" to ${file}\n`);
+  if (hasBackupFolder(chosen.system))
+    cli.out.note(`Its backups are stored in ${config.backupFolder}`);
+  noteSecrets(cli, config, chosen.system);
+  noteSettingVariables(cli, chosen.system);
+  noteUnencrypted(cli, config, chosen.system);
+  const folders = await initFolders(cli, config, chosen.system);
+  await initIncremental(cli, config, chosen.system);
+  const { system, backupFolder: vault } = config;
+  cli.out.document({ file, cluster: name, system, vault, folders });
+
+  if (cli.interactive && (await askYesOrNo(cli, `Back up "${name}" now?`))) {
+    const made = await backUpCluster(cli, name, {});
+    if (made !== undefined) await copyNewBackups(cli, [made]);
+    cli.out.note('To see your backups, run "cluster-backup list".');
+  } else {
+    cli.out.note(`To make the first backup, run "cluster-backup create ${name}".`);
+  }
+}
+
+const hasBackupFolder = ({ format }: SystemDefinition) => format !== undefined;
+
+/** The same name as in the editor, which limits the names of secrets to 64 characters. */
+const secretReference = (cluster: string, field: string) => ({
+  secret: `${cluster}.${field}`.slice(-64),
+});
+
+function askName(cli: Cli, { name, system }: ChosenCluster, taken: readonly string[]) {
+  const problemOf = (text: string) => clusterNameProblem(text, taken);
+  const proposed = [name ?? '', system.id].find((text) => problemOf(text) === undefined);
+  return askText(cli, 'Name for the cluster', proposed ?? '', problemOf);
+}
+
+/** After a failed test in a terminal, asks for all settings of the connection, such as certificates and a token. */
+async function testUntilPassed(cli: Cli, first: NewCluster): Promise<NewCluster> {
+  let cluster = first;
+  for (;;) {
+    try {
+      await testConnection(cli, cluster);
+      return cluster;
+    } catch (error) {
+      if (!cli.interactive || isCancellation(error)) throw error;
+      cli.out.error(toErrorInfo(error));
+      if (!(await askYesOrNo(cli, 'Change the settings and test again?'))) {
+        throw cliErrors.notConfirmed({ message: `"${cluster.name}" was not added.` });
+      }
+    }
+    cli.typedSecrets.clear();
+    const fields = await askSetupQuestions(cli, cluster.system.setup ?? [], cluster.fields);
+    cluster = { ...cluster, fields };
+  }
+}
+
+async function testConnection(cli: Cli, cluster: NewCluster): Promise<void> {
+  // The test needs no passphrase.
+  const config: ClusterConfig = { ...(await addToText(cli, cluster)).config, encryption: 'none' };
+  // Asks for secrets now, because the status query never prompts.
+  await resolveClusterSecrets(cli, config);
+  const [result = {}] = await queryClusterStatuses(cli, [config], TEST_TIMEOUT_SECONDS);
+  if (result.error !== undefined) throw fromErrorInfo(result.error);
+  const { state, message } = checkConnection(cluster.name, result, cluster.system);
+  if (state === 'ok') cli.out.note(message);
+  else cli.out.alert(message);
+}
+
+async function withEncryption(
+  cli: Cli,
+  cluster: NewCluster,
+  answer: boolean | undefined,
+): Promise<NewCluster> {
+  // The file may already set the encryption for all its clusters.
+  const { config } = await addToText(cli, cluster);
+  if (config.encryption !== 'none' || !hasBackupFolder(cluster.system)) return cluster;
+  const question = 'Backups contain secrets. Encrypt them with a passphrase?';
+  if (!(answer ?? (await askYesOrNo(cli, question)))) return cluster;
+  const encryption = { passphrase: secretReference(cluster.name, 'passphrase') };
+  return { ...cluster, fields: { ...cluster.fields, encryption } };
+}
+
+/**
+ * Returns the file's current text with the new cluster, and the cluster as it will be read from there.
+ *
+ * @throws `config.invalid`, `config.nameTaken`, `config.unreadable`
+ */
+async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
+  const entry: Record<string, unknown> = { system: system.id };
+  for (const [field, value] of Object.entries(fields)) {
+    entry[field] = value === SECRET_PLACEHOLDER ? secretReference(name, field) : value;
+  }
+  const before = (await readConfigText(file))?.text ?? '';
+  const text = addCluster(before, name, entry);
+  const [systems, folders] = await Promise.all([cli.services.systems(), cli.services.folders()]);
+  const { clusters, problems } = parseConfig(text, file, {
+    systems,
+    defaultBackupFolder: folders.backupFolder,
+  });
+  const config = clusters.find((cluster) => cluster.name === name);
+  if (config !== undefined) return { config, text };
+  const messages = problems.flatMap(({ cluster = name, message }) =>
+    cluster === name ? message : [],
+  );
+  throw configErrors.invalid({
+    message: `These settings are not valid: ${messages.join(' ')}`,
+    next: 'Correct the settings. Nothing was written.',
+  });
+}
+
+/** @throws `config.notWritten`, and the errors of `addToText` */
+async function writeCluster(cli: Cli, cluster: NewCluster): Promise<ClusterConfig> {
+  const { config, text } = await addToText(cli, cluster);
+  await changeConfigFile(cluster.file, () => text);
+  return config;
+}
+
+/** Says what a restore will lack if a part is only backed up with encryption. */
+function noteUnencrypted({ out }: Cli, config: ClusterConfig, { capabilities }: SystemDefinition) {
+  const part = capabilities.parts?.find(({ encrypted }) => encrypted);
+  if (config.encryption !== 'none' || part === undefined) return;
+  out.note(`Without encryption, backups leave out the ${part.title.toLowerCase()}.`);
+  out.note(`  To turn it on, run "cluster-backup passphrase ${config.name} --turn-on".`);
+}
+
+/** The test may have passed only because of a variable, such as a CA, that a scheduler will not have. */
+function noteSettingVariables(
+  { out, terminal }: Cli,
+  { settingVariables = [], addressVariables = [] }: SystemDefinition,
+) {
+  const names = settingVariables.filter(
+    (name) => terminal.env[name] && !addressVariables.includes(name),
+  );
+  if (names.length === 0) return;
+  out.note(`These variables are not stored: ${names.join(', ')}.`);
+  out.note(
+    '  If the cluster needs them, set them for cron and the agent too, or add their settings to the configuration.',
+  );
+}
+
+/** Says where later commands get each secret, because none is stored. */
+function noteSecrets({ out, terminal }: Cli, config: ClusterConfig, system: SystemDefinition) {
+  const needs = secretNeeds(config, system);
+  for (const { title, reference, opens } of needs) {
+    const source =
+      'env' in reference
+        ? `Set ${reference.env}.`
+        : `Enter it when asked, or set ${secretVariable(reference.secret)}.`;
+    out.note(`The ${title} is not stored.\n  ${source}`);
+    if (opens) out.note('  Keep a copy in a safe place: without it, nobody can open the backups.');
+  }
+  const named = needs.flatMap(({ reference }) => ('env' in reference ? reference.env : []));
+  for (const variable of system.secretVariables ?? []) {
+    if (!terminal.env[variable] || named.includes(variable)) continue;
+    out.note(`${variable} is not stored. If the cluster needs it, set it for each backup.`);
+  }
+}

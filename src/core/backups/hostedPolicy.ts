@@ -1,0 +1,74 @@
+import type { HostedBackup } from '../model';
+import type { SystemDefinition } from '../ports';
+import type { PolicyBackup } from './policyBackup';
+
+/** Whether backups of a mode are stored on the platform. Default: the first mode. */
+export function isHostedMode(
+  { definition }: { definition: SystemDefinition },
+  mode: string | undefined,
+): boolean {
+  const { modes } = definition.capabilities;
+  const info = mode === undefined ? modes[0] : modes.find(({ id }) => id === mode);
+  return info?.hosted === true;
+}
+
+/** Whether a cluster type stores its backups on the platform, unless another mode is chosen. */
+export function isHostedByDefault(definition: SystemDefinition | undefined): boolean {
+  return definition !== undefined && isHostedMode({ definition }, undefined);
+}
+
+/** Why backups of a mode have no copies in other locations: only backups in the backup folder can be copied. */
+export function noCopiesReason(
+  definition: SystemDefinition,
+  mode: string | undefined,
+): string | undefined {
+  if (!isHostedMode({ definition }, mode)) return undefined;
+  const { title, capabilities } = definition;
+  return capabilities.hosted?.download !== undefined
+    ? `${title} stores these backups on the platform. To have copies, download the backups to the backup folder.`
+    : `${title} stores its backups on the platform and does not offer them for download, so they can't be copied.`;
+}
+
+/** Platforms store only a name for us, so it encodes the schedule: `auto-<interval>-<UTC yymmddhhmmss>`. */
+const SCHEDULED_LABEL = /(?:^|-)auto-([1-9]\d{0,3}[smhdwMy])-((?:\d\d){6})(?=$|[-.])/;
+
+/** Returns the label for a scheduled backup on a platform. It is valid for every cluster type. */
+export function scheduledLabel(schedule: string, now: Date): string {
+  const time = now.toISOString().slice(2, 19).replace(/[-T:]/g, '');
+  return `auto-${schedule}-${time}`;
+}
+
+/** Returns which of our schedules made a backup, and when by the agent's clock. Undefined if none did. */
+export function parseScheduledLabel({
+  name,
+}: HostedBackup): { schedule: string; at: number } | undefined {
+  const [, schedule, time] = SCHEDULED_LABEL.exec(name) ?? [];
+  if (schedule === undefined || time === undefined) return undefined;
+  const [year, month, day, hour, minute, second] = time.match(/\d\d/g) ?? [];
+  const at = Date.parse(`20${year}-${month}-${day}T${hour}:${minute}:${second}.999Z`);
+  return Number.isNaN(at) ? undefined : { schedule, at };
+}
+
+/**
+ * Converts a backup on a platform for policies. The end of the label's second is used, so that no backup looks older
+ * than its scheduled time.
+ */
+export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
+  const { id, automated, state, bytes = 0, group, mode } = backup;
+  const ours = parseScheduledLabel(backup);
+  const created = ours?.at ?? Date.parse(backup.created ?? backup.finished ?? '');
+  return {
+    id,
+    ...(Number.isNaN(created) ? { created: 0, undated: true } : { created }),
+    scheduled: ours !== undefined || automated === true,
+    pinned: false,
+    // The platform's state is the only information available.
+    check: state === 'ready' ? 'ok' : state === 'failed' ? 'damaged' : 'none',
+    ...(state === 'failed' && { failed: true }),
+    missing: false,
+    bytes,
+    alike: JSON.stringify([group, mode, bytes > 0]),
+    hosted: true,
+  };
+}
+

@@ -1,0 +1,43 @@
+import { toErrorInfo } from '../errors';
+import type { Manifest } from '../model';
+import type { BackupRequest, RunContext, ClusterDependencies } from '../ports';
+
+type Cluster = Pick<ClusterDependencies, 'name' | 'definition' | 'backupFolder'>;
+
+/**
+ * Returns each folder as the newest backup that lists it has found it. All backups count, because one may lack a
+ * project that was down, a node that was away, or what was not chosen.
+ *
+ * @param manifests newest first
+ */
+export function knownFoldersOf(
+  manifests: readonly Pick<Manifest, 'folders'>[],
+): BackupRequest['knownFolders'] {
+  const all = manifests.toReversed().flatMap(({ folders = [] }) => folders);
+  const newest = new Map(all.map((folder) => [`${folder.node}\0${folder.path}`, folder]));
+  return newest.size === 0 ? undefined : [...newest.values()];
+}
+
+/** Reads `BackupRequest.knownFolders` from the backup folder, if the cluster type has mounted folders. */
+export async function readKnownFolders(
+  cluster: Cluster,
+  context: Pick<RunContext, 'log'>,
+): Promise<BackupRequest['knownFolders']> {
+  return knownFoldersOf(await readManifests(cluster, context));
+}
+
+/** Without its manifests, a large folder is undecided again, which the verdict reports. So a failure stops nothing. */
+export async function readManifests(
+  { name, definition, backupFolder }: Cluster,
+  { log }: Pick<RunContext, 'log'>,
+): Promise<Manifest[]> {
+  if (definition.capabilities.folders === undefined) return [];
+  try {
+    return (await backupFolder.list(name)).map(({ manifest }) => manifest);
+  } catch (error) {
+    log.info(
+      `The folders in the backups of "${name}" are not known: ${toErrorInfo(error).message}`,
+    );
+    return [];
+  }
+}

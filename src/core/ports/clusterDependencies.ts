@@ -1,0 +1,21 @@
+import type { Adapter } from './adapter';
+import type { DecryptionSecrets, EncryptionRequest, Encryptor } from './encryption';
+import type { SnapshotFormat } from './format';
+import type { SystemDefinition } from './system';
+import type { BackupFolder } from './backupFolder';
+import type { Repositories } from './repositories';
+
+/** Everything that an operation on one cluster needs. The caller assembles it. */
+export interface ClusterDependencies {
+  name: string;
+  definition: SystemDefinition;
+  adapter: Adapter;
+  backupFolder: BackupFolder;
+  format: SnapshotFormat;
+  encryptor: Encryptor;
+  encryption: EncryptionRequest;
+  decryption: DecryptionSecrets;
+  /** Set if the cluster type can make incremental backups. */
+  repositories?: Repositories | undefined;
+}
+

@@ -1,0 +1,24 @@
+import { advise, nextStep } from '../advice';
+import type { PolicyBackup } from '../backups/policyBackup';
+import { halfRestoredText, resumeAdvice } from '../backups/halfRestored';
+
+/** The verdict's reason if a restore into the cluster still needs one of its backups. */
+export function unfinishedRestoreReason(backups: readonly PolicyBackup[], cluster: string) {
+  if (!backups.some(({ neededBy }) => neededBy?.includes(cluster))) return undefined;
+  return {
+    code: 'unfinishedRestore',
+    label: 'restore not finished',
+    text: 'A restore is running, or did not finish. Data may be half restored, and programs stopped.',
+    ...nextStep(resumeAdvice(cluster)),
+  } as const;
+}
+
+export function halfRestoredReason({ id, halfRestored }: PolicyBackup, cluster: string) {
+  if (halfRestored === undefined) return undefined;
+  return {
+    code: 'halfRestored',
+    label: 'backup of half-restored data',
+    text: `Backup ${id} was made during an unfinished restore. ${halfRestoredText(halfRestored)}`,
+    ...nextStep(advise`${resumeAdvice(cluster)} Then back up again.`),
+  } as const;
+}

@@ -1,0 +1,314 @@
+import { pickNextStep, type Advice } from '../advice';
+import { counted } from '../../text/figures';
+import type { PolicyConfig } from '../config/policy';
+import { locationsOf, locationText } from '../copies/copyAddress';
+import { folderReasons } from '../mountedFolders/undecided';
+import { missingObjectsText } from '../model';
+import { overdueCopies } from '../policy/copyDue';
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { FolderDecisions } from '../ports';
+import { backupDueOf } from '../schedule/backupDue';
+import { applicableEntries } from '../sheet';
+import type { BackupList, UnknownPart } from '../backups/backupList';
+import { undeliveredReasons } from './undelivered';
+import { hasIntactFile, isProtection, lacksParts, newestRestorable } from '../backups/restorable';
+import { missingObjectsOf } from '../backups/halfRestored';
+import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
+import { isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+
+/** Whether a cluster could be restored today. */
+export interface Verdict<B extends PolicyBackup = PolicyBackup> {
+  state: 'restorable' | 'atRisk' | 'notRestorable' | 'unknown';
+  /** The backup that the verdict rests on. Set if the state is `restorable` or `atRisk`. */
+  backup?: B;
+  /** The most important first. Empty if the state is `restorable`. */
+  reasons: VerdictReason[];
+}
+
+export interface VerdictReason {
+  /** Stable. */
+  code:
+    | 'noBackup'
+    | 'unreadable'
+    | 'vanished'
+    | 'damaged'
+    | 'missing'
+    | 'unverified'
+    | 'onlyCopy'
+    | 'rehearsalFailed'
+    | 'incomplete'
+    | 'unfinishedRestore'
+    | 'halfRestored'
+    | 'partial'
+    | 'gap'
+    | 'foldersUndecided'
+    | 'foldersPending'
+    | 'undated'
+    | 'overdue'
+    | 'copyDamaged'
+    | 'undelivered'
+    | 'notCopied';
+  /** The backup whose file is damaged, missing or not verified. */
+  id?: string;
+  /** A few words for a row. */
+  label: string;
+  /** Times are in ISO 8601. */
+  text: string;
+  /** The step that fixes it. */
+  next: string;
+  advice?: Advice | undefined;
+}
+
+export interface JudgedCluster {
+  name: string;
+  /** See `policyKey`. */
+  key: string;
+  policy?: PolicyConfig | undefined;
+  /** Set if the cluster type has mounted folders. */
+  folderDecisions?: FolderDecisions | undefined;
+}
+
+/** The time that any backup may take before it is overdue. */
+const MIN_RUN_MS = 60_000;
+
+/** Returns a cluster's verdict: a pure function of its backups, its policy and the time. */
+export function verdictOf<B extends PolicyBackup>(
+  list: BackupList<B>,
+  cluster: JudgedCluster,
+  now: Date,
+): Verdict<B> {
+  const backup = newestRestorable(list.backups, cluster, now);
+  const mode = cluster.policy?.mode === undefined ? '' : ` --mode ${cluster.policy.mode}`;
+  const backUp = `Make a backup: run "cluster-backup create ${cluster.name}${mode}".`;
+  const newest = list.backups.find(
+    (one) => isProtection(one) && one.copyOnly !== 'deleted' && one.created <= now.getTime(),
+  );
+  const lost = [vanishedReason(list, cluster), missingReason(list, cluster)];
+  const unfinished = unfinishedRestoreReason(list.backups, cluster.name);
+  if (backup === undefined) {
+    const unverified = list.backups.find((one) => isProtection(one) && isUsable(one));
+    const doubts = [
+      ...list.unknown.map(unreadableReason),
+      unverified && unverifiedReason(unverified),
+    ];
+    const losses = [...lost, newest && damageReason(newest, backUp)];
+    const reasons = applicableEntries([...doubts, ...losses]);
+    if (reasons.length === 0) reasons.push(noBackupReason(list, backUp));
+    if (unfinished) reasons.unshift(unfinished);
+    reasons.push(...undeliveredReasons(list, cluster.name));
+    return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
+  }
+  const newer = newest === backup || newest?.undated ? undefined : newest;
+  const reasons = applicableEntries([
+    unfinished,
+    ...list.unknown.filter(isOwnStorage).map(unreadableReason),
+    ...lost,
+    newer && !hasIntactFile(newer) && damageReason(newer, backUp),
+    onlyCopyReason(backup, cluster, backUp),
+    rehearsalReason(backup),
+    halfRestoredReason(backup, cluster.name) ?? (newer && halfRestoredReason(newer, cluster.name)),
+    incompleteReason(backup) ?? (newer && incompleteReason(newer)),
+    lacksParts(backup, cluster) && partialReason(backup, backUp),
+    ...folderReasons(backup, cluster, backUp),
+    ageReason(backup, cluster, now, backUp),
+    ...copyReasons(list, cluster, now),
+    ...undeliveredReasons(list, cluster.name),
+    // Last, so that a lasting gap hides no new problem.
+    ...(backup.gaps ?? []).map(({ label, text, ...gap }) => ({
+      code: 'gap' as const,
+      label,
+      text,
+      ...pickNextStep(gap),
+    })),
+  ]);
+  return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
+}
+
+/** Whether the backup folder has a backup's manifest, but not its file. */
+export function isMissingFromFolder({ missing, copyOnly }: PolicyBackup): boolean {
+  return missing && copyOnly === undefined;
+}
+
+/** An unreadable location does not count while there is a backup, because locations are not always listed. Nor does a file that waits for its import. */
+function isOwnStorage({ what }: UnknownPart): boolean {
+  return what !== 'location' && what !== 'copy' && what !== 'import';
+}
+
+const UNREADABLE_LABELS = {
+  backupFolder: 'backup folder not readable',
+  manifest: 'manifest not readable',
+  import: 'file not imported',
+  location: 'copies not readable',
+  copy: 'copy not readable',
+  platform: 'platform not reachable',
+  repository: 'bucket not readable',
+};
+
+function unreadableReason({ what, error }: UnknownPart): VerdictReason {
+  const label = error.code === 'vault.notMounted' ? 'folder not mounted' : UNREADABLE_LABELS[what];
+  return { code: 'unreadable', label, text: error.message, ...pickNextStep(error) };
+}
+
+function noBackupReason({ backups }: BackupList<PolicyBackup>, next: string): VerdictReason {
+  const text =
+    backups.length === 0
+      ? 'There is no backup.'
+      : 'There is no backup of the cluster. Safety backups, backups of single objects, exports and failed backups do not count.';
+  return { code: 'noBackup', label: 'no backup', text, next };
+}
+
+function vanishedReason(
+  { vanished }: BackupList<PolicyBackup>,
+  { name }: JudgedCluster,
+): VerdictReason | undefined {
+  const [newest] = vanished;
+  if (newest === undefined) return undefined;
+  const count = counted(vanished.length, 'backup');
+  return {
+    code: 'vanished',
+    label: `${count} vanished`,
+    text: `${count} vanished from the backup folder, and not through Cluster Backup. The newest was made ${iso(newest.created)}.`,
+    next: lossAdvice(name),
+  };
+}
+
+function missingReason(
+  { backups }: BackupList<PolicyBackup>,
+  { name }: JudgedCluster,
+): VerdictReason | undefined {
+  const [newest, ...older] = backups.filter(isMissingFromFolder);
+  if (newest === undefined) return undefined;
+  const others =
+    older.length === 0 ? '' : ` So are those of ${counted(older.length, 'older backup')}.`;
+  return {
+    code: 'missing',
+    id: newest.id,
+    label: 'backup file missing',
+    text: `The file of ${nameOf(newest)} is missing.${others}`,
+    next: lossAdvice(name),
+  };
+}
+
+function lossAdvice(cluster: string): string {
+  return `Find out who deleted the files. To get them back from their copies, run "cluster-backup refill ${cluster}". To accept the loss, run "cluster-backup acknowledge ${cluster}".`;
+}
+
+function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
+  if (backup.check !== 'damaged' || backup.missing) return undefined;
+  const text = backup.hosted
+    ? `The platform reports that ${nameOf(backup)} can't be restored.`
+    : backup.incremental
+      ? `Data of ${nameOf(backup)} is damaged or missing. To see what, run "cluster-backup show ${backup.id}".`
+      : `The file of ${nameOf(backup)} is damaged.`;
+  return { code: 'damaged', id: backup.id, label: 'backup damaged', text, next };
+}
+
+function unverifiedReason(backup: PolicyBackup): VerdictReason {
+  return {
+    code: 'unverified',
+    id: backup.id,
+    label: 'backup not verified',
+    text: `It is not known whether ${nameOf(backup)} is intact.`,
+    next: backup.hosted
+      ? 'Wait until the platform has finished.'
+      : `Run "cluster-backup verify ${backup.id}".`,
+  };
+}
+
+function onlyCopyReason(
+  backup: PolicyBackup,
+  { name }: JudgedCluster,
+  backUp: string,
+): VerdictReason | undefined {
+  const { intactCopy, copyOnly } = backup;
+  if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
+  const text = `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${nameOf(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
+  const isLost = backup.missing || backup.copyOnly !== undefined;
+  const next = isLost ? `To get it back, run "cluster-backup refill ${name}". ${backUp}` : backUp;
+  return { code: 'onlyCopy', label: 'only a copy', text, next };
+}
+
+function rehearsalReason(backup: PolicyBackup): VerdictReason | undefined {
+  if (backup.rehearsed?.isGood !== false) return undefined;
+  return {
+    code: 'rehearsalFailed',
+    label: 'rehearsal failed',
+    text: `The restore rehearsal of ${nameOf(backup)} failed.`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Then make a new backup and rehearse again.`,
+  };
+}
+
+function incompleteReason(backup: PolicyBackup): VerdictReason | undefined {
+  const missing = missingObjectsOf(backup);
+  if (missing === undefined) return undefined;
+  return {
+    code: 'incomplete',
+    label: 'backup incomplete',
+    text: `Objects are missing from ${nameOf(backup)}. ${missingObjectsText(missing)}`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
+  };
+}
+
+function partialReason(backup: PolicyBackup, backUp: string): VerdictReason {
+  return {
+    code: 'partial',
+    label: 'parts left out',
+    text: `There is no backup with all parts: ${nameOf(backup)} contains only ${(backup.parts ?? []).join(', ')}.`,
+    next: `${backUp} If these parts are enough, set "parts" in the policy.`,
+  };
+}
+
+/** Any backup that is recent enough satisfies a schedule here, also a manual one. */
+function ageReason(
+  backup: PolicyBackup,
+  { policy = {}, key }: JudgedCluster,
+  now: Date,
+  next: string,
+): VerdictReason | undefined {
+  if (!isDatedBy(backup, now.getTime())) {
+    const text = `The age of backup ${backup.id} is not known${backup.undated ? '' : ', because its date is in the future'}.`;
+    return { code: 'undated', label: 'age not known', text, next };
+  }
+  const before = new Date(now.getTime() - MIN_RUN_MS);
+  const due = backupDueOf(policy, key, [{ ...backup, scheduled: true }], before);
+  if (due?.missedSince === undefined) return undefined;
+  // The next backup is listed only once it has finished, and a healthy one may take longer than the last.
+  const mayBeRunning = now.getTime() < due.missedSince.getTime() + 2 * (backup.took ?? 0);
+  if (mayBeRunning && due.since <= due.missedSince) return undefined;
+  return {
+    code: 'overdue',
+    label: 'backup overdue',
+    text: `A backup was due at ${iso(due.missedSince.getTime())} (${due.schedule}).`,
+    next: `${next} Then make sure that an agent is running, and check its log.`,
+  };
+}
+
+function copyReasons(
+  { backups }: BackupList<PolicyBackup>,
+  { name, policy }: JudgedCluster,
+  now: Date,
+): VerdictReason[] {
+  const inFolder = backups.filter((one) => one.copyOnly === undefined && isProtection(one));
+  const next = `Run "cluster-backup copy ${name}", and fix the problem it reports.`;
+  const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
+    const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
+    if (backup === undefined) return [];
+    const text = `The copy of ${nameOf(backup)} at ${locationText(to)} is damaged.`;
+    return [{ code: 'copyDamaged', label: 'copy damaged', text, next }];
+  });
+  const missing = overdueCopies(policy?.copies, inFolder, now).map(({ text }): VerdictReason => ({
+    code: 'notCopied',
+    label: 'copy missing',
+    text,
+    next,
+  }));
+  return [...damaged, ...missing];
+}
+
+function nameOf({ id, created, undated }: PolicyBackup): string {
+  return `backup ${id}${undated ? '' : ` from ${iso(created)}`}`;
+}
+
+function iso(time: number): string {
+  return new Date(time).toISOString();
+}

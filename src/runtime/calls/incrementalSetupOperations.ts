@@ -1,0 +1,57 @@
+import type { EncryptionConfig } from '../../core/config/schema';
+import { throwIfCancelled, toErrorInfo } from '../../core/errors';
+import { LARGE_DATA_BYTES, type IncrementalProposal } from '../../core/incremental/advice';
+import type { RunContext } from '../../core/ports';
+import { resticErrors } from '../../restic/errors';
+import { assertResticInstalled } from '../../restic/program';
+import type { Runtime } from './runtime';
+
+const MEASURING_TIMEOUT_MS = 60_000;
+
+/** Finds out whether a cluster should and can have incremental backups. */
+export function createIncrementalSetupOperations({ onCluster }: Runtime) {
+  return {
+    /** Returns 0 if the size is not known, because a proposal is no reason to fail. */
+    measureData: onCluster(async ({ definition, adapter }, _, context) => {
+      const signal = AbortSignal.any([context.signal, AbortSignal.timeout(MEASURING_TIMEOUT_MS)]);
+      context.progress({ phase: 'Measuring the data' });
+      try {
+        return (
+          (await definition.capabilities.dataSize?.(adapter.connections, { ...context, signal })) ??
+          0
+        );
+      } catch (error) {
+        throwIfCancelled(context.signal);
+        context.log.debug(`Measuring the data: ${toErrorInfo(error).message}`);
+        return 0;
+      }
+    }),
+
+    /** Returns undefined if the data is not large. */
+    async proposeIncremental(
+      { name, encryption, bytes }: { name: string; encryption: EncryptionConfig; bytes: number },
+      { signal }: RunContext,
+    ): Promise<IncrementalProposal | undefined> {
+      if (bytes < LARGE_DATA_BYTES) return undefined;
+      const missing: unknown[] = [];
+      if (encryption === 'none' || !('passphrase' in encryption)) {
+        const next =
+          encryption === 'none'
+            ? `Run "cluster-backup passphrase ${name} --turn-on".`
+            : 'Replace "publicKeys" by "passphrase" in the configuration.';
+        missing.push(
+          resticErrors.needsPassphrase({ message: 'Incremental backups need a passphrase.', next }),
+        );
+      }
+      await assertResticInstalled(signal).catch((error: unknown) => missing.push(error));
+      throwIfCancelled(signal);
+      return { bytes, missing: missing.map(toErrorInfo) };
+    },
+
+    /** @throws `restic.*` if something is missing for an incremental backup */
+    assertIncrementalReady: onCluster(
+      async ({ repositories }, { bucket }: { bucket: string | undefined }, { signal }) =>
+        repositories?.assertReady(bucket, signal),
+    ),
+  };
+}

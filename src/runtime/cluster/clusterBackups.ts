@@ -1,0 +1,49 @@
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { locationsOf } from '../../core/copies/copyAddress';
+import { listClusterBackups } from '../../core/backups/backupList';
+import type {
+  BackupList,
+  BackupSources,
+  LocationsToList,
+  UnknownPart,
+} from '../../core/backups/backupList';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { RunContext } from '../../core/ports';
+import { systemById } from '../../systems/registry';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
+import { withBucketsListed } from '../storage/bucketData';
+
+/** What is needed of a cluster to list its backups. It contains no secret. */
+export type ListedCluster = Pick<ClusterConfig, 'name' | 'system' | 'backupFolder' | 'policy'>;
+
+/**
+ * Lists the backups of a configured cluster.
+ *
+ * @param more.listPlatform without it, backups on the platform are left out
+ */
+export async function backupsOfCluster(
+  { name, system, backupFolder, policy }: ListedCluster,
+  locations: LocationsToList,
+  context: Pick<RunContext, 'signal' | 'clock' | 'log'>,
+  more: Partial<Pick<BackupSources, 'listPlatform' | 'listLocation' | 'backupFolder'>> = {},
+): Promise<BackupList> {
+  const sources: BackupSources = {
+    cluster: name,
+    policy,
+    backupFolder: openBackupFolder(backupFolderOptions(backupFolder, context.log)),
+    hasExports: systemById(system)?.capabilities.exports !== undefined,
+    locations: locationsOf({ policy }),
+    async listLocation(at, request) {
+      // Most listings need no location, and its code takes long to load.
+      const { listLocation } = await import('../storage/listLocation');
+      return listLocation(at, { cluster: name, ...request }, context.signal);
+    },
+    ...more,
+  };
+  if (locations === 'never') return listClusterBackups(sources, locations, context);
+  const buckets = new Map<string, UnknownPart>();
+  const onUnknown = (part: UnknownPart) => buckets.set(part.where, part);
+  sources.backupFolder = withBucketsListed(sources.backupFolder, onUnknown, context.signal);
+  const list = await listClusterBackups(sources, locations, context);
+  return { ...list, unknown: [...list.unknown, ...buckets.values()] };
+}

@@ -1,0 +1,117 @@
+import type { JudgedCluster } from '../../core/verdict/verdict';
+import { locationsOf } from '../../core/copies/copyAddress';
+import type { StoredBackup } from '../../core/backups/backup';
+import type { BackupList } from '../../core/backups/backupList';
+import type { BackupRef } from './createClusterDependencies';
+import type { ClusterConfig } from '../../core/config/parse';
+import type { ErrorInfo } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import type { SystemDefinition } from '../../core/ports';
+import type { UnfinishedRestore } from '../../core/restoreRecord';
+
+/** The last known health of a cluster. */
+export type Health =
+  | { state: 'unknown' }
+  | { state: 'known'; status: ClusterStatus; at: Date }
+  | { state: 'unreachable'; error: ErrorInfo; at: Date };
+
+/** A cluster as the views show it, with the list of its backups in the backup folder and at its locations. */
+export interface ClusterEntry extends BackupList<StoredBackup> {
+  /** Unique even if two files use the same cluster name. */
+  key: string;
+  config: ClusterConfig;
+  definition: SystemDefinition;
+  /** What the verdict needs of the configuration. */
+  judged: JudgedCluster;
+  /** Backups on the platform count for the verdict. */
+  dependsOnPlatform: boolean;
+  health: Health;
+  /** The backup folder was read, or has failed. Before that, an empty list says nothing. */
+  listed: boolean;
+  /** The newest restorable backup may be at a location that has not responded yet. */
+  awaitsCopies: boolean;
+  warnings: string[];
+}
+
+/** A backup and its cluster. */
+export interface ListedBackup {
+  entry: ClusterEntry;
+  backup: StoredBackup;
+}
+
+/** What needs the code of all cluster types, which the editor loads late. */
+interface ClusterTypes {
+  systems: readonly SystemDefinition[];
+  judgedCluster: (config: ClusterConfig) => JudgedCluster;
+  dependsOnPlatform: (config: ClusterConfig) => boolean;
+}
+
+/**
+ * Returns the entry for a cluster's current configuration, or undefined if its cluster type is unknown.
+ *
+ * @param before the previous entries, whose health and backups are kept if they still apply
+ */
+export function createClusterEntry(
+  config: ClusterConfig,
+  { systems, judgedCluster, dependsOnPlatform }: ClusterTypes,
+  before: readonly ClusterEntry[],
+): ClusterEntry | undefined {
+  const definition = systems.find((s) => s.id === config.system);
+  if (definition === undefined) return undefined;
+  const key = `${config.file}#${config.name}`;
+  const old = before.find((e) => e.key === key);
+  const same = old !== undefined && isSameCluster(old, { key, config });
+  return {
+    key,
+    config,
+    definition,
+    judged: judgedCluster(config),
+    dependsOnPlatform: dependsOnPlatform(config),
+    health: same ? old.health : { state: 'unknown' },
+    ...listingOf(old?.config.backupFolder === config.backupFolder ? old : undefined),
+    warnings: definition.warnings(config.connection),
+  };
+}
+
+/** Returns a reference to a backup of a cluster, wherever its files are. */
+export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: string): BackupRef {
+  const { backupFolder } = config;
+  const locations = locationsOf(config);
+  return { kind: 'backup', backupFolder, id, cluster: config.name, locations };
+}
+
+function listingOf(entry: Partial<ClusterEntry> = {}) {
+  const { backups = [], vanished = [], unknown = [], listed = false, awaitsCopies = false } = entry;
+  return { backups, vanished, undelivered: entry.undelivered, unknown, listed, awaitsCopies };
+}
+
+/** Returns the unfinished restores that the last health check found. */
+export function unfinishedRestoresOf({
+  health,
+}: Pick<ClusterEntry, 'health'>): UnfinishedRestore[] {
+  return health.state === 'known' ? (health.status.unfinished ?? []) : [];
+}
+
+/** Returns why a cluster's backup folder can't be read, if it can't. */
+export function backupFolderErrorOf({
+  unknown,
+}: Pick<BackupList, 'unknown'>): ErrorInfo | undefined {
+  return unknown.find(({ what }) => what === 'backupFolder')?.error;
+}
+
+/** Returns the backups that have a file in the backup folder. Policies apply only to them. */
+export function backupsInFolder({ backups }: Pick<ClusterEntry, 'backups'>): StoredBackup[] {
+  return backups.filter(isInFolder);
+}
+
+export function isInFolder({ copyOnly }: StoredBackup): boolean {
+  return copyOnly === undefined;
+}
+
+/** Whether both entries are the same cluster with the same configuration. */
+export function isSameCluster(
+  a: Pick<ClusterEntry, 'key' | 'config'>,
+  b: Pick<ClusterEntry, 'key' | 'config'>,
+): boolean {
+  return a.key === b.key && JSON.stringify(a.config) === JSON.stringify(b.config);
+}

@@ -1,0 +1,178 @@
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { basename, join, resolve } from 'node:path';
+import { Readable } from 'node:stream';
+import { systemById } from '../../systems/registry';
+import { configErrors } from '../../core/config/configErrors';
+import { openWalker } from '../../core/contents/checkedWalk';
+import { coreErrors } from '../../core/errors';
+import type { HostedRef } from '../../core/model';
+import type { StoredSource } from '../../core/operations/storedSource';
+import type { AdapterFolders, Encryptor, Log, SnapshotFormat, SystemDefinition, ClusterDependencies } from '../../core/ports';
+import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { readManifestOfFile } from '../../backupFolder/manifestReader';
+import { userFolders } from '../environment/userFolders';
+import { dataNextTo } from '../storage/dataOfSource';
+import { STDIN, stdinSource } from '../storage/stdinSource';
+import { withPreviousPassphrases } from '../secrets/previousPassphrases';
+import type { ResolvedCluster } from './resolvedCluster';
+import { openEncryptedTempFile } from '../state/encryptedTempFile';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
+import { autoDetectingFormat } from '../../systems/formatDetection';
+import { enforceMinimumRate } from '../../backupFolder/reader';
+import { withFileTimeout } from '../../backupFolder/fs/smallFile';
+
+/** Large reads need fewer turns of the event loop. */
+const READ_CHUNK_BYTES = 1 << 20;
+
+/** A reference to a stored backup, a file, or a backup on the platform. */
+export type SourceRef =
+  BackupRef | { kind: 'file'; path: string } | ({ kind: 'hosted' } & HostedRef);
+
+/** Leads to all files of one state: those in the backup folder, then the copies. */
+export interface BackupRef {
+  kind: 'backup';
+  /** A backup folder, or the address of a location. */
+  backupFolder: string;
+  /** Any ID that the backup has had. */
+  id: string;
+  /** The cluster's name, which is needed to find a backup that exists only as a copy. */
+  cluster?: string;
+  /** The addresses of the configured locations. Those that the manifests record are tried too. */
+  locations?: readonly string[];
+}
+
+/** Loads the encryptor on first use. It also decrypts with previous passphrases. */
+export async function loadEncryptor(): Promise<Encryptor> {
+  const { createEncryptor } = await import('../../openpgp/encryptor');
+  return withPreviousPassphrases(createEncryptor());
+}
+
+/** The folders and environment variables that an adapter gets. */
+export interface AdapterEnvironment extends AdapterFolders {
+  env: Readonly<Record<string, string | undefined>>;
+}
+
+/** Runs work with a cluster's parts, and closes its connections afterwards. */
+export async function withClusterDependencies<T>(
+  cluster: ResolvedCluster,
+  { env, state }: AdapterEnvironment,
+  log: Log,
+  run: (deps: ClusterDependencies) => Promise<T>,
+): Promise<T> {
+  const { connected } = cluster;
+  const definition = systemById(connected.system);
+  if (definition === undefined) {
+    throw coreErrors.unknownSystem({
+      message: `Cluster "${connected.name}" has an unknown cluster type: "${connected.system}".`,
+    });
+  }
+  const create = await definition.load();
+  const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
+  const adapter = create(connected, env, {
+    state,
+    backupFolder: cluster.backupFolder,
+    openTempFile,
+  });
+  try {
+    const deps: ClusterDependencies = {
+      name: connected.name,
+      definition,
+      adapter,
+      backupFolder: openBackupFolder(backupFolderOptions(cluster.backupFolder, log)),
+      format: withWalkSettings(await formatOfSystem(definition), { env, state }),
+      encryptor: await loadEncryptor(),
+      encryption: cluster.encryption,
+      decryption: cluster.decryption,
+    };
+    if (definition.capabilities.incremental === true) {
+      const { ClusterRepositories } = await import('../../restic/clusterRepositories');
+      deps.repositories = new ClusterRepositories(deps, state);
+    }
+    return await run(deps);
+  } finally {
+    await adapter.close();
+  }
+}
+
+/**
+ * Returns the format of a system's backups, or a placeholder that throws if the system stores none in a backup folder.
+ */
+async function formatOfSystem({ title, format }: SystemDefinition): Promise<SnapshotFormat> {
+  if (format !== undefined) return format.load();
+  return {
+    id: 'none',
+    title,
+    checker: () => {
+      throw coreErrors.unsupported({
+        message: `Backups of ${title} are stored on the platform, not in a backup folder.`,
+      });
+    },
+  };
+}
+
+/** Opens any file as a source. */
+export async function openFileSource(path: string): Promise<StoredSource> {
+  if (path === STDIN) return stdinSource();
+  let size: number;
+  try {
+    const info = await withFileTimeout(path, () => stat(path));
+    if (!info.isFile()) throw new Error('Not a regular file.');
+    size = info.size;
+  } catch (cause) {
+    throw configErrors.unreadable({ message: `The file ${path} can't be read.`, cause });
+  }
+  async function* read() {
+    yield* enforceMinimumRate<Buffer>(
+      path,
+      createReadStream(path, { highWaterMark: READ_CHUNK_BYTES }),
+    );
+  }
+  const manifest = await readManifestOfFile(path);
+  return {
+    name: basename(path),
+    path: resolve(path),
+    size,
+    ...(manifest?.bytes === size ? { manifest } : { outdatedManifest: manifest }),
+    open: () => Promise.resolve(Readable.from(read(), { highWaterMark: 1 })),
+    openData: dataNextTo(path),
+  };
+}
+
+/**
+ * Returns the format of a source. The manifest decides; without one, the bytes, then the file name, then the `system`
+ * parameter.
+ */
+export async function formatOfSource(
+  source: StoredSource,
+  system = defaultFormatId,
+): Promise<SnapshotFormat> {
+  // A backup that was overwritten with a file of another format must not pass as intact.
+  const stated = (source.backup?.manifest ?? source.outdatedManifest)?.format;
+  const format = await formatById(stated ?? formatOfFile(source.name, system) ?? system);
+  const { env } = process;
+  return withWalkSettings(stated === undefined ? autoDetectingFormat(format) : format, {
+    env,
+    state: userFolders(env).state,
+  });
+}
+
+/** Returns the format in which a cluster reads the source of a restore. */
+export async function formatToRestore(
+  source: StoredSource,
+  { definition, format }: ClusterDependencies,
+): Promise<SnapshotFormat> {
+  return definition.capabilities.otherFormats === undefined
+    ? format
+    : formatOfSource(source, format.id);
+}
+
+function withWalkSettings(
+  format: SnapshotFormat,
+  { env, state }: AdapterEnvironment,
+): SnapshotFormat {
+  if (format.walker === undefined) return format;
+  const openTempFile = () => openEncryptedTempFile(join(state, 'scratch'));
+  return { ...format, walker: (visitor) => openWalker(format, visitor, { env, openTempFile }) };
+}

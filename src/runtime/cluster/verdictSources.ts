@@ -1,0 +1,70 @@
+import type { JudgedCluster } from '../../core/verdict/verdict';
+import type { ClusterConfig } from '../../core/config/parse';
+import { isCancellation, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { isHostedByDefault, isHostedMode } from '../../core/backups/hostedPolicy';
+import { defined } from '../../core/util/defined';
+import { systemById } from '../../systems/registry';
+import type { ListedCluster } from './clusterBackups';
+import type { ResolvedCluster } from './resolvedCluster';
+
+/** Where the backups that decide a cluster's verdict are. Plain data. */
+export interface VerdictSources {
+  cluster: ListedCluster;
+  /** Set if the platform's backups count: the connection, or why there is none. */
+  platform?: ResolvedCluster | { error: ErrorInfo } | undefined;
+}
+
+/** Whether backups on the platform count for a cluster's verdict: its type or its policy stores them there. */
+export function dependsOnPlatform(
+  { system, policy }: ListedCluster,
+  definition = systemById(system),
+): boolean {
+  if (definition === undefined) return false;
+  return isHostedByDefault(definition) || isHostedMode({ definition }, policy?.mode);
+}
+
+/**
+ * Returns the parameters of the operation `verdictBackups`.
+ *
+ * @param resolve looks up the cluster's secrets; only called for a platform
+ */
+export async function verdictSourcesOf(
+  { name, system, backupFolder, policy }: ClusterConfig,
+  resolve: () => Promise<ResolvedCluster>,
+): Promise<VerdictSources> {
+  const cluster = { name, system, backupFolder, ...defined({ policy }) };
+  if (!dependsOnPlatform(cluster)) return { cluster };
+  try {
+    return { cluster, platform: await resolve() };
+  } catch (error) {
+    if (isCancellation(error)) throw error;
+    return { cluster, platform: { error: toErrorInfo(error) } };
+  }
+}
+
+/** Whether a cluster's policy makes exports, which can't be restored, instead of backups. */
+export function schedulesExports({ system, policy }: ListedCluster): boolean {
+  const definition = systemById(system);
+  return (
+    definition?.capabilities.exports !== undefined && !isHostedMode({ definition }, policy?.mode)
+  );
+}
+
+/** Returns what `verdictOf` needs of a cluster. A schedule of exports says nothing about how recent a backup must be. */
+export function judgedCluster(
+  cluster: ListedCluster & Pick<ClusterConfig, 'connection'>,
+): JudgedCluster {
+  const policy = schedulesExports(cluster) ? undefined : cluster.policy;
+  const folderDecisions = folderDecisionsOf(cluster);
+  return { name: cluster.name, key: policyKey(cluster), policy, ...defined({ folderDecisions }) };
+}
+
+/** Returns what a cluster's entry says about its mounted folders, if its type has any. */
+export function folderDecisionsOf({
+  system,
+  connection,
+}: Pick<ClusterConfig, 'system' | 'connection'>): JudgedCluster['folderDecisions'] {
+  return systemById(system)?.capabilities.folders?.decisions(connection);
+}

@@ -1,0 +1,139 @@
+import { homedir } from 'node:os';
+import { dirname } from 'node:path';
+import type { AgentCluster, AgentEvent } from '../../core/agent/ports';
+import { configErrors } from '../../core/config/configErrors';
+import type { Hook } from '../../core/config/hooks';
+import { hookNeeds } from '../../core/config/secretNeeds';
+import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
+import type { Log } from '../../core/ports';
+import { addInterval, parseInterval } from '../../core/time/interval';
+import { messageText } from '../../text/escape';
+import { proxyPasswords } from '../../network/proxy';
+import type { AgentConfiguration } from '../setup/agentConfiguration';
+import { runHookCommand } from './hookCommand';
+import { callWebhook } from './webhook';
+
+export interface RunHookOptions {
+  configuration: Pick<AgentConfiguration, 'find' | 'secretVariables'>;
+  /** As in `AgentWorkOptions`. */
+  lookup: SecretLookup;
+  env: Environment;
+  log: Log;
+}
+
+/** A hook of a cluster. */
+export interface ClusterHook {
+  cluster: AgentCluster;
+  hook: Hook;
+  /** E.g. `policy.after.0`. */
+  field: string;
+}
+
+const DEFAULT_TIMEOUT_MS = 60_000;
+/** The longest delay that a timer accepts. */
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+export function hooksOf(
+  cluster: AgentCluster,
+  list: 'before' | 'after' | 'notices',
+): ClusterHook[] {
+  const hooks: readonly Hook[] = cluster.policy[list] ?? [];
+  return hooks.map((hook, index) => ({ cluster, hook, field: `policy.${list}.${index}` }));
+}
+
+/**
+ * Runs a hook's command or calls its webhook, once.
+ *
+ * @throws `config.secretMissing`, and the errors of `runHookCommand` and `callWebhook`
+ */
+export async function runHook(
+  { configuration, lookup, env, log }: RunHookOptions,
+  { cluster, hook, field }: ClusterHook,
+  event: AgentEvent,
+  signal: AbortSignal,
+): Promise<void> {
+  const timeoutMs = hookTimeoutMs(hook.timeout);
+  if ('webhook' in hook) {
+    const needs = hookNeeds(hook, field, cluster.name);
+    const address =
+      typeof hook.webhook === 'string' ? hook.webhook : await requireSecret(lookup, needs.address);
+    const token = needs.token && (await requireSecret(lookup, needs.token));
+    await callWebhook(address, event, { timeoutMs, env, format: hook.format, token }, signal);
+    return;
+  }
+  const secretVariables = configuration.secretVariables();
+  const file = configuration.find(cluster.key)?.file ?? cluster.file;
+  await runHookCommand(
+    {
+      command: hook.command,
+      env: hookEnvironment(env, secretVariables, event),
+      folder: file === undefined ? homedir() : dirname(file),
+      timeoutMs,
+      secrets: secretsInEnvironment(env, secretVariables),
+    },
+    log,
+    signal,
+  );
+}
+
+async function requireSecret(lookup: SecretLookup, need: SecretNeed | undefined): Promise<string> {
+  const value = need && (await lookup(need));
+  if (value !== undefined && value !== '') return value;
+  throw configErrors.secretMissing({
+    message: `The ${need?.title ?? 'address of a webhook'} is missing.`,
+  });
+}
+
+function hookTimeoutMs(timeout: string | undefined): number {
+  const interval = timeout === undefined ? undefined : parseInterval(timeout, 'backupFolder');
+  if (interval === undefined) return DEFAULT_TIMEOUT_MS;
+  return Math.min(addInterval(new Date(0), interval).getTime(), MAX_TIMER_MS);
+}
+
+export type Environment = Readonly<Record<string, string | undefined>>;
+
+const STORED_SECRET_PREFIX = 'CLUSTER_BACKUP_SECRET_';
+
+/**
+ * Whether a variable may contain a secret or the path of a secret's file: the configuration names it, or it has the
+ * prefix of stored secrets. Case is ignored, as on Windows.
+ */
+export function isSecretVariable(name: string, secretVariables: ReadonlySet<string>): boolean {
+  const upper = name.toUpperCase();
+  if (upper.startsWith(STORED_SECRET_PREFIX)) return true;
+  const value = upper.replace(/_FILE$/, '');
+  return [...secretVariables].some((one) => [upper, value].includes(one.toUpperCase()));
+}
+
+/** Returns the values to redact from a hook's output. */
+export function secretsInEnvironment(
+  env: Environment,
+  secretVariables: ReadonlySet<string>,
+): string[] {
+  const secrets = Object.entries(env).flatMap(([name, value]) =>
+    value && isSecretVariable(name, secretVariables) ? [value] : [],
+  );
+  return [...secrets, ...proxyPasswords(env)];
+}
+
+/** Returns the environment of a hook's command: that of this process without secrets, plus the event. */
+export function hookEnvironment(
+  env: Environment,
+  secretVariables: ReadonlySet<string>,
+  event: AgentEvent,
+): Record<string, string | undefined> {
+  const kept = Object.entries(env).filter(([name]) => !isSecretVariable(name, secretVariables));
+  return {
+    ...Object.fromEntries(kept),
+    // Unknown values are empty, even if a parent process had set them.
+    CLUSTER_BACKUP_EVENT: event.kind,
+    CLUSTER_BACKUP_CLUSTER: event.cluster,
+    CLUSTER_BACKUP_SCHEDULE: event.schedule ?? '',
+    CLUSTER_BACKUP_BACKUP_ID: event.backupId ?? '',
+    CLUSTER_BACKUP_ERROR_CODE: event.error?.code ?? '',
+    CLUSTER_BACKUP_VERDICT: event.verdict?.state ?? '',
+    CLUSTER_BACKUP_VERDICT_BACKUP_ID: event.verdict?.backupId ?? '',
+    CLUSTER_BACKUP_SOLVES: event.solves?.join(' ') ?? '',
+    CLUSTER_BACKUP_MESSAGE: messageText(event.text),
+  };
+}

@@ -1,0 +1,122 @@
+import type { AgentEvent } from '../../core/agent/ports';
+import { withoutRepeatedError } from '../../core/agent/verdictTracker';
+import { verdictHeadline, verdictText } from '../../core/verdict/verdictReport';
+import type { EventKind, Webhook } from '../../core/config/hooks';
+import { defined } from '../../core/util/defined';
+import { VERSION } from '../../core/version';
+import { chatBlock, messageText, printable } from '../../text/escape';
+
+export interface WebhookContent {
+  body: string;
+  contentType: string;
+  headers?: Record<string, string>;
+}
+
+/** Returns what a webhook gets for an event. The formats are a documented interface (docs/notifications.md). */
+export function webhookContent(event: AgentEvent, format: Webhook['format']): WebhookContent {
+  if (format === 'ntfy') return ntfyContent(event);
+  const data = format === 'slack' ? slackMessage(event) : jsonMessage(event);
+  return { body: JSON.stringify(data), contentType: 'application/json' };
+}
+
+function jsonMessage(event: AgentEvent) {
+  const { kind, cluster, at, text, schedule, backupId, incomplete, error, verdict, solves } = event;
+  return {
+    event: kind,
+    cluster,
+    at,
+    text: messageText(text),
+    ...defined({ solves, schedule, backupId, incomplete: incomplete?.map(messageText) }),
+    ...(error !== undefined && {
+      error: {
+        code: error.code,
+        message: messageText(error.message),
+        next: messageText(error.next),
+      },
+    }),
+    ...(verdict !== undefined && {
+      verdict: {
+        ...verdict,
+        reasons: verdict.reasons.map((reason) => ({
+          code: reason.code,
+          text: messageText(reason.text),
+          next: messageText(reason.next),
+        })),
+      },
+    }),
+    version: VERSION,
+  };
+}
+
+/** In ASCII, like the names of clusters, because ntfy gets its title in a header. */
+const TITLES: Readonly<Record<EventKind, string>> = {
+  before: 'backup starts',
+  test: 'test notification',
+  done: 'backup made',
+  failed: 'backup failed',
+  incomplete: 'backup incomplete',
+  missed: 'backup missed',
+  damaged: 'backup damaged',
+  vanished: 'backups vanished',
+  verdictWorse: 'verdict got worse',
+  checkFailed: 'verification failed',
+  copyFailed: 'copy failed',
+  copyLost: 'copy lost or damaged',
+  rehearsalFailed: 'rehearsal failed',
+  pruneFailed: 'pruning failed',
+  hookFailed: 'hook failed',
+  programGone: 'program of the agent deleted',
+  recovered: 'problem solved',
+};
+
+function titleOf({ kind, schedule }: AgentEvent): string {
+  return kind === 'failed' && schedule === undefined ? 'the agent has a problem' : TITLES[kind];
+}
+
+/** Uses only `text`, which all Slack-compatible services show. */
+function slackMessage(event: AgentEvent) {
+  const text = `\`${event.cluster}\`: ${titleOf(event)}\n${chatBlock(readableText(event))}`;
+  return { text, unfurl_links: false, unfurl_media: false };
+}
+
+/** Follows https://docs.ntfy.sh/publish/. The first tag is shown as an emoji. */
+function ntfyContent(event: AgentEvent): WebhookContent {
+  const { kind, cluster } = event;
+  const [priority, emoji] = ntfyUrgency(event);
+  return {
+    body: readableText(event),
+    contentType: 'text/plain; charset=utf-8',
+    headers: { title: `${cluster}: ${titleOf(event)}`, priority, tags: `${emoji},${kind}` },
+  };
+}
+
+function ntfyUrgency({ kind, verdict }: AgentEvent): [priority: string, emoji: string] {
+  if (kind === 'before' || kind === 'done') return ['low', 'floppy_disk'];
+  if (kind === 'test' || kind === 'recovered') return ['default', 'white_check_mark'];
+  return verdict?.state === 'notRestorable' ? ['urgent', 'rotating_light'] : ['high', 'warning'];
+}
+
+/**
+ * Each line has its own limit, so that a long error never hides the next step. Together they stay below Discord's 2,000
+ * characters, and the 4,096 bytes above which ntfy makes a message an attachment.
+ */
+function readableText(event: AgentEvent): string {
+  const { text, error, at } = event;
+  const verdict = event.verdict && withoutRepeatedError(event.verdict, event);
+  const happened = verdict ? text.replace(` Verdict: ${verdictText(verdict)}`, '') : text;
+  const reasons = verdict?.reasons.map((reason) => reason.text).filter(Boolean) ?? [];
+  const next = [error?.next, verdict?.reasons[0]?.next].find(Boolean);
+  const lines = [
+    shortened(happened, 800),
+    verdict && shortened(['Verdict:', verdictHeadline(verdict), ...reasons].join(' '), 500),
+    next && shortened(`Next: ${next}`, 400),
+    `Time: ${at}`,
+  ];
+  return lines.filter(Boolean).join('\n');
+}
+
+function shortened(text: string, maxBytes: number): string {
+  const line = printable(messageText(text).replace(/\s+/g, ' '));
+  const { read } = new TextEncoder().encodeInto(line, new Uint8Array(maxBytes));
+  return read === line.length ? line : `${line.slice(0, read)}…`;
+}

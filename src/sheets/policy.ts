@@ -1,0 +1,177 @@
+import type { FileSetting, ShownPolicy } from '../runtime/messages/policyMessages';
+import type { ClusterConfig } from '../core/config/parse';
+import type { Hook } from '../core/config/hooks';
+import type { WrittenPolicy } from '../core/config/editPolicy';
+import { errorNotice } from '../core/sheet';
+import type { Notice, Sheet, Table } from '../core/sheet';
+import { pageText } from '../text/escape';
+import { counted } from '../text/figures';
+
+/** Builds everything around the form fields of a cluster's policy or a platform's retention. */
+export function policyFormSheet(shown: ShownPolicy): Sheet {
+  const { cluster, system, file, busy, platform, settings, fileSettings } = shown;
+  const isPlatform = file === undefined;
+  return {
+    title: `${isPlatform ? 'Retention on the platform' : 'Policy'}: ${cluster}`,
+    subtitle: isPlatform
+      ? `${system} makes and deletes these backups according to the settings below.`
+      : `${system} · ${pageText(file)}`,
+    verdict: policyFormVerdict(shown),
+    notices: [
+      shown.draft !== undefined && {
+        tone: 'warning',
+        icon: 'edit',
+        title: 'Not saved yet',
+        text: 'The changes that you made before closing this page are still here.',
+      },
+      typeof settings?.editable === 'string' && {
+        tone: 'warning',
+        icon: 'lock',
+        title: 'These settings are read-only',
+        text: settings.editable,
+      },
+      settings?.kinds.length === 0 && {
+        tone: 'info',
+        title: 'This project has no environments yet. Add one, then refresh.',
+      },
+      platform && {
+        tone: 'info',
+        icon: 'cloud',
+        title: `${system} stores the backups`,
+        text: platform.settings
+          ? 'The platform makes and deletes backups according to its own schedules, not this policy. Here you set notifications, and how backups are verified.'
+          : 'Here you set when backups are made, and how long scheduled backups are kept. All other backups stay on the platform.',
+        actions: [platform.settings && EDIT_RETENTION_ACTION],
+      },
+    ],
+    actions: [
+      !isPlatform && { id: 'open', on: 'policy', title: 'Open Configuration', icon: 'go-to-file' },
+      { id: 'refresh', title: 'Refresh', icon: 'refresh', busy: busy !== undefined },
+      isPlatform && busy && busy !== 'asked' && CANCEL_ACTION,
+    ],
+    tables: [fileSettings && fileSettingsTable(fileSettings)],
+  };
+}
+
+const EDIT_RETENTION_ACTION = {
+  id: 'platform',
+  title: 'Edit Retention on the Platform…',
+  icon: 'calendar',
+};
+const CANCEL_ACTION = { id: 'cancel', title: 'Cancel', icon: 'circle-slash' };
+
+const BUSY_TEXTS = {
+  reading: ['Loading from the platform', 'Reading the settings and the existing backups.'],
+  planning: ['Planning the change', 'Nothing is changed yet.'],
+  asked: ['Waiting for your answer in the editor', 'Nothing has been changed.'],
+  saving: ['The change is being sent', 'You can also follow or cancel it in the notification.'],
+} as const;
+
+function policyFormVerdict(shown: ShownPolicy): Notice | undefined {
+  const { file, busy, problem, overtaken, saved, settings } = shown;
+  if (busy) {
+    const [title, text] = BUSY_TEXTS[busy];
+    if (busy === 'asked') return { tone: 'info', icon: 'question', title, text };
+    // A file is read and saved so fast that a banner would only flicker.
+    return file ? undefined : { tone: 'info', icon: 'sync', title, text };
+  }
+  if (overtaken) {
+    return {
+      tone: 'warning',
+      title: `${file ? 'The file was' : 'The settings were'} changed while you were editing`,
+      text: `Nothing was ${file ? 'saved' : 'sent'}. Your input is still here: check it against the new settings, then review the change again.`,
+      code: problem?.code,
+    };
+  }
+  if (problem) return errorNotice(problem);
+  if (saved === undefined) return undefined;
+  const kind = settings?.kinds.find(({ id }) => id === saved)?.title ?? saved;
+  const title = file ? 'Saved' : `Changed: ${kind}`;
+  if (!needsRunner(shown)) {
+    return { tone: 'good', title, text: 'The new policy is in effect from now on.' };
+  }
+  return {
+    tone: 'info',
+    title,
+    text: 'Backups are made only while an agent or this editor runs the schedules.',
+    actions: [{ id: 'setting', title: 'Run Schedules in This Editor…', icon: 'play' }],
+  };
+}
+
+/** Whether the policy has schedules that neither this editor nor the platform runs. */
+function needsRunner({ runs, platform, own, inherited }: ShownPolicy): boolean {
+  const schedules = own?.schedules ?? inherited?.schedules ?? [];
+  return runs?.here === false && !platform?.settings && schedules.length > 0;
+}
+
+const SOURCE_LABELS = {
+  cluster: 'Set for this cluster',
+  file: 'Set for all clusters of the file',
+  nobody: 'Default',
+};
+
+function fileSettingsTable(settings: readonly FileSetting[]): Table {
+  return {
+    id: 'file-settings',
+    title: 'Settings in the configuration file',
+    noun: ['setting', 'settings'],
+    columns: [{ title: 'Setting' }, { title: 'Value' }, { title: 'Source' }],
+    rows: settings.map(({ field, title, values, setIn }) => {
+      const [text = 'None', ...lines] = values;
+      const tone = text === NOT_ENCRYPTED ? 'warning' : undefined;
+      const open = `Open ${title.toLowerCase()} in the configuration`;
+      return {
+        cells: [title, { text, lines, tone }, SOURCE_LABELS[setIn]],
+        actions: [{ id: 'open', on: field, title: open, icon: 'go-to-file' }],
+      };
+    }),
+  };
+}
+
+/** Returns the backup folder, the encryption and the hooks of a cluster, without their secrets. */
+export function fileSettingsOf(config: ClusterConfig, written: WrittenPolicy): FileSetting[] {
+  const { own, inherited, backupFolder, encryption } = written;
+  const hooks = (name: 'before' | 'after' | 'notices', title: string): FileSetting => ({
+    field: `policy.${name}`,
+    title,
+    values: (own?.[name] ?? inherited?.[name] ?? []).map(hookText),
+    setIn: own?.[name] ? 'cluster' : inherited?.[name] ? 'file' : 'nobody',
+  });
+  return [
+    {
+      field: 'backupFolder',
+      title: 'Backup folder',
+      values: [config.backupFolder],
+      setIn: backupFolder,
+    },
+    {
+      field: 'encryption',
+      title: 'Encryption',
+      values: [encryptionSummary(config)],
+      setIn: encryption,
+    },
+    hooks('before', 'Hooks before a backup'),
+    hooks('after', 'Hooks after a backup'),
+    hooks('notices', 'Notifications'),
+  ];
+}
+
+function hookText(hook: Hook): string {
+  return hookTarget(hook) + (hook.on ? ` (on ${hook.on.join(', ')})` : '');
+}
+
+/** An address can be a secret, so only its host is shown. */
+function hookTarget(hook: Hook): string {
+  if ('command' in hook) return hook.command.join(' ');
+  if (typeof hook.webhook !== 'string') return 'An address stored as a secret';
+  return new URL(hook.webhook).origin;
+}
+
+const NOT_ENCRYPTED =
+  'Not encrypted: anyone who can read the backup folder can read the secrets in it';
+
+function encryptionSummary({ encryption }: ClusterConfig): string {
+  if (encryption === 'none') return NOT_ENCRYPTED;
+  if ('passphrase' in encryption) return 'With a passphrase (OpenPGP)';
+  return `With ${counted(encryption.publicKeys.length, 'OpenPGP key')}`;
+}

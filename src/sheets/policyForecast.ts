@@ -1,0 +1,164 @@
+import type { ShownPolicy } from '../runtime/messages/policyMessages';
+import type { EditedPolicy } from '../core/config/editPolicy';
+import { locationText } from '../core/copies/copyAddress';
+import { forecastCopies } from '../core/policy/copyForecast';
+import { prunableNow } from '../core/policy/effectivePolicy';
+import {
+  forecastBackupFolder,
+  storageDuringPeriod,
+} from '../core/retention/forecastBackupFolder';
+import { backupDueOf } from '../core/schedule/backupDue';
+import { applicableEntries } from '../core/sheet';
+import type { Cell, Fact, Section, Table } from '../core/sheet';
+import { pageText } from '../text/escape';
+import { ageText, bytesText, copiesText, counted, countText } from '../text/figures';
+import { timeText } from '../text/localTime';
+import { capitalized, textColumns } from './retention';
+
+export type PolicyForecast = ReturnType<typeof forecastPolicy>;
+
+/**
+ * Forecasts what a policy does with a cluster's backups.
+ *
+ * @param range the period for the storage forecast; without it, storage is not forecast
+ */
+export function forecastPolicy(
+  shown: ShownPolicy,
+  policy: EditedPolicy | undefined,
+  from: Date,
+  range?: { until: Date; name: string },
+) {
+  const { backups = [], key = '', platform } = shown;
+  const due = policy && backupDueOf(policy, key, backups, from);
+  return {
+    due,
+    next: (due?.due ? from : due?.next)?.getTime(),
+    pruned: prunableNow(policy, platform?.settings ? [] : backups, from),
+    storage: range && forecastStorage(shown, policy ?? {}, { from, ...range }),
+  };
+}
+
+function forecastStorage(
+  { backups = [], copies = [], key = '' }: ShownPolicy,
+  policy: EditedPolicy,
+  range: { from: Date; until: Date; name: string },
+) {
+  const { backups: all, size } = forecastBackupFolder(policy, backups, range.from, range.until, {
+    key,
+  });
+  const { now, highest } = storageDuringPeriod(all, range);
+  const peak =
+    highest.bytes <= now
+      ? `no increase within the ${range.name}`
+      : `highest within the ${range.name}: ${bytesText(highest.bytes)}, on ${timeText(highest.at)}`;
+  const samples = counted(size.count, size.of === 'scheduled' ? 'scheduled backup' : 'backup');
+  const detail = `Estimate for future backups, based on the last ${samples}: ${bytesText(size.bytes)} each.`;
+  const locations = forecastCopies(copies, policy, backups, { ...range, key }).map((one) =>
+    copiesText({ ...one, place: pageText(locationText(one.to)) }, range.name),
+  );
+  const facts: Fact[] = [
+    size.of === 'none'
+      ? ['Storage', 'Storage can’t be estimated before the first backup.']
+      : ['Storage', `Now ${bytesText(now)}; ${peak}.`, { detail }],
+    ...locations.map((text): Fact => ['Copies', text]),
+  ];
+  return { now, highest: highest.bytes, facts };
+}
+
+/** Builds the section with the next and the last run, what runs the schedules, and what a prune would delete. */
+export function forecastSection(
+  shown: ShownPolicy,
+  current: PolicyForecast,
+  changed?: PolicyForecast,
+): Section {
+  const { due, pruned, storage } = changed ?? current;
+  const missed = due?.missedSince && `No backup was made at ${timeText(due.missedSince)}`;
+  const next = due?.due ? 'Due now' : due && timeText(due.next);
+  const stopped = pruned.ids.size > 0 && pruned.stopped;
+  const [title, button] = shown.runs?.here
+    ? ['This editor runs the schedules while it is open.', 'Open Setting']
+    : ['An agent or this editor must run the schedules.', 'Run Schedules in This Editor…'];
+  return {
+    id: 'now',
+    title: changed ? 'With the change, from now on' : 'From now on',
+    facts: [
+      ['Next scheduled backup', next ?? 'None: there is no schedule', { detail: missed }],
+      lastRunFact(shown),
+      [
+        'Deleted at the next prune',
+        pruned.ids.size ? counted(pruned.ids.size, 'backup') : 'Nothing',
+      ],
+      ...(storage?.facts ?? []),
+    ],
+    notices: [
+      due && {
+        tone: 'info',
+        title,
+        text: 'To run them all the time, start an agent with "cluster-backup agent".',
+        actions: [{ id: 'setting', title: button, icon: 'settings-gear' }],
+      },
+      stopped && { ...stopped, tone: 'warning', icon: 'shield', title: 'Pruning is paused' },
+    ],
+  };
+}
+
+function lastRunFact({ runs, backups = [] }: ShownPolicy): Fact {
+  const newest = backups.reduce((at, one) => (one.scheduled ? Math.max(at, one.created) : at), 0);
+  const logged = runs?.last && { ...runs.last, at: Date.parse(runs.last.started) };
+  const { at, state } = logged && logged.at >= newest ? logged : { at: newest, state: 'done' };
+  if (at === 0) return ['Last scheduled run', 'No runs yet'];
+  const result = state === 'done' ? 'Succeeded' : capitalized(state);
+  return ['Last scheduled run', `${result}, ${ageText(at)}`, { detail: timeText(at) }];
+}
+
+export function prunedTable(
+  shown: ShownPolicy,
+  current: PolicyForecast,
+  changed?: PolicyForecast,
+): Table {
+  const { ids, why: reasons } = (changed ?? current).pruned;
+  const cause = (id: string): Cell =>
+    current.pruned.ids.has(id)
+      ? 'also without the change'
+      : { text: 'because of the change', tone: 'warning' };
+  const rows = (shown.backups ?? [])
+    .filter(({ id }) => ids.has(id))
+    .sort((a, b) => b.created - a.created)
+    .map(({ id, created, label, bytes }) => {
+      const backup = {
+        text: timeText(created),
+        value: created,
+        lines: applicableEntries([label]),
+      };
+      return {
+        cells: applicableEntries([backup, bytes, reasons.get(id) ?? '', changed && cause(id)]),
+      };
+    });
+  const size = { title: 'Size', figures: 'bytes' } as const;
+  const columns = [{ title: 'Backup' }, size, ...textColumns('Why', changed && 'The change')];
+  const title = 'Backups deleted at the next prune';
+  return { id: 'pruned', title, noun: ['backup', 'backups'], columns, rows };
+}
+
+/** Describes the effect of a change, in up to three sentences. */
+export function policyChangeText(
+  { backups = [] }: ShownPolicy,
+  before: PolicyForecast,
+  after: PolicyForecast,
+): string {
+  const count = [...after.pruned.ids].filter((id) => !before.pruned.ids.has(id)).length;
+  const [previousBytes, bytes = 0] = [before.storage?.highest, after.storage?.highest];
+  const comparison = previousBytes === undefined ? '' : ` instead of ${bytesText(previousBytes)}`;
+  return applicableEntries([
+    count > 0
+      ? `${countText(count)} of ${counted(backups.length, 'backup')} will be deleted at the next prune.`
+      : 'No backups will be deleted.',
+    after.next !== before.next &&
+      (after.next === undefined
+        ? 'No more backups will be made automatically.'
+        : `The next one is made ${timeText(after.next)}.`),
+    bytes > 0 &&
+      bytes !== previousBytes &&
+      `The backups will take ${bytesText(bytes)} at most${comparison}.`,
+  ]).join(' ');
+}

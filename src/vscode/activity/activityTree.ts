@@ -1,0 +1,178 @@
+import { basename, dirname } from 'node:path';
+import * as vscode from 'vscode';
+import { commands } from '../../ids';
+import type { Activity, ActivityStore } from '../../core/operations/activity';
+import { samePath } from '../../core/util/paths';
+import type { ProgressUpdate } from '../../core/ports';
+import { progressText } from '../ui/progressText';
+import type { ClusterStore } from '../store/clusterStore';
+import { contextValue } from '../tree/nodes';
+import { amountText, spanText } from '../../text/figures';
+import { Observable } from '../store/observable';
+import type { RowSheet } from '../../sheets/row';
+import { sheetTreeItem } from '../ui/renderSheet';
+import { activityTitle, foldActivities, isRefill } from './activityRows';
+import { editorAdvice } from '../ui/messages/errorMessage';
+
+export interface ActivityNode {
+  kind: 'activity';
+  activity: Activity;
+  /** Background work that belongs to the activity, and has succeeded. */
+  folded?: readonly Activity[];
+}
+
+/** The one row for all other background work that has succeeded. */
+interface BackgroundNode {
+  kind: 'background';
+  folded: readonly Activity[];
+}
+
+type Node = ActivityNode | BackgroundNode;
+
+/** How often the view is refreshed while an activity runs, possibly in another window. */
+const POLL_MS = 2_000;
+
+const ENDINGS: Partial<Record<Activity['state'], string>> = {
+  failed: 'Failed',
+  refused: 'Refused',
+  cancelled: 'Cancelled',
+  interrupted: 'Interrupted',
+};
+
+const ICONS: Record<Activity['state'], Pick<RowSheet, 'icon' | 'tone'>> = {
+  running: { icon: 'sync~spin' },
+  done: { icon: 'pass', tone: 'good' },
+  failed: { tone: 'bad' },
+  refused: { icon: 'circle-slash', tone: 'warning' },
+  cancelled: { icon: 'circle-slash' },
+  interrupted: { tone: 'warning' },
+};
+
+/** The running and finished activities of this window and of all processes that share the activity log. */
+export class ActivityTree extends Observable<undefined> {
+  readonly onDidChangeTreeData = this.changed.event;
+  readonly #local = new Map<string, { abort: AbortController; progress?: ProgressUpdate }>();
+
+  /** @param clusters this window's clusters; activities of other clusters are hidden */
+  constructor(
+    private readonly activityLog: ActivityStore,
+    private readonly clusters: Pick<ClusterStore, 'entries' | 'onDidChange' | 'configFiles'>,
+  ) {
+    super();
+    const watched = activityLog.watch(() => this.changed.fire(undefined));
+    const configured = clusters.onDidChange((entry) => entry ?? this.changed.fire(undefined));
+    this.subscriptions.push(watched, configured);
+    // This reads nothing while the view is hidden.
+    this.everyMinute(() => this.changed.fire(undefined));
+  }
+
+  /** Makes an activity of this window cancellable from the view. */
+  track(id: string, abort: AbortController): vscode.Disposable {
+    this.#local.set(id, { abort });
+    return new vscode.Disposable(() => {
+      this.#local.delete(id);
+      this.changed.fire(undefined);
+    });
+  }
+
+  progress(id: string, update: ProgressUpdate): void {
+    const local = this.#local.get(id);
+    if (local === undefined) return;
+    const phaseChanged = local.progress?.phase !== update.phase;
+    local.progress = update;
+    if (phaseChanged) this.changed.fire(undefined);
+  }
+
+  /** Whether any activity runs in this window. */
+  get isBusy(): boolean {
+    return this.#local.size > 0;
+  }
+
+  /** Whether the activity runs in this window. */
+  isLocal(id: string): boolean {
+    return this.#local.has(id);
+  }
+
+  cancel(id: string): void {
+    this.#local.get(id)?.abort.abort();
+  }
+
+  /** Returns the activities of this window's clusters, newest first. */
+  async list(): Promise<Activity[]> {
+    const names = new Set(this.clusters.entries.map(({ config }) => config.name));
+    const all = await this.activityLog.list();
+    return all.filter(({ id, cluster }) => names.has(cluster) || this.#local.has(id));
+  }
+
+  async getChildren(node?: Node): Promise<Node[]> {
+    if (node !== undefined) {
+      return (node.folded ?? []).map((activity) => ({ kind: 'activity', activity }));
+    }
+    const activities = await this.list();
+    clearTimeout(this.timer);
+    if (activities.some((a) => a.state === 'running')) {
+      this.timer = setTimeout(() => this.changed.fire(undefined), POLL_MS);
+    }
+    return foldActivities(activities).map(({ activity, folded }) =>
+      activity === undefined
+        ? { kind: 'background', folded }
+        : { kind: 'activity', activity, folded },
+    );
+  }
+
+  getTreeItem(node: Node): vscode.TreeItem {
+    const now = new Date();
+    const { Collapsed, None } = vscode.TreeItemCollapsibleState;
+    const collapsibleState = node.folded?.length ? Collapsed : None;
+    if (node.kind === 'background') {
+      const sheet: RowSheet = {
+        ...ICONS.done,
+        title: 'Background work',
+        facts: [
+          ['Done', node.folded.length, { row: `${node.folded.length} done` }],
+          ['Newest', node.folded[0]?.started, { as: 'time' }],
+        ],
+      };
+      return sheetTreeItem(sheet, now, { id: 'background', collapsibleState });
+    }
+    const { activity } = node;
+    const { id, from, state, started, finished = now.toISOString(), error } = activity;
+    const isHere = this.clusters.configFiles().some((file) => samePath(dirname(file), from ?? ''));
+    // Another folder has a cluster of that name, too.
+    const folderSuffix = from === undefined || isHere ? '' : ` in ${basename(from)}`;
+    const running = state === 'running';
+    const progress = this.#local.get(id)?.progress ?? activity.progress;
+    const ending = ENDINGS[state];
+    const stateText = running && progress ? amountText(progress) || progress.phase : state;
+    const interrupted = 'The run was interrupted: its process ended unexpectedly.';
+    const sheet: RowSheet = {
+      ...ICONS[state],
+      // The log does not record whether a restore has left objects out, so it is not green.
+      ...(state === 'done' && activity.kind === 'restore' && { tone: 'info' as const }),
+      title: `${ending === undefined ? '' : `${ending}: `}${activityTitle(activity)}${folderSuffix}`,
+      facts: [
+        [
+          'State',
+          running && progress ? progressText(progress) : state,
+          { row: ending === undefined && stateText },
+        ],
+        ['Started', started, { as: 'time', row: !running }],
+        ['Duration', spanText((Date.parse(finished) - Date.parse(started)) / 1000)],
+        ['Started by', activity.by],
+        ['Folder', from],
+        ['Reason', activity.scheduled && 'scheduled by the policy'],
+        ['Subject', !isRefill(activity) && activity.subject],
+      ],
+      notices: [
+        error && { tone: 'bad', title: error.message, next: editorAdvice(error) },
+        state === 'interrupted' && { tone: 'warning', title: interrupted },
+      ],
+    };
+    return sheetTreeItem(sheet, now, {
+      id: `activity:${id}`,
+      collapsibleState,
+      contextValue: contextValue('activity', { running, own: this.isLocal(id) }),
+      command: { command: commands.showActivityLog, title: 'Show Log', arguments: [node] },
+    });
+  }
+}

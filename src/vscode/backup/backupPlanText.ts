@@ -1,0 +1,65 @@
+import type { PlanLine } from '../../core/plan';
+import type { Decision } from '../ui/messages/dialog';
+import { applicableEntries, noticeText } from '../../core/sheet';
+import { planNotice, planNotices } from '../../sheets/planLines';
+import { counted } from '../../text/figures';
+import { CHOOSE_FOLDERS } from '../ui/remedies';
+import { fitDialog } from '../ui/messages/dialog';
+import { editorAdvice } from '../ui/messages/errorMessage';
+
+/** The button that starts the backup without its companion. */
+export const BACK_UP = 'Back Up';
+
+/** Joins the blockers of a backup into one message. Returns undefined if there are none. */
+export function backupBlockedText(cluster: string, items: readonly PlanLine[]): string | undefined {
+  const blockers = items.filter(({ severity }) => severity === 'blocker');
+  if (blockers.length === 0) return undefined;
+  return `Cluster "${cluster}" can't be backed up now: ${blockers.map(planLineText).join(' ')}`;
+}
+
+/**
+ * Builds the dialog for a backup plan with warnings.
+ *
+ * @param companion the label of the button that also backs up the companion cluster
+ * @param undecidedCode the code of the lines that each name an undecided folder
+ */
+export function backupWarningDialog(
+  title: string,
+  items: readonly PlanLine[],
+  companion: string | undefined,
+  undecidedCode?: string,
+): Decision {
+  const notices = planNotices(items.filter(({ severity }) => severity !== 'blocker'));
+  const undecided = items.filter(({ code }) => code === undecidedCode).length;
+  const warnings = notices.filter(({ tone, code }) => tone === 'warning' && code !== undecidedCode);
+  return {
+    ...fitDialog(
+      `${title}?`,
+      [
+        undecided > 0 &&
+          `The backup will lack ${counted(undecided, 'folder')} that you have not decided on.`,
+        ...warnings.map(({ tone, title }) => noticeText({ tone, title })),
+      ],
+      notices
+        .filter((one) => one.text !== undefined || !warnings.includes(one))
+        .map((one) =>
+          noticeText({ ...one, text: editorAdvice({ next: one.text, advice: one.advice }) }),
+        ),
+    ),
+    buttons: applicableEntries([undecided > 0 && CHOOSE_FOLDERS.title, BACK_UP, companion]),
+  };
+}
+
+export function hasWarnings(items: readonly PlanLine[]): boolean {
+  return items.some(({ severity }) => severity === 'warning');
+}
+
+/** Returns the progress text to show until the first data arrives. The log has the whole plan. */
+export function initialProgressText(items: readonly PlanLine[]): string | undefined {
+  return planNotices(items)[0]?.title;
+}
+
+/** Formats a plan line as sentences: its title and its detail. */
+export function planLineText(line: PlanLine): string {
+  return noticeText(planNotice(line));
+}

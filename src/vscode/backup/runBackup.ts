@@ -1,0 +1,163 @@
+import * as vscode from 'vscode';
+import { backupFolderErrorOf } from '../../runtime/cluster/clusterEntry';
+import { undecidedFoldersOf } from '../../core/mountedFolders/undecided';
+import type { BackupFile, HostedBackup, MadeBackup } from '../../core/model';
+import { isHostedMode } from '../../core/backups/hostedPolicy';
+import { commands } from '../../ids';
+import { applicableEntries } from '../../core/sheet';
+import { backedUpTitle, newBackupSheet, newHostedSheet } from '../../sheets/result';
+import { askApproval } from '../secrets/approvals';
+import { CHOOSE_FOLDERS } from '../ui/remedies';
+import { initialProgressText, hasWarnings } from './backupPlanText';
+import { notify } from '../ui/messages/notify';
+import { resultMessage } from '../ui/messages/resultMessage';
+import { finishWalkthroughStep } from '../ui/walkthrough';
+import { runCommand } from '../commands/runCommand';
+import { runOperation } from '../commands/runOperation';
+import type { Services } from '../services';
+import type { ConfirmedBackup } from './askBackup';
+import { spanText } from '../../text/figures';
+import { toErrorInfo, coreErrors } from '../../core/errors';
+import type { Ui } from '../ui/ui';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+
+const OPEN = 'Open';
+const USE_AS_NEW = 'Use as New Passphrase';
+
+/** A backup that is ready to run. */
+export interface BackupRun extends ConfirmedBackup {
+  /** The user has confirmed a passphrase that does not open the newest backup. */
+  isNewPassphrase?: boolean;
+  /** The user has confirmed that the connection leads to another cluster. */
+  isNewCluster?: boolean;
+  /** Offered when the backup is done. */
+  companion?: { title: string; start: () => Promise<unknown> } | undefined;
+}
+
+/** Runs a backup with cancellable progress, and reports the result. */
+export async function runBackup(services: Services, run: BackupRun): Promise<void> {
+  const { entry, cluster, choices, items } = run;
+  const { mode, scope, on } = choices;
+  const title = on === undefined ? run.title : `${run.title} on ${on}`;
+  if (!(await askApproval(services, cluster, scope))) return;
+  const start = performance.now();
+  const took = () => spanText((performance.now() - start) / 1000);
+  const isHosted = isHostedMode(entry, mode);
+  const newVault = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
+  const params = {
+    ...choices,
+    cluster,
+    newVault,
+    newCluster: run.isNewCluster,
+    knownPassphrase: run.isNewPassphrase === true,
+  };
+  const abort = new AbortController();
+  let made: MadeBackup;
+  try {
+    made = await runOperation(services, title, 'backup', params, abort, initialProgressText(items));
+  } catch (error) {
+    const { code, message } = toErrorInfo(error);
+    if (code === 'core.otherCluster') {
+      const isNewCluster = await services.ui.confirm({
+        message: `${entry.config.name} seems to lead to another cluster now.`,
+        detail:
+          'If that is a mistake, select Cancel and correct the connection.\nOtherwise, the last backup of the previous cluster is pinned.',
+        more: message,
+        accept: 'Back Up New Cluster',
+      });
+      if (!isNewCluster) throw error;
+      await runBackup(services, { ...run, isNewCluster });
+      return;
+    }
+    if (code !== 'config.otherPassphrase') throw error;
+    const answer = await services.ui.decide({
+      message: 'The passphrase does not open the newest encrypted backup.',
+      detail:
+        'If it is mistyped, select Cancel and correct it.\nExisting backups still need the previous passphrase.',
+      more: message,
+      buttons: [USE_AS_NEW],
+    });
+    if (answer !== USE_AS_NEW) throw error;
+    await runBackup(services, { ...run, isNewPassphrase: true });
+    return;
+  } finally {
+    // The platform also lists backups that failed or are still running.
+    if (isHosted) void services.hosted.refresh(entry);
+    void services.store.refreshHealth(entry);
+  }
+  void finishWalkthroughStep('backUp');
+  if (made.backup === undefined) {
+    notifyHostedBackupDone(services, run, made.hosted, took());
+    return;
+  }
+  notifyBackupDone(services, run, made.backup, took());
+  // The backup is done, so copying runs in the background.
+  void runCommand(services, commands.copyBackups, async () =>
+    (await import('../copies/copyBackups')).copyNewBackup(services, entry),
+  );
+}
+
+function notifyBackupDone(
+  services: Services,
+  run: BackupRun,
+  backup: BackupFile,
+  took: string,
+): void {
+  const { entry, subject, companion, items } = run;
+  // If there was a warning, its dialog already offered the companion.
+  const offered = companion !== undefined && !hasWarnings(items) ? [companion.title] : [];
+  const sheet = newBackupSheet(backedUpTitle(subject, entry.definition.capabilities), backup, took);
+  const [level, message] = resultMessage(sheet);
+  const first = undecidedFoldersOf(backup.manifest).length > 0 ? CHOOSE_FOLDERS.title : OPEN;
+  void services.ui[level](message, first, ...offered).then(async (answer) => {
+    if (answer === CHOOSE_FOLDERS.title) {
+      await vscode.commands.executeCommand(CHOOSE_FOLDERS.command, { entry });
+    } else if (answer === OPEN) {
+      await vscode.commands.executeCommand(commands.openBackup, { entry, backup: backup.manifest });
+    } else if (answer !== undefined) await companion?.start();
+  });
+}
+
+function notifyHostedBackupDone(
+  services: Services,
+  { entry, subject }: BackupRun,
+  hosted: HostedBackup,
+  took: string,
+): void {
+  const downloads = entry.definition.capabilities.hosted?.download !== undefined;
+  const context = { cluster: entry.config.name, downloads, took };
+  const title = backedUpTitle(`${subject} as ${hosted.name} on the platform`);
+  const sheet = newHostedSheet(title, hosted, context);
+  const [level, message] = resultMessage(sheet);
+  const [download] = applicableEntries(sheet.actions);
+  const row = { entry, hosted };
+  notify(
+    services.ui[level],
+    message,
+    download ? [download.title, commands.fetchHosted, row] : [OPEN, commands.openBackup, row],
+  );
+}
+
+/**
+ * Asks before backing up to a backup folder that existed before and is missing now, because its share may not be
+ * mounted.
+ *
+ * @returns true to create a new backup folder, or undefined if the backup folder is not missing
+ * @throws `core.cancelled` if the user declines
+ */
+export async function confirmNewBackupFolder(
+  { ui }: { ui: Pick<Ui, 'confirm'> },
+  entry: ClusterEntry,
+): Promise<true | undefined> {
+  const backupFolderError = backupFolderErrorOf(entry);
+  if (backupFolderError?.code !== 'vault.notMounted') return undefined;
+  const isConfirmed = await ui.confirm({
+    message: `The backup folder of ${entry.config.name} may not be mounted.`,
+    detail:
+      'Cancel, mount the disk or share, and back up again.\nMounting it later would hide a new backup folder.',
+    more: backupFolderError.message,
+    accept: 'Create New Backup Folder',
+  });
+  if (isConfirmed) return true;
+  throw coreErrors.cancelled({ message: 'No backup folder was created.' });
+}

@@ -1,0 +1,104 @@
+import { basename } from 'node:path';
+import type { DecryptionSecrets } from '../../core/ports';
+import type { VerifyResult } from '../../core/operations/verifySource';
+import { verifyResultSheet } from '../../sheets/result';
+import { backupDisplayName } from '../../sheets/backup';
+import { timeText } from '../../text/localTime';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { notify } from '../ui/messages/notify';
+import type { CommandButton } from '../ui/messages/notify';
+import { resultMessage } from '../ui/messages/resultMessage';
+import { commands } from '../../ids';
+import { backupName } from '../tree/backupItem';
+import { findBackupByPath } from '../store/findByPath';
+import { runOperation } from '../commands/runOperation';
+import type { Services } from '../services';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { ListedBackup } from '../store/clusterStore';
+import { chooseBackup } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+
+/** *Verify*: reads the whole backup and stores the result in its manifest. */
+export async function verifyBackup(
+  services: Services,
+  argument?: ClusterArgument,
+  knownSecrets?: DecryptionSecrets,
+): Promise<VerifyResult | undefined> {
+  const chosen = await chooseBackup(services, argument, 'Verify which backup?');
+  if (chosen === undefined) return undefined;
+  const result = await verifyStored(services, chosen, knownSecrets);
+  if (result !== undefined) notifyVerified(services, chosen, result);
+  return result;
+}
+
+/** Verifies the backups in turn. Each damaged or incomplete backup gets its own notification. */
+export async function verifyBackups(
+  services: Services,
+  selected: readonly ClusterArgument[],
+): Promise<void> {
+  let intactCount = 0;
+  for (const { backup: row } of selected) {
+    if (row === undefined) continue;
+    const chosen = services.store.entryOfBackup(row.id);
+    const result = await verifyStored(services, chosen);
+    if (result === undefined) return;
+    const { incomplete } = chosen.backup.files[0].manifest;
+    if (result.error === undefined && incomplete === undefined) intactCount += 1;
+    else notifyVerified(services, chosen, result);
+  }
+  if (intactCount === 0) return;
+  const all =
+    intactCount === selected.length ? `All ${intactCount}` : `${intactCount} of ${selected.length}`;
+  void services.ui.info(`${all} backups are intact.`);
+}
+
+async function verifyStored(
+  services: Services,
+  { entry, backup }: ListedBackup,
+  knownSecrets?: DecryptionSecrets,
+): Promise<VerifyResult | undefined> {
+  const { manifest, path } = backup.files[0];
+  const configured = knownSecrets ?? (await configuredDecryption(services, entry));
+  return withDecryption(services, path, configured, (decryption) =>
+    runOperation(services, `Verify ${backupDisplayName(manifest, timeText)}`, 'verify', {
+      source: backupSourceOf(entry, manifest.id),
+      decryption,
+    }),
+  );
+}
+
+/**
+ * Like `verifyBackup`, for a file path. The result is stored if the file is a backup in a backup folder.
+ *
+ * @param knownSecrets the secrets that already decrypted the file
+ */
+export async function verifyFile(
+  services: Services,
+  path: string,
+  knownSecrets?: DecryptionSecrets,
+): Promise<VerifyResult | undefined> {
+  const folderBackup = findBackupByPath(services.store, path);
+  if (folderBackup !== undefined) return verifyBackup(services, folderBackup, knownSecrets);
+  const result = await withDecryption(services, path, knownSecrets ?? {}, (decryption) =>
+    runOperation(services, `Verify ${path}`, 'verify', {
+      source: { kind: 'file', path },
+      decryption,
+    }),
+  );
+  if (result === undefined) return undefined;
+  const [level, message] = resultMessage(verifyResultSheet(basename(path), result));
+  void services.ui[level](message);
+  return result;
+}
+
+function notifyVerified({ ui }: Services, chosen: ListedBackup, result: VerifyResult): void {
+  const { entry, backup } = chosen;
+  const { incomplete } = backup.files[0].manifest;
+  const name = `"${backupName(backup)}"`;
+  const [level, message] = resultMessage(verifyResultSheet(name, result, incomplete));
+  const button: CommandButton =
+    level === 'error'
+      ? ['Back Up Now…', commands.createBackup, { entry }]
+      : ['Open', commands.openBackup, chosen];
+  notify(ui[level], message, button);
+}

@@ -1,0 +1,236 @@
+import * as vscode from 'vscode';
+import { dirname } from 'node:path';
+import { findNewClusters } from '../../runtime/setup/findNewClusters';
+import { readKeyFile, resolveCluster } from '../../runtime/cluster/resolvedCluster';
+import { addCluster as addToText } from '../../core/config/edit';
+import { parseConfig } from '../../core/config/parse';
+import { secretNeeds } from '../../core/config/secretNeeds';
+import { configErrors } from '../../core/config/configErrors';
+import { isCancellation, toErrorInfo, unlessCancelled } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import { systems } from '../../systems/registry';
+import { askPassphrase } from '../secrets/askPassphrase';
+import { commands } from '../../ids';
+import { readConfigText } from '../configText';
+import { withProgress } from '../ui/progress';
+import { finishWalkthroughStep } from '../ui/walkthrough';
+import type { Services } from '../services';
+import { chooseUndecidedFolders } from './chooseFolders';
+import { ClusterWizard, targetFiles, WIZARD_TITLE } from './clusterWizard';
+import type { WizardInputs, NewCluster } from './clusterWizard';
+import type { Probe } from './probeAddress';
+import { isCredentialError } from '../../sheets/cluster';
+import type { OptionLoader } from './wizardSteps';
+import { resolveDraft, writeClusterEntry } from './draftCluster';
+import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
+import { messageFrom } from '../ui/messages/message';
+import { editorAdvice } from '../ui/messages/errorMessage';
+import { proposeIncremental } from './proposeIncremental';
+
+const CHANGE = 'Change Settings';
+const CHANGE_CREDENTIALS = 'Change Credentials';
+const TRY_AGAIN = 'Try Again';
+const ADD_ANYWAY = 'Add Anyway';
+/** The summaries of a cluster that is added although its test has failed. */
+const UNTESTED = { refused: 'no backup is possible yet', unreachable: 'not reachable yet' };
+
+/** *Add Cluster…*: asks for the settings, tests the connection, writes the configuration and reveals the new row. */
+export async function addCluster(services: Services): Promise<void> {
+  const { ui, store } = services;
+  const questions = new ClusterWizard(ui, {
+    files: targetFiles(store.configFiles()),
+    takenNames: store.entries.map((e) => e.config.name),
+    loadOptions: createOptionLoader(services),
+    probe: createProbe(services),
+    discovered: await findClusters(services),
+  });
+  let cluster: NewCluster | undefined;
+  let summary: string | undefined;
+  do {
+    cluster = await questions.ask();
+    if (cluster === undefined || !(await confirmPassphrase(services, cluster))) return;
+    summary = await testConnectionWithRetry(services, cluster);
+    if (summary === undefined) return;
+    if (summary === CHANGE) questions.back();
+    if (summary === CHANGE_CREDENTIALS) questions.backToCredentials();
+  } while (summary === CHANGE || summary === CHANGE_CREDENTIALS);
+  if (!(await confirmPublicKeys(services, cluster))) return;
+  // The secrets come first, because the cluster is checked as soon as the file changes.
+  for (const { need, value } of secretsToStore(cluster)) {
+    if ('secret' in need.reference) {
+      await services.secrets.store(need.reference.secret, need.binding, value);
+    }
+  }
+  await writeClusterEntry(cluster);
+  await store.reload();
+  void finishWalkthroughStep('add');
+  const { name, file } = cluster;
+  const added = store.entries.find(({ config }) => config.name === name && config.file === file);
+  const isReached = !Object.values(UNTESTED).includes(summary);
+  // The cluster stays added if the user skips this step. Its verdict then names the folders.
+  const title = `${WIZARD_TITLE}: Folders`;
+  const decided = added && isReached ? await chooseUndecidedFolders(services, added, title) : added;
+  const entry = decided && isReached ? await proposeIncremental(services, decided) : added;
+  const backUp = 'Back Up Now…';
+  const open = 'Open Configuration';
+  void ui.info(`Added ${name}: ${summary}.`, backUp, open).then((answer) => {
+    if (answer === backUp) void vscode.commands.executeCommand(commands.createBackup, { entry });
+    if (answer === open) void vscode.window.showTextDocument(vscode.Uri.file(file));
+  });
+  if (entry !== undefined) await services.reveal(entry);
+}
+
+/** @returns a summary of the cluster's status, `CHANGE` or `CHANGE_CREDENTIALS` to go back, or undefined if the user cancels */
+async function testConnectionWithRetry(
+  services: Services,
+  cluster: NewCluster,
+): Promise<string | undefined> {
+  for (;;) {
+    try {
+      return describeStatus(await testConnection(services, cluster));
+    } catch (error) {
+      if (isCancellation(error)) throw error;
+      const { message, next, advice, code, category } = toErrorInfo(error);
+      services.log.warn(`Add cluster ${cluster.name}: ${code}: ${message}`);
+      const title = `The connection test for ${cluster.name} failed.`;
+      const { text, more } = messageFrom(message);
+      const fits = dialogLines(title, text) <= MAX_DIALOG_LINES;
+      const answer = await services.ui.decide({
+        ...fitDialog(
+          title,
+          [fits && text],
+          [fits ? more : message, editorAdvice({ next, advice }), `Error code: ${code}`],
+        ),
+        buttons: [CHANGE, TRY_AGAIN, ADD_ANYWAY],
+      });
+      if (answer === ADD_ANYWAY)
+        return category === 'refused' ? UNTESTED.refused : UNTESTED.unreachable;
+      if (answer === CHANGE && isCredentialError(code, cluster.system)) return CHANGE_CREDENTIALS;
+      if (answer !== TRY_AGAIN) return answer;
+    }
+  }
+}
+
+function findClusters({ store, log }: Services): Promise<WizardInputs['discovered']> {
+  return findNewClusters({
+    systems,
+    configured: store.entries.map(({ config }) => config),
+    env: process.env,
+    onError: ({ title }, error) => {
+      log.debug(`Looking for clusters of ${title}: ${toErrorInfo(error).message}`);
+    },
+  });
+}
+
+/** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
+function createProbe({ client }: Services): Probe {
+  return async (draft, signal) => {
+    const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
+    const status = await client.call('status', { cluster }, { signal });
+    const { version, site, health } = status;
+    const facts = [version, site?.name, health].filter((fact) => fact !== undefined);
+    const offersAnonymous = draft.system.setup?.some(
+      (question) => question.kind === 'choice' && question.options.some((one) => one.anonymous),
+    );
+    const allowsAnonymous =
+      offersAnonymous === true &&
+      health !== 'noLeader' &&
+      (await client.call('status', { cluster, testAccess: true }, { signal }).then(
+        () => true,
+        unlessCancelled(() => false),
+      ));
+    return { text: `connected: ${facts.join(', ')}`, name: site?.name, allowsAnonymous };
+  };
+}
+
+/** Confirms the passphrase: it must open the backup folder's backups of that name, or be entered twice. */
+async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
+  const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
+  if (typed === undefined) return true;
+  const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
+  const { backupFolder: defaultBackupFolder } = services.store.folders;
+  const { clusters } = parseConfig(text, cluster.file, { systems, defaultBackupFolder });
+  const config = clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
+  const need = secretNeeds(config, cluster.system).find(({ field }) => field === typed.field);
+  if (need === undefined) return true;
+  const { tryPassphrase } = services.secrets;
+  const value = await askPassphrase(services.ui, need, tryPassphrase, typed.value);
+  if (value === undefined) return false;
+  typed.value = value;
+  return true;
+}
+
+/**
+ * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
+ */
+function createOptionLoader({ client, secrets }: Services): OptionLoader {
+  return async (draft, field, signal) => {
+    const cluster = await resolveDraft(draft, (reference) =>
+      'env' in reference
+        ? secrets.stored({ field, reference, binding: '', title: field })
+        : Promise.resolve(undefined),
+    );
+    return client.call('setupOptions', { cluster, field }, { signal });
+  };
+}
+
+/** Shows warnings about the public keys before anything is written. Returns false if the user cancels. */
+async function confirmPublicKeys(services: Services, cluster: NewCluster): Promise<boolean> {
+  const { publicKeys } = (cluster.entry.encryption ?? {}) as { publicKeys?: string[] };
+  if (publicKeys === undefined) return true;
+  const encryption = {
+    kind: 'openpgp' as const,
+    publicKeys: await Promise.all(publicKeys.map(readKeyFile)),
+  };
+  const warnings = await services.client.call('encryptionWarnings', { encryption });
+  if (warnings.length === 0) return true;
+  const text = warnings.map(({ message, next }) => `${message} ${next}`).join(' ');
+  return (await services.ui.warn(messageFrom(text), 'Add Anyway')) !== undefined;
+}
+
+async function testConnection(services: Services, cluster: NewCluster): Promise<ClusterStatus> {
+  const secrets = secretsToStore(cluster);
+  const resolved = await resolveCluster(parseEntry(cluster), cluster.system, (need) => {
+    const typed = secrets.find((s) => s.need.field === need.field)?.value;
+    return typed === undefined ? services.secrets.stored(need) : Promise.resolve(typed);
+  });
+  return withProgress(`Connecting to ${cluster.name}`, ({ signal }) =>
+    services.client.call('status', { cluster: resolved, testAccess: true }, { signal }),
+  );
+}
+
+/** Parses the new entry exactly as it will be parsed from the configuration file. */
+function parseEntry(cluster: NewCluster) {
+  const text = addToText('', cluster.name, cluster.entry);
+  const parsed = parseConfig(text, cluster.file, {
+    systems,
+    defaultBackupFolder: dirname(cluster.file),
+  });
+  const config = parsed.clusters[0];
+  if (config === undefined) {
+    const problems = parsed.problems.map((p) => p.message).join(' ');
+    throw configErrors.invalid({ message: `These settings are not valid: ${problems}` });
+  }
+  return config;
+}
+
+function secretsToStore(cluster: NewCluster) {
+  const needs = secretNeeds(parseEntry(cluster), cluster.system);
+  return cluster.secrets.flatMap(({ field, value }) => {
+    const need = needs.find((n) => n.field === field);
+    return need === undefined ? [] : [{ need, value }];
+  });
+}
+
+function describeStatus(status: ClusterStatus): string {
+  // A managed platform lists no servers, so a missing leader is normal.
+  const leaderless = status.servers.length === 0 ? undefined : 'no leader';
+  const facts = [
+    status.title,
+    status.version === undefined ? undefined : `version ${status.version}`,
+    status.leader === undefined ? leaderless : `leader ${status.leader}`,
+    status.site && `${status.site.kind} ${status.site.name}`,
+    status.health,
+  ];
+  return facts.filter((f) => f !== undefined).join(', ');
+}

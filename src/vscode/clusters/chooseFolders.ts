@@ -1,0 +1,103 @@
+import { isCancellation, toErrorInfo } from '../../core/errors';
+import { folderRows } from '../../core/mountedFolders/folderRows';
+import type { FolderRow } from '../../core/mountedFolders/folderRows';
+import { withFolderChoice } from '../../core/mountedFolders/storeChoice';
+import { mountedFoldersOf } from '../../core/operations/backup/surveyFolders';
+import { commands } from '../../ids';
+import { changeConfigText } from '../configText';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { notify } from '../ui/messages/notify';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { BACK_UP, filterOf } from '../commands/filters';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { pickFolders } from './pickFolders';
+
+const hasFolders = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.mounts, {
+  text: 'None of your clusters mounts folders.',
+});
+
+/** *Choose Folders…*: shows the mounted folders, and stores which of them are backed up. */
+export async function chooseFolders(services: Services, argument?: ClusterArgument): Promise<void> {
+  const chosen = await chooseCluster(services, argument, 'Select a cluster', hasFolders);
+  if (chosen === undefined) return;
+  // A notification may be older than the configuration.
+  const entry = currentEntry(services, chosen);
+  const { name } = entry.config;
+  const title = `Choose Folders of ${name}`;
+  const rows = await measure(services, entry, title);
+  if (rows === undefined) return;
+  if (rows.length === 0) {
+    const text = `${name} mounts no folders that can be backed up.`;
+    notify(services.ui.info, text, [BACK_UP.button, BACK_UP.command, { entry }]);
+    return;
+  }
+  const summary = await askAndStore(services, entry, title, rows);
+  if (summary === undefined) return;
+  const changed = { entry: currentEntry(services, entry) };
+  notify(services.ui.info, summary, [BACK_UP.button, commands.createBackup, changed]);
+}
+
+/**
+ * Asks about the folders of a cluster if some are undecided. A cluster that can't list them is no failure, because its
+ * next backup reports them.
+ *
+ * @returns the cluster with the choice, or undefined if the user cancels
+ */
+export async function chooseUndecidedFolders(
+  services: Services,
+  entry: ClusterEntry,
+  title: string,
+): Promise<ClusterEntry | undefined> {
+  if (!hasFolders(entry)) return entry;
+  const rows = await measure(services, entry, title).catch((error: unknown) => {
+    if (isCancellation(error)) return undefined;
+    services.log.warn(`Folders of ${entry.config.name}: ${toErrorInfo(error).message}`);
+    return [];
+  });
+  if (rows === undefined) return undefined;
+  if (!rows.some(({ state }) => state === 'undecided')) return entry;
+  const summary = await askAndStore(services, entry, title, rows);
+  return summary === undefined ? undefined : currentEntry(services, entry);
+}
+
+function currentEntry({ store }: Services, entry: ClusterEntry): ClusterEntry {
+  return store.entries.find(({ key }) => key === entry.key) ?? entry;
+}
+
+/** @returns undefined if the user cancels */
+async function measure(
+  { ui, store, secrets, client }: Services,
+  entry: ClusterEntry,
+  title: string,
+): Promise<FolderRow[] | undefined> {
+  // Listing needs no passphrase.
+  const config = { ...entry.config, encryption: 'none' as const };
+  const cluster = await store.resolve({ ...entry, config }, secrets.storedOrPrompt);
+  const abort = new AbortController();
+  const survey = client.call('surveyFolders', { cluster }, { signal: abort.signal, own: true });
+  const step = { title, canGoBack: false };
+  if ((await ui.busyStep(step, 'Measuring the mounted folders…', survey)) === 'loaded') {
+    return folderRows(await survey);
+  }
+  abort.abort();
+  return undefined;
+}
+
+/** @returns a sentence about the result, or undefined if the user cancels */
+async function askAndStore(
+  { ui, store }: Services,
+  { config, definition }: ClusterEntry,
+  title: string,
+  rows: readonly FolderRow[],
+): Promise<string | undefined> {
+  const folders = mountedFoldersOf(definition);
+  const picked = await pickFolders(ui, title, { config, folders, rows });
+  if (picked === undefined) return undefined;
+  await changeConfigText(config.file, (text) =>
+    withFolderChoice(text, config, folders, picked.choice),
+  );
+  await store.reload();
+  return picked.summary;
+}

@@ -1,0 +1,170 @@
+import * as vscode from 'vscode';
+import { mkdir, stat, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { lostFilesOf } from '../../core/backups/lostBackups';
+import type { ClusterEntry } from '../store/clusterStore';
+import { counted, truncatedListText } from '../../text/figures';
+import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import { editConfig } from '../../core/config/edit';
+import { secretNeeds, webhookNeeds } from '../../core/config/secretNeeds';
+import { commands, settings } from '../../ids';
+import { timeText } from '../../text/localTime';
+import { changeConfigText } from '../configText';
+import type { Services } from '../services';
+import { enableSchedules } from '../settings';
+import type { ProblemNode } from '../tree/nodes';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { OPEN_CONFIG, filterOf } from '../commands/filters';
+import { notify } from '../ui/messages/notify';
+
+/** Opens the configuration file of the selected cluster or problem, or one that the user picks. */
+export async function openConfig(
+  services: Services,
+  argument?: ClusterArgument | ProblemNode,
+): Promise<void> {
+  if (argument !== undefined && 'problem' in argument) {
+    const { file, line } = argument.problem;
+    return showConfigFile(file, line);
+  }
+  if (argument?.entry !== undefined) return showConfigFile(argument.entry.config.file);
+  const files = services.store.configFiles();
+  const items = files.map((file) => ({ label: file, file }));
+  const picked =
+    items.length === 1
+      ? items[0]
+      : await services.ui.pick(items, { placeHolder: 'Select a configuration file to open' });
+  if (picked === undefined) return;
+  await stat(picked.file).catch(async () => {
+    await mkdir(dirname(picked.file), { recursive: true });
+    await writeFile(picked.file, editConfig('', ['clusters'], {}), { flag: 'wx' });
+  });
+  await showConfigFile(picked.file);
+}
+
+/** *Remove Cluster…*: removes the entry from the configuration. Backups and secrets are kept. */
+export async function removeCluster(services: Services, argument?: ClusterArgument): Promise<void> {
+  const entry = await chooseCluster(services, argument, 'Select a cluster to remove');
+  if (entry === undefined) return;
+  const { name, file, backupFolder } = entry.config;
+  const { length } = backupsInFolder(entry);
+  const backups = length === 1 ? 'backup and its ' : `${length} backups and its `;
+  const isConfirmed = await services.ui.confirm({
+    message: `Remove cluster "${name}" from the configuration?`,
+    detail: `Its ${length === 0 ? '' : backups}stored secrets are kept.\nThe cluster itself is not changed.`,
+    more: `Configuration: ${file}\nBackup folder: ${backupFolder}\nTo use the backups and secrets, add the cluster again under this name.`,
+    accept: 'Remove Cluster',
+  });
+  if (!isConfirmed) return;
+  let before = '';
+  let after = '';
+  await changeConfigText(file, (text) => {
+    [before, after] = [text, editConfig(text, ['clusters', name], undefined)];
+    return after;
+  });
+  await services.store.reload();
+  void services.ui.info(`Removed ${name} from the configuration.`, 'Undo').then(async (answer) => {
+    if (answer === undefined) return;
+    // Undo only if the file has not changed since, so that later edits are not lost.
+    await changeConfigText(file, (text) => (text === after ? before : text));
+    await services.store.reload();
+  });
+}
+
+/** *Run Schedules in This Editor*: schedules run for as long as the editor is open. */
+export async function startSchedules({ ui }: Services): Promise<void> {
+  await enableSchedules();
+  notify(
+    ui.info,
+    {
+      text: 'Schedules run while this editor is open.',
+      next: 'To run them all the time, start an agent on a server: cluster-backup agent',
+    },
+    ['Open Setting', 'workbench.action.openSettings', settings.runSchedules],
+  );
+}
+
+/** *Acknowledge Vanished Backups…*: accepts their loss, so that the verdict no longer reports it. */
+export async function acknowledgeLoss(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const hasLoss = (one: ClusterEntry) => lostFilesOf(one).length > 0;
+  const entry = await chooseCluster(services, argument, 'Select a cluster', hasLoss);
+  if (entry === undefined) return;
+  const { name, backupFolder } = entry.config;
+  const lost = lostFilesOf(entry);
+  if (lost.length === 0) {
+    void services.ui.info(`No backup of ${name} has vanished.`);
+    return;
+  }
+  const times = lost.map(({ created }) => timeText(created));
+  const isConfirmed = await services.ui.confirm({
+    message: `Accept the loss of ${counted(lost.length, 'backup')} of cluster "${name}"?`,
+    detail: `Vanished: ${truncatedListText(times, 2)}.\nThe loss is no longer reported, and nothing is deleted.`,
+    more: `If you can put the files back, select Cancel.\nBackup folder: ${backupFolder}\nBackups: ${truncatedListText(times, 30)}`,
+    accept: 'Acknowledge',
+  });
+  if (!isConfirmed) return;
+  const ids = lost.map(({ id }) => id);
+  await services.store.refreshAfter(
+    services.client.call('acknowledgeVanished', { backupFolder, cluster: name, ids }),
+  );
+}
+
+/** Reloads the configuration, the backup folders and the health of each cluster. Also retries after an error. */
+export async function refreshClusters(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  if (argument?.entry !== undefined) {
+    await services.store.refreshBackups();
+    await services.store.refreshHealth(argument.entry);
+  } else {
+    await services.store.reload();
+  }
+  const entries = argument?.entry === undefined ? services.store.entries : [argument.entry];
+  for (const entry of entries) if (entry.dependsOnPlatform) void services.hosted.refresh(entry);
+}
+
+/** Asks for every stored secret of a cluster, including those that are already set, so that they can be changed. */
+export async function enterSecrets(services: Services, argument?: ClusterArgument): Promise<void> {
+  const needsOf = ({ config, definition }: ClusterEntry) =>
+    [...secretNeeds(config, definition), ...webhookNeeds(config)].filter(
+      (n) => 'secret' in n.reference,
+    );
+  const hasSecrets = filterOf((one: ClusterEntry) => needsOf(one).length > 0, {
+    text: 'No cluster uses stored secrets.',
+    next: OPEN_CONFIG,
+  });
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to enter its secrets',
+    hasSecrets,
+  );
+  if (entry === undefined) return;
+  const needs = needsOf(entry);
+  if (needs.length === 0) {
+    notify(
+      services.ui.info,
+      {
+        text: `Cluster "${entry.config.name}" does not use stored secrets.`,
+        next: `To use one, write {"secret": "name"} in the cluster's configuration.`,
+      },
+      ['Open Configuration', commands.openConfig, { entry }],
+    );
+    return;
+  }
+  for (const need of needs) {
+    if ((await services.secrets.ask(need)) === undefined) return;
+  }
+  await (await import('../encryption/previousPassphrases')).askPreviousPassphrases(services, entry);
+  await services.store.refreshHealth(entry);
+}
+
+async function showConfigFile(file: string, line?: number): Promise<void> {
+  const options =
+    line === undefined ? {} : { selection: new vscode.Range(line - 1, 0, line - 1, 0) };
+  await vscode.window.showTextDocument(vscode.Uri.file(file), options);
+}

@@ -1,0 +1,36 @@
+import { commands } from '../../ids';
+import type { CommandId } from '../../ids';
+import { copyTargets } from '../store/copyLocations';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { notify } from '../ui/messages/notify';
+
+/** Why a command has nothing to offer, and the command that changes that. */
+export interface Advice {
+  text: string;
+  next?: { button: string; command: CommandId };
+}
+
+/** Selects the clusters or backups that a command applies to. */
+export interface Filter<T> {
+  (candidate: T): boolean;
+  readonly whenNone?: Advice;
+}
+
+export function filterOf<T>(applies: (candidate: T) => boolean, whenNone: Advice): Filter<T> {
+  return Object.assign((candidate: T) => applies(candidate), { whenNone });
+}
+
+/** Shows the advice without waiting for an answer. Its command gets the cluster, if there is one. */
+export function showAdvice({ ui }: Services, { text, next }: Advice, entry?: ClusterEntry): void {
+  notify(ui.info, text, next && [next.button, next.command, entry && { entry }]);
+}
+
+export const ADD_CLUSTER = { button: 'Add Cluster…', command: commands.addCluster };
+export const BACK_UP = { button: 'Back Up Now…', command: commands.createBackup };
+export const OPEN_CONFIG = { button: 'Open Configuration', command: commands.openConfig };
+
+export const hasCopies = filterOf((entry: ClusterEntry) => copyTargets(entry).length > 0, {
+  text: 'No cluster has a location for copies.',
+  next: { button: 'Add Location for Copies…', command: commands.addLocation },
+});

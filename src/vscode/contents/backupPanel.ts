@@ -1,0 +1,110 @@
+import * as vscode from 'vscode';
+import type { FileReply, FileRequest } from '../../runtime/messages/fileMessages';
+import { toErrorInfo } from '../../core/errors';
+import { parseSelector } from '../../core/model';
+import { commands } from '../../ids';
+import { runCommand } from '../commands/runCommand';
+import type { Services } from '../services';
+import { errorMessage } from '../ui/messages/errorMessage';
+import type { BackupDocument } from './backupDocument';
+
+/** The backup whose contents should be revealed as soon as its page is ready. */
+let pendingRevealId: string | undefined;
+const revealRequested = new vscode.EventEmitter<void>();
+
+/** Reveals the contents on a backup's page. */
+export function revealContents(id: string): void {
+  pendingRevealId = id;
+  revealRequested.fire();
+}
+
+/** Loaded on first use, so that it does not delay the page. */
+const loadBrowse = () => import('./browseContents');
+const loadObjects = () => import('../documents/objectDocuments');
+
+/**
+ * Passes messages between a page and its document. A hidden page does not run, and requests the state again when it
+ * becomes visible.
+ */
+export function connectPanel(
+  document: BackupDocument,
+  panel: vscode.WebviewPanel,
+  services: Services,
+): vscode.Disposable {
+  const { webview } = panel;
+  const post = (reply: FileReply): void => void webview.postMessage(reply);
+  let isPageReady = false;
+  const revealIfPending = (): void => {
+    if (
+      !isPageReady ||
+      pendingRevealId === undefined ||
+      pendingRevealId !== document.owner?.backup.id
+    )
+      return;
+    pendingRevealId = undefined;
+    post({ type: 'lookInside' });
+  };
+  const openText = async (id: string, as: 'json' | 'compose') =>
+    (await import('../documents/definitionContent')).openBackupText(services, document, id, as);
+  const choose = async (path: string, isFolder: boolean) =>
+    (await loadBrowse()).showObjectActions(services, document, { path, isFolder });
+  const run = (command: string, work: () => Promise<unknown>) =>
+    runCommand(services, command, work, { retry: work });
+  const handlers: Record<Exclude<FileRequest['type'], 'rows'>, (on: string) => unknown> = {
+    ready: () => {
+      isPageReady = true;
+      post(document.stateMessage);
+      revealIfPending();
+    },
+    read: () => document.read(),
+    cancel: () => document.cancel(),
+    unlock: () => document.unlock(),
+    showLog: () => services.log.show(true),
+    verify: () => run(commands.verifyFile, () => document.runExclusive('verify')),
+    restore: () => run(commands.restoreFile, () => document.runExclusive('restore')),
+    restoreOnly: (selector) =>
+      run(commands.restoreFile, () => document.restore(parseSelector(selector))),
+    copyJson: () => document.runExclusive('copyJson'),
+    json: (id) => openText(id, 'json'),
+    compose: (id) => openText(id, 'compose'),
+    compare: (id) =>
+      run(commands.compareDefinition, async () =>
+        (await import('./compareDefinition')).compareArchived(services, document, id),
+      ),
+    open: async (path) => (await loadObjects()).openObject(services, document, path),
+    history: (path) =>
+      vscode.commands.executeCommand(commands.showHistory, {
+        entry: document.owner?.entry,
+        path,
+        decryption: document.decryption,
+      }),
+    objectActions: (path) => run(commands.lookInside, () => choose(path, false)),
+    folderActions: (path) => run(commands.lookInside, () => choose(path, true)),
+  };
+  const receive = async (request: FileRequest): Promise<void> => {
+    try {
+      // Otherwise the tab that an object opens in would replace the page, if that is a preview.
+      if ('on' in request && panel.active)
+        await vscode.commands.executeCommand('workbench.action.keepEditor');
+      if (request.type !== 'rows') await handlers[request.type]('on' in request ? request.on : '');
+      else post({ type: 'rows', id: request.id, rows: await document.loadRows(request.query) });
+    } catch (error) {
+      const info = toErrorInfo(error);
+      const { code, message, next } = info;
+      if (request.type === 'rows') {
+        post({ type: 'rows', id: request.id, error: `${message} ${next}` });
+        return;
+      }
+      services.log.error(`${document.name}: ${code}: ${message}`);
+      void services.ui.error(errorMessage(info));
+    }
+  };
+  return vscode.Disposable.from(
+    document.onMessage(post),
+    revealRequested.event(revealIfPending),
+    panel.onDidChangeViewState(() => {
+      isPageReady &&= panel.visible;
+    }),
+    webview.onDidReceiveMessage((request: FileRequest) => void receive(request)),
+  );
+}

@@ -1,0 +1,82 @@
+import * as vscode from 'vscode';
+import { parseSelector } from '../../core/model';
+import { withReadProgress } from '../documents/definitionContent';
+import { findBackupByPath } from '../store/findByPath';
+import type { Services } from '../services';
+import { hasFile } from '../tree/backupItem';
+import { chooseBackup } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { openBackup } from './openBackup';
+import { restoreBackup } from '../restore/restoreBackup';
+import type { BrowsableContents } from '../documents/openContents';
+import { canBrowse } from '../documents/openContents';
+import { compareObjectWithLive } from '../documents/compareObject';
+import { showHistory } from '../history/showHistory';
+
+/** The maximum number of objects in one exported document. */
+const MAX_EXPORTED_OBJECTS = 5_000;
+
+/** Opens a backup at its contents, where objects can be found, opened, compared and restored. */
+export async function browseContents(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const question = 'Select a backup to browse';
+  const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
+  if (chosen === undefined) return;
+  await openBackup(services, { entry: chosen.entry, backup: chosen.backup });
+  (await import('./backupPanel')).revealContents(chosen.backup.id);
+}
+
+/** Shows the actions for an object or a folder of an open backup, and runs the selected one. */
+export async function showObjectActions(
+  services: Services,
+  contents: BrowsableContents,
+  { path, isFolder }: { path: string; isFolder: boolean },
+): Promise<void> {
+  // A file that belongs to no cluster can only be viewed.
+  const owner =
+    contents.file === undefined ? undefined : findBackupByPath(services.store, contents.file);
+  const { live, restores } = owner?.entry.definition.capabilities.inside ?? {};
+  const selector = restores?.(path) === true ? parseSelector(path) : undefined;
+  const item = (icon: string, label: string, run: () => unknown) => ({ icon, label, run });
+  const items = [];
+  if (owner && !isFolder) {
+    const compare = () => compareObjectWithLive(services, owner.entry, contents, path);
+    const history = () =>
+      showHistory(services, { entry: owner.entry, path, decryption: contents.decryption });
+    if (live !== undefined) items.push(item('diff', 'Compare with Current Cluster', compare));
+    items.push(item('versions', 'Show History across Backups', history));
+  }
+  if (owner && selector) {
+    const options = { dryRun: false, choices: { only: [selector] } };
+    items.push(
+      item('history', 'Restore Only This…', () => restoreBackup(services, owner, options)),
+    );
+  }
+  const share = () => exportFolderAsJson(services, contents, path);
+  if (isFolder) items.push(item('export', 'Export as JSON, without Secrets', share));
+  items.push(item('copy', 'Copy Path', () => vscode.env.clipboard.writeText(path)));
+  await (await services.ui.pick(items, { title: path, placeHolder: 'Select an action' }))?.run();
+}
+
+/** Exports everything in a folder, without secrets, as a new JSON document. */
+async function exportFolderAsJson(
+  { client, ui }: Services,
+  contents: BrowsableContents,
+  folder: string,
+): Promise<void> {
+  const query = { folder, limit: MAX_EXPORTED_OBJECTS, secrets: false };
+  const { objects, next } = await withReadProgress(folder, (options) =>
+    contents.withSession((session) => client.call('contentsShare', { session, ...query }, options)),
+  );
+  const content = `${JSON.stringify({ from: contents.name, things: objects }, null, 2)}\n`;
+  const document = await vscode.workspace.openTextDocument({ content, language: 'json' });
+  await vscode.window.showTextDocument(document);
+  if (next !== undefined) {
+    void ui.info({
+      text: `The document contains the first ${MAX_EXPORTED_OBJECTS} objects.`,
+      next: 'To export all of them, run "cluster-backup cat --all".',
+    });
+  }
+}

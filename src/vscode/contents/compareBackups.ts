@@ -1,0 +1,116 @@
+import * as vscode from 'vscode';
+import { countByKind, totalDifferences } from '../../core/contents/compare';
+import { changesText } from '../../sheets/backup';
+import { notComparedTexts } from '../../sheets/search';
+import { cacheComparisonTexts, withReadProgress } from '../documents/definitionContent';
+import { registerComparison } from '../documents/comparisonTabs';
+import type { ComparedDocument } from '../documents/comparisonTabs';
+import { editorErrors } from '../editorErrors';
+import type { Services } from '../services';
+import { hasFile } from '../tree/backupItem';
+import { backupPicks, chooseBackup } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import type { OpenContents } from '../documents/openContents';
+import { canBrowse, openBackupContents, openLiveContents } from '../documents/openContents';
+import { readChange } from '../documents/objectDocuments';
+
+/** The maximum number of differences in one comparison. */
+const MAX_DIFFERENCES = 200;
+
+/**
+ * *Compare Backups (Diff)…*: shows the differences between two backups, or between a backup and the live cluster, in VS Code's
+ * diff editor.
+ *
+ * @param second the other backup, of any cluster; the user picks one if it is omitted
+ */
+export async function compareBackup(
+  services: Services,
+  argument?: ClusterArgument,
+  second?: ClusterArgument,
+): Promise<void> {
+  const question = 'Select a backup to compare';
+  const chosen = await chooseBackup(services, argument, question, hasFile, canBrowse);
+  if (chosen === undefined) return;
+  const { entry, backup } = chosen;
+  const { id } = backup;
+  const now = {
+    icon: 'pulse',
+    label: `${entry.config.name} now`,
+    detail: 'The cluster as it is now',
+    other: undefined,
+  };
+  const others = backupPicks(entry, (one) => hasFile(one) && one.id !== id);
+  const items = [
+    ...(entry.definition.capabilities.inside?.live !== undefined ? [now] : []),
+    ...others.map((pick) => ({ ...pick, other: pick.backup })),
+  ];
+  if (items.length === 0 && second?.backup === undefined) {
+    throw editorErrors.noItems({
+      message: `Cluster "${entry.config.name}" has no other backup to compare with, and its current contents can't be read.`,
+    });
+  }
+  const picked =
+    second?.backup === undefined
+      ? await services.ui.pick(items, { placeHolder: 'Select what to compare the backup with' })
+      : { other: services.store.entryOfBackup(second.backup.id).backup };
+  if (picked === undefined) return;
+  const first = await openBackupContents(services, entry, backup);
+  if (first === undefined) return;
+  const { other } = picked;
+  let opened: OpenContents | undefined;
+  try {
+    opened = other
+      ? await openBackupContents(services, second?.entry ?? entry, other)
+      : await openLiveContents(services, entry);
+    // The older one is on the left.
+    const isOlder = other === undefined || other.created > backup.created;
+    if (opened) await showDifferences(services, isOlder ? [first, opened] : [opened, first]);
+  } finally {
+    first.close();
+    opened?.close();
+  }
+}
+
+async function showDifferences(services: Services, [before, after]: [OpenContents, OpenContents]) {
+  const { client, ui } = services;
+  const request = { before: before.session, after: after.session, limit: MAX_DIFFERENCES };
+  // The files of an incremental backup are read only now.
+  const compared = await withReadProgress('the differences', (options) =>
+    client.call('contentsCompare', request, options),
+  );
+  const { differences, next } = compared;
+  const leftOut = notComparedTexts(compared).join(' ');
+  if (differences.length === 0) {
+    const result =
+      leftOut === '' ? 'are identical.' : 'have no differences in what could be compared.';
+    void ui.info({ text: `${before.name} and ${after.name} ${result}`, more: leftOut });
+    return;
+  }
+  if (leftOut !== '') void ui.info({ text: 'Some objects were not compared.', more: leftOut });
+  const texts = new Map<string, string>();
+  const documents: ComparedDocument[] = [];
+  const changes: [vscode.Uri, vscode.Uri | undefined, vscode.Uri | undefined][] = [];
+  for (const { path, kind } of differences) {
+    const [left, right] = (await readChange(services, before, after, path)).map((side) => {
+      if (side === undefined) return undefined;
+      texts.set(side.uri.toString(), side.text);
+      documents.push({ uri: side.uri, kind });
+      return side.uri;
+    });
+    const label = right ?? left;
+    if (label !== undefined) changes.push([label, left, right]);
+  }
+  cacheComparisonTexts(texts);
+  const title = `${before.name} ↔ ${after.name}: ${changesText(totalDifferences(countByKind(differences)))}`;
+  await vscode.commands.executeCommand(
+    'vscode.changes',
+    registerComparison(title, { files: [before.file, after.file], documents }),
+    changes,
+  );
+  if (next !== undefined) {
+    void ui.info({
+      text: `The first ${MAX_DIFFERENCES} differences are shown.`,
+      next: 'To list all of them, run "cluster-backup diff".',
+    });
+  }
+}

@@ -1,0 +1,147 @@
+import * as vscode from 'vscode';
+import { backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import { filesInFolder } from '../../core/backups/backup';
+import { addCopyLocation } from '../../core/config/edit';
+import { resolveConfigPath } from '../../core/config/parse';
+import { isRemote, locationText, locationsOf } from '../../core/copies/copyAddress';
+import { isCancellation, toErrorInfo } from '../../core/errors';
+import { isInside, samePath } from '../../core/util/paths';
+import { commands } from '../../ids';
+import { changeConfigText } from '../configText';
+import { editorErrors } from '../editorErrors';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { MAX_DIALOG_LINES, dialogLines, fitDialog } from '../ui/messages/dialog';
+import { errorMessage } from '../ui/messages/errorMessage';
+import { notify } from '../ui/messages/notify';
+import { withProgress } from '../ui/progress';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { filterOf, showAdvice } from '../commands/filters';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { withCurrentEntry } from '../commands/runCommand';
+import { LocationWizard } from './locationSteps';
+
+const ENCRYPT = 'Encrypt Backups…';
+const UNENCRYPTED = 'Copy Unencrypted';
+const CHANGE = 'Change Settings';
+const TRY_AGAIN = 'Try Again';
+
+const ON_PLATFORM = { text: "The platform stores all backups, so they can't be copied." };
+
+/** *Add Location for a Copy (Folder, S3, rclone)…*: asks for the address, tests it, writes the configuration and offers to copy. */
+export async function addLocation(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { ui, store } = services;
+  const canCopy = filterOf<ClusterEntry>(PALETTE_CAPABILITIES.backupFolder, ON_PLATFORM);
+  const entry = await chooseCluster(services, argument, 'Select a cluster to copy', canCopy);
+  if (entry === undefined) return;
+  if (!canCopy(entry)) {
+    showAdvice(services, ON_PLATFORM);
+    return;
+  }
+  const { name, file } = entry.config;
+  const wizard = new LocationWizard(ui, {
+    title: `Add Location for Copies of ${name}`,
+    problemOf: (address) => problemOf(entry, address),
+    loadRemotes: () => loadRemotes(services),
+  });
+  const address = await askUntilItWorks(services, entry, wizard);
+  if (address === undefined || !(await confirmEncryption(services, entry, address))) return;
+  await changeConfigText(file, (text) => addCopyLocation(text, name, address));
+  await store.reload();
+  const added = withCurrentEntry(services, { entry });
+  notify(
+    ui.info,
+    `New backups of ${name} will be copied to ${locationText(address)}.`,
+    backupsInFolder(entry).length > 0
+      ? ['Copy Backups Now', commands.copyBackups, added]
+      : ['Back Up Now…', commands.createBackup, added],
+  );
+}
+
+/** Returns the address as the configuration will be read. */
+function resolvedAddress({ config }: ClusterEntry, address: string): string {
+  return isRemote(address) ? address : resolveConfigPath(config.file, address);
+}
+
+function problemOf(entry: ClusterEntry, address: string): string | undefined {
+  const { name, backupFolder } = entry.config;
+  const at = resolvedAddress(entry, address);
+  const isSame = (other: string) => (isRemote(at) ? other === at : samePath(other, at));
+  if (locationsOf(entry.config).some(isSame)) return `${name} already has this location.`;
+  const isInBackupFolder = !isRemote(at) && (isSame(backupFolder) || isInside(backupFolder, at));
+  return isInBackupFolder ? 'Enter a folder outside the backup folder.' : undefined;
+}
+
+/** @throws `copies.noRclone`, `editor.noItems` */
+async function loadRemotes({ client }: Services): Promise<string[]> {
+  const remotes = await client.call('rcloneRemotes', {});
+  if (remotes.length > 0) return remotes;
+  throw editorErrors.noItems({
+    message: 'rclone has no remote yet: set one up with "rclone config".',
+    next: 'Then add the location again.',
+  });
+}
+
+/** Returns an address that has passed the test, or undefined if the user cancels. */
+async function askUntilItWorks(
+  { client, log, ui }: Services,
+  entry: ClusterEntry,
+  wizard: LocationWizard,
+): Promise<string | undefined> {
+  const { name: cluster, backupFolder } = entry.config;
+  let address = await wizard.ask();
+  while (address !== undefined) {
+    const params = { backupFolder, cluster, at: resolvedAddress(entry, address) };
+    const location = locationText(address);
+    try {
+      await withProgress(`Testing ${location}`, ({ signal }) =>
+        client.call('testLocation', params, { signal }),
+      );
+      return address;
+    } catch (error) {
+      if (isCancellation(error)) throw error;
+      const info = toErrorInfo(error);
+      log.warn(`Add location ${location}: ${info.code}: ${info.message}`);
+      const title = 'The test of the location failed.';
+      const { text, more, next } = errorMessage(info);
+      const fits = dialogLines(title, text) <= MAX_DIALOG_LINES;
+      const answer = await ui.decide({
+        ...fitDialog(
+          title,
+          [fits && text],
+          [!fits && text, more, next, `Error code: ${info.code}`],
+        ),
+        buttons: [CHANGE, TRY_AGAIN],
+      });
+      if (answer === undefined) return undefined;
+      if (answer === CHANGE) address = await wizard.ask();
+    }
+  }
+  return undefined;
+}
+
+/** Asks before unencrypted backups leave this machine. Returns whether to add the location. */
+async function confirmEncryption(
+  services: Services,
+  entry: ClusterEntry,
+  address: string,
+): Promise<boolean> {
+  const isOff = ({ config }: ClusterEntry) => config.encryption === 'none';
+  const hasPlainFiles = backupsInFolder(entry)
+    .flatMap(filesInFolder)
+    .some(({ manifest }) => manifest.encryption.kind === 'none');
+  if (!isRemote(address) || !(isOff(entry) || hasPlainFiles)) return true;
+  const answer = await services.ui.decide({
+    ...fitDialog(
+      `${isOff(entry) ? 'The' : 'Some'} backups of ${entry.config.name} are not encrypted.`,
+      [`Anyone who can read ${locationText(address)} can read the secrets in them.`],
+    ),
+    buttons: [ENCRYPT, UNENCRYPTED],
+  });
+  if (answer !== ENCRYPT) return answer === UNENCRYPTED;
+  await vscode.commands.executeCommand(commands.encryptBackups, { entry });
+  const isOn = services.store.entries.some((one) => one.key === entry.key && !isOff(one));
+  if (!isOn) void services.ui.info('The location was not added, because encryption is still off.');
+  return isOn;
+}

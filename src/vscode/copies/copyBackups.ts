@@ -1,0 +1,70 @@
+import { locationText } from '../../core/copies/copyAddress';
+import { defectTexts } from '../../core/operations/copy/copyText';
+import { copiedText, copyTargets } from '../store/copyLocations';
+import { commands, views } from '../../ids';
+import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
+import { runInBackground, runOperation } from '../commands/runOperation';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { hasCopies } from '../commands/filters';
+import { notify } from '../ui/messages/notify';
+import { messageFrom } from '../ui/messages/message';
+import { errorMessage } from '../ui/messages/errorMessage';
+import type { Message } from '../ui/messages/message';
+
+/**
+ * *Copy Backups Now*: copies missing backups to the configured locations. Failures are shown as they happen.
+ */
+export async function copyBackupsNow(
+  services: Services,
+  argument?: ClusterArgument,
+  /** Shows failures only. */
+  isQuiet = false,
+): Promise<void> {
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to copy its backups',
+    hasCopies,
+  );
+  if (entry === undefined) return;
+  const { name, backupFolder, policy } = entry.config;
+  const run: typeof runInBackground = isQuiet ? runInBackground : runOperation;
+  const showActivity = ['Show Activity', `${views.activity}.focus`] as const;
+  const reports = await run(services, `Copy backups of ${name}`, 'copyBackups', {
+    backupFolder,
+    cluster: name,
+    policy,
+    targets: copyTargets(entry),
+    onReport: (report) => {
+      const { to, error } = report;
+      for (const text of defectTexts(report)) void services.ui.warn(messageFrom(text));
+      if (error === undefined || error.code === 'vault.locked') return;
+      const text = `Backups of ${name} could not be copied to ${locationText(to)}.`;
+      void offerToCopyAgain(services, entry, errorMessage(error, text));
+    },
+  });
+  if (reports === undefined) {
+    if (isQuiet) return;
+    notify(services.ui.info, `Backups of ${name} are already being copied.`, showActivity);
+    return;
+  }
+  const done = reports.filter(({ error }) => error === undefined).map(({ to }) => to);
+  if (done.length === 0 || isQuiet) return;
+  notify(services.ui.info, messageFrom(copiedText(entry, done)), showActivity);
+}
+
+async function offerToCopyAgain(services: Services, entry: ClusterEntry, message: Message) {
+  if ((await services.ui.error(message, TRY_AGAIN)) === undefined) return;
+  const retry = () =>
+    copyBackupsNow(services, withCurrentEntry(services, { entry }) as ClusterArgument);
+  await runCommand(services, commands.copyBackups, retry, { retry });
+}
+
+/** Copies a manual or safety backup in the background, and shows only failures. */
+export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
+  if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
+}
+

@@ -1,0 +1,66 @@
+import { locationText } from '../../core/copies/copyAddress';
+import { fromErrorInfo } from '../../core/errors';
+import { incrementalSettingsIn } from '../../core/incremental/settings';
+import {
+  refillBytes,
+  refillWarnings,
+  repairsText,
+} from '../../core/operations/refill/refillPlan';
+import { bytesText, counted } from '../../text/figures';
+import { copyTargets } from '../store/copyLocations';
+import { configuredDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { hasCopies } from '../commands/filters';
+import { runOperation } from '../commands/runOperation';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { commands } from '../../ids';
+
+/** *Refill Backup Folder from Copies…* */
+export async function refillFolder(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { ui, store } = services;
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to download its copies',
+    hasCopies,
+  );
+  if (entry === undefined) return;
+  const { name, system, backupFolder, connection } = entry.config;
+  const bucket = incrementalSettingsIn(connection)?.bucket;
+  const cluster = { name, system, backupFolder, bucket, policy: { copies: copyTargets(entry) } };
+  const title = `Refill the backup folder of ${name}`;
+  const plan = await runOperation(services, title, 'planRefill', { cluster });
+  const { wanted, damaged, unknown, notMounted } = plan;
+  const show = ['Show Overview', commands.showOverview, { entry }] as const;
+  const gaps = [
+    ...unknown.map(({ where }) => `${locationText(where)} can't be read.`),
+    ...(damaged.length > 0
+      ? [`No intact copy was found of ${counted(damaged.length, 'backup')}.`]
+      : []),
+  ];
+  if (wanted.length === 0) {
+    if (unknown[0] !== undefined) throw fromErrorInfo(unknown[0].error);
+    notify(ui.info, gaps[0] ?? `No lost backup of ${name} has a copy.`, show);
+    return;
+  }
+  const dialog = fitDialog(
+    `Download ${counted(wanted.length, 'backup')} of "${name}" (${bytesText(refillBytes(plan))})?`,
+    [
+      notMounted
+        ? 'A new backup folder is created.\nIf its disk is only unmounted, cancel and mount it.'
+        : (repairsText(plan) ?? 'Nothing in the backup folder is replaced.'),
+      gaps.length > 0 && 'Some backups may stay lost: see Details.',
+    ],
+    [`Backup folder: ${backupFolder}`, ...gaps, ...refillWarnings(plan)],
+  );
+  if (!(await ui.confirm({ ...dialog, accept: 'Download' }))) return;
+  const decryption = await configuredDecryption(services, entry);
+  const { refilled, failed } = await store.refreshAfter(
+    runOperation(services, title, 'refill', { cluster, plan, decryption }),
+  );
+  if (failed[0] !== undefined) throw fromErrorInfo(failed[0].error);
+  notify(ui.info, `Downloaded ${counted(refilled.length, 'backup')} of ${name}.`, show);
+}

@@ -1,0 +1,138 @@
+import { basename } from 'node:path';
+import * as vscode from 'vscode';
+import type { CallOptions } from '../../runtime/workers/operationsClient';
+import { coreErrors } from '../../core/errors';
+import type { DecryptionSecrets, TextForm } from '../../core/ports';
+import { withNamesAsLabels, pruneDocument } from '../../sheets/prune';
+import { fullTimeText } from '../../text/localTime';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { notifyDocumentChanged } from './definitionDocuments';
+import { backupObjectTitle, definitionUri, parseDefinitionUri } from './definitionUris';
+import type { DefinitionQuery } from './definitionUris';
+import { findClusterByPath, sourceOfPath } from '../store/findByPath';
+import { withProgress } from '../ui/progress';
+import { progressText } from '../ui/progressText';
+import { resolvePruneTarget, prunesOnPlatform } from '../store/pruning';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+
+/** The texts of the open documents, by URI. */
+const texts = new Map<string, string>();
+
+/** The texts of the last comparison, whose documents VS Code opens and closes while the user scrolls. */
+let comparisonTexts = new Map<string, string>();
+
+/** Keeps the texts of a comparison until the next one. */
+export function cacheComparisonTexts(all: Map<string, string>): void {
+  comparisonTexts = all;
+}
+
+/** Opens a text as a read-only document, without reading its source again. */
+export async function openReadOnlyText(
+  title: string,
+  query: DefinitionQuery,
+  text: string,
+): Promise<vscode.Uri> {
+  const uri = definitionUri(title, query);
+  texts.set(uri.toString(), text);
+  notifyDocumentChanged(uri);
+  await vscode.workspace.openTextDocument(uri);
+  return uri;
+}
+
+/** Drops the text of a closed document. */
+export function forgetText(uri: vscode.Uri): void {
+  texts.delete(uri.toString());
+}
+
+/** Returns a document's text. Reads it from its source if it is not cached, for example after a window reload. */
+export async function provideDefinitionText(services: Services, uri: vscode.Uri): Promise<string> {
+  const cached = texts.get(uri.toString()) ?? comparisonTexts.get(uri.toString());
+  if (cached !== undefined) return cached;
+  const query = parseDefinitionUri(uri);
+  if (query === undefined) throw sourceGoneError('Cluster Backup did not create this document.');
+  if (query.of === 'nothing') return '';
+  if (query.of === 'retention' || query.of === 'config') return query.text;
+  if (query.of === 'object')
+    return (await import('./objectDocuments')).reloadObjectText(services, query);
+  if (query.of === 'backup' || query.of === 'export')
+    return (await readBackupText(services, query)).text ?? '';
+  const entry = services.store.entries.find(({ key }) => key === query.cluster);
+  if (entry === undefined) throw sourceGoneError('The cluster is no longer configured.');
+  if (query.of === 'prune') return loadPrunePlanText(services, entry);
+  const cluster = await services.store.resolve(entry, services.secrets.stored);
+  return (await services.client.call('liveText', { cluster, id: query.id })) ?? '';
+}
+
+async function loadPrunePlanText(services: Services, entry: ClusterEntry): Promise<string> {
+  const { policy } = entry.config;
+  if (policy === undefined) throw sourceGoneError('The cluster no longer has a policy.');
+  const target = await resolvePruneTarget(services.store, entry, services.secrets.stored);
+  const plan = await services.client.call('planPrune', { ...target, policy });
+  return pruneDocument(prunesOnPlatform(entry) ? withNamesAsLabels(plan) : plan, fullTimeText);
+}
+
+/** Reads a definition from a backup, or a whole export if there is no ID. Asks for the passphrase if needed. */
+export function readBackupText(
+  services: Services,
+  { path, id, as = 'json' }: { path: string; id?: string; as?: TextForm },
+  knownSecrets?: DecryptionSecrets,
+): Promise<{ text?: string; created?: string }> {
+  const request = { source: sourceOfPath(services.store, path), id, as };
+  const read = (decryption: DecryptionSecrets) =>
+    withReadProgress(path, (options) =>
+      services.client.call('backupText', { ...request, decryption }, options),
+    );
+  return readWithDecryption(services, path, read, knownSecrets);
+}
+
+/** Opens a definition from an open backup as a separate document. */
+export async function openBackupText(
+  services: Services,
+  { file: path, decryption }: { file: string; decryption: DecryptionSecrets },
+  id: string,
+  as: 'json' | 'compose',
+): Promise<void> {
+  const query = { path, id, as };
+  const { text, created } = await readBackupText(services, query, decryption);
+  if (text === undefined) throw sourceGoneError(`The backup does not contain ${id} in this form.`);
+  const uri = await openReadOnlyText(
+    backupObjectTitle(id, created),
+    { of: 'backup', ...query },
+    text,
+  );
+  await vscode.window.showTextDocument(uri, { preview: true });
+}
+
+/**
+ * Reads a file with its cluster's secrets, or with those that the user enters.
+ *
+ * @throws `core.cancelled`
+ */
+export async function readWithDecryption<T>(
+  services: Services,
+  path: string,
+  read: (decryption: DecryptionSecrets) => Promise<T>,
+  knownSecrets?: DecryptionSecrets,
+): Promise<T> {
+  const owner = knownSecrets === undefined ? findClusterByPath(services.store, path) : undefined;
+  const configured =
+    owner === undefined ? (knownSecrets ?? {}) : await configuredDecryption(services, owner);
+  const found = await withDecryption(services, path, configured, read);
+  if (found === undefined) throw coreErrors.cancelled({ message: 'Cancelled.' });
+  return found;
+}
+
+/** Runs a read with a cancellable progress notification. */
+export function withReadProgress<T>(
+  path: string,
+  read: (options: CallOptions) => Promise<T>,
+): Promise<T> {
+  return withProgress(`Reading ${basename(path)}`, ({ signal, report }) =>
+    read({ signal, progress: (update) => report(progressText(update)) }),
+  );
+}
+
+function sourceGoneError(message: string): Error {
+  return coreErrors.unknownBackup({ message });
+}

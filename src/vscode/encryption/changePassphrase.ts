@@ -1,0 +1,72 @@
+import * as vscode from 'vscode';
+import { previousValuesVariable } from '../../core/config/secrets';
+import type { SecretNeed } from '../../core/config/secrets';
+import { commands } from '../../ids';
+import { askNewPassphrase } from '../secrets/askPassphrase';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { filterOf } from '../commands/filters';
+import { encryptFiles } from './encryptFiles';
+import { passphraseNeedOf } from './previousPassphrases';
+
+/**
+ * *Change Passphrase…*: sets the passphrase for new backups. The previous one is kept to open old backups, which can be
+ * re-encrypted.
+ */
+export async function changePassphrase(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const { secrets, store, ui } = services;
+  const hasPassphrase = filterOf((one: ClusterEntry) => passphraseNeedOf(one) !== undefined, {
+    text: 'No cluster encrypts its backups with a passphrase.',
+    next: { button: 'Encrypt Backups…', command: commands.encryptBackups },
+  });
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to change its passphrase',
+    hasPassphrase,
+  );
+  if (entry === undefined) return;
+  const { name } = entry.config;
+  const need = passphraseNeedOf(entry);
+  if (need === undefined) {
+    const actions = entry.config.encryption === 'none' ? ['Encrypt Backups…'] : [];
+    void ui
+      .info(`Backups of "${name}" are not encrypted with a passphrase.`, ...actions)
+      .then(
+        (answer) => answer && vscode.commands.executeCommand(commands.encryptBackups, { entry }),
+      );
+    return;
+  }
+  const { reference } = need;
+  const sharing = store.entries.filter((one) => isSameSecret(passphraseNeedOf(one), need));
+  if ('secret' in reference) {
+    const clusterNames = sharing.map(({ config }) => config.name).join(', ');
+    const value = await askNewPassphrase(
+      ui,
+      `Enter the new passphrase for backups of ${clusterNames}.`,
+      sharing.find(({ definition }) => definition.passphraseRule)?.definition.passphraseRule,
+    );
+    if (value === undefined) return;
+    await secrets.store(reference.secret, need.binding, value);
+    void ui.info(`New backups of ${clusterNames} use the new passphrase.`);
+  } else {
+    const { env } = reference;
+    void ui.info({
+      text: `The passphrase of "${name}" comes from the environment variable ${env}.`,
+      next: `Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
+    });
+  }
+  for (const one of store.entries.filter((other) => isSameSecret(passphraseNeedOf(other), need))) {
+    // A passphrase from the environment has not changed yet.
+    await encryptFiles(services, one, { knownPassphrase: 'secret' in reference });
+  }
+}
+
+function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
+  return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
+}

@@ -1,0 +1,68 @@
+import type { PassphraseTestResult } from '../../runtime/calls/passphraseOperations';
+import { secretNeeds } from '../../core/config/secretNeeds';
+import type { SecretNeed } from '../../core/config/secrets';
+import type { DecryptionSecrets } from '../../core/ports';
+import { counted } from '../../text/figures';
+import { configuredDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { withProgress } from '../ui/progress';
+import { progressText } from '../ui/progressText';
+import { notify } from '../ui/messages/notify';
+import { commands } from '../../ids';
+
+/** Returns the secret that a cluster's backups are encrypted with, if it is a passphrase. */
+export function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNeed | undefined {
+  return secretNeeds(config, definition).find(({ opens }) => opens !== undefined);
+}
+
+/** Finds out which passphrase opens each backup of a cluster, with cancellable progress. */
+export function tryOnAllBackups(
+  { client }: Services,
+  { config: { name, backupFolder } }: ClusterEntry,
+  decryption: DecryptionSecrets,
+): Promise<PassphraseTestResult[]> {
+  return withProgress(`Testing the passphrase on the backups of ${name}`, ({ signal, report }) =>
+    client.call(
+      'tryPassphrases',
+      { backupFolder, cluster: name, decryption },
+      { signal, progress: (update) => report(progressText(update)) },
+    ),
+  );
+}
+
+/** Asks for previous passphrases until all backups open or the user stops. Stores those that open a backup. */
+export async function askPreviousPassphrases(
+  services: Services,
+  entry: ClusterEntry,
+): Promise<void> {
+  const need = passphraseNeedOf(entry);
+  if (need === undefined || 'env' in need.reference) return;
+  const { secrets, ui } = services;
+  const { name } = entry.config;
+  const tried = await tryOnAllBackups(services, entry, await configuredDecryption(services, entry));
+  let locked = tried.filter(({ opens }) => opens === 'neither');
+  await secrets.acceptPrevious(need);
+  if (locked.length === 0) return;
+  for (let note = ''; locked[0] !== undefined;) {
+    const passphrase = await ui.input({
+      title: 'Cluster Backup: Previous Passphrase',
+      prompt: `${note}No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}. Enter the previous passphrase of ${locked[0].file}.`,
+      password: true,
+    });
+    if (!passphrase) {
+      const text = `No stored passphrase opens ${counted(locked.length, 'backup')} of ${name}.`;
+      notify(ui.warn, text, ['Enter Secrets…', commands.enterSecrets, { entry }]);
+      return;
+    }
+    const results = await tryOnAllBackups(services, entry, { passphrase });
+    const opened = new Set(results.filter(({ opens }) => opens === 'present').map(({ id }) => id));
+    const stillLocked = locked.filter(({ id }) => !opened.has(id));
+    const isUseful = stillLocked.length < locked.length;
+    if (isUseful) await secrets.acceptPrevious(need, passphrase);
+    note = isUseful ? 'That passphrase is stored. ' : 'That passphrase was wrong. ';
+    locked = stillLocked;
+  }
+  const text = `The stored passphrases now open all backups of ${name} that have a passphrase.`;
+  notify(ui.info, text, ['Show Overview', commands.showOverview, { entry }]);
+}

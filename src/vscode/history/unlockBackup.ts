@@ -1,0 +1,24 @@
+import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
+import type { DecryptionSecrets } from '../../core/ports';
+import { timeText } from '../../text/localTime';
+import { askDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import type { ListedBackup } from '../store/clusterStore';
+
+/** Asks for a backup's passphrase or key until it is right, and adds it to the earlier secrets. Undefined if the user cancels. */
+export async function unlockBackup(
+  services: Services,
+  { entry: { config }, backup }: ListedBackup,
+  earlier: DecryptionSecrets,
+): Promise<DecryptionSecrets | undefined> {
+  const { id, created, encryption } = backup.files[0].manifest;
+  const kind = encryption.kind === 'openpgp' ? 'openpgp' : 'passphrase';
+  const name = `the backup from ${timeText(created)}`;
+  const stored = { backupFolder: config.backupFolder, cluster: config.name, id };
+  for (let isRetry = false; ; isRetry = true) {
+    const decryption = await askDecryption(services, name, kind, isRetry);
+    if (decryption === undefined) return undefined;
+    if (await services.client.call('canDecrypt', { ...stored, decryption }))
+      return withEarlierSecrets(decryption, earlier);
+  }
+}

@@ -1,0 +1,166 @@
+import { isDeepStrictEqual } from 'node:util';
+import * as vscode from 'vscode';
+import { factsOfBackup } from '../../core/backups/backup';
+import { backupFolderErrorOf, backupsInFolder } from '../../runtime/cluster/clusterEntry';
+import type { NamedBackup, PolicyRequest } from '../../runtime/messages/policyMessages';
+import { editedFields, fieldOffset, readPolicy } from '../../core/config/editPolicy';
+import type { EditedPolicy } from '../../core/config/editPolicy';
+import { defined } from '../../core/util/defined';
+import { coreErrors, toErrorInfo } from '../../core/errors';
+import { policyKey } from '../../core/policy/effectivePolicy';
+import { planPolicy } from '../../core/policy/policyPlan';
+import { isHostedByDefault } from '../../core/backups/hostedPolicy';
+import { commands, settings } from '../../ids';
+import { fileSettingsOf } from '../../sheets/policy';
+import { counted } from '../../text/figures';
+import { changeConfigText, readConfigText } from '../configText';
+import { definitionUri } from '../documents/definitionUris';
+import { prunesOnPlatform } from '../store/pruning';
+import type { Services } from '../services';
+import { areSchedulesEnabled } from '../settings';
+import type { ClusterEntry } from '../store/clusterStore';
+import { ClusterPanels } from '../pages/clusterPanels';
+import { FormPanel } from '../pages/formPanel';
+import type { PlannedChange } from '../pages/formPanel';
+
+/** Changes that follow each other within this time are read once. */
+const DEBOUNCE_MS = 500;
+
+export const policyPanels = new ClusterPanels((...parts) => new PolicyPanel(...parts));
+
+const draftKey = ({ key }: ClusterEntry) => `policy.draft:${key}`;
+
+/** Connects the form to a cluster's policy in the configuration file. */
+export class PolicyPanel extends FormPanel {
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(services: Services, entry: ClusterEntry, onClose: () => void) {
+    const { retention, modes } = entry.definition.capabilities;
+    const settings = retention !== undefined;
+    const close = () => {
+      subscription.dispose();
+      onClose();
+    };
+    super(services, entry, close, 'Policy', {
+      file: entry.config.file,
+      key: policyKey(entry.config),
+      modes: modes.map(({ id, title }) => ({ id, title })),
+      ...((isHostedByDefault(entry.definition) || settings) && { platform: { settings } }),
+      ...defined({ draft: services.context.workspaceState.get<string>(draftKey(entry)) }),
+    });
+    const subscription = services.store.onDidChange((changed) => this.#onExternalChange(changed));
+  }
+
+  protected override async handleRequest(request: PolicyRequest): Promise<void> {
+    const { entry, services } = this;
+    await super.handleRequest(request);
+    if (request.type === 'keep') {
+      await services.context.workspaceState.update(draftKey(entry), request.draft || undefined);
+    } else if (request.type === 'platform') {
+      await vscode.commands.executeCommand(commands.editRetention, { entry });
+    } else if (request.type === 'setting' && this.shown.runs?.here) {
+      await vscode.commands.executeCommand('workbench.action.openSettings', settings.runSchedules);
+    } else if (request.type === 'setting') {
+      await vscode.commands.executeCommand(commands.startSchedules);
+      if (this.isIdle) await this.refresh();
+    } else if (request.type === 'open') {
+      const { file, name } = entry.config;
+      const text = await readConfigText(file);
+      const line = text.slice(0, fieldOffset(text, name, request.on)).split('\n').length - 1;
+      await vscode.window.showTextDocument(vscode.Uri.file(file), {
+        selection: new vscode.Range(line, 0, line, 0),
+        viewColumn: vscode.ViewColumn.Beside,
+      });
+    }
+  }
+
+  protected override async read(): Promise<void> {
+    const { config } = this.entry;
+    const written = readPolicy(await readConfigText(config.file), config.name);
+    const [own, inherited] = [written.own, written.inherited].map(
+      (one) => one && editedFields(one),
+    );
+    const [backups, last] = await Promise.all([this.#loadBackups(), this.#loadLastRun()]);
+    // "Saved" is no longer true if the change was undone in the file.
+    if (!isDeepStrictEqual(own, this.shown.own)) this.page.clear('saved');
+    this.page.clear('own', 'inherited', 'backups');
+    this.page.update({
+      at: new Date().toISOString(),
+      ...defined({ own, inherited, backups }),
+      fileSettings: fileSettingsOf(config, written),
+      runs: { here: areSchedulesEnabled(), ...defined({ last }) },
+      // Backups that stay on a platform are not copied.
+      copies: prunesOnPlatform(this.entry) ? [] : (config.policy?.copies ?? []),
+    });
+  }
+
+  protected override async plan(edited: EditedPolicy): Promise<PlannedChange> {
+    const { file, name: cluster } = this.entry.config;
+    const text = await readConfigText(file);
+    const backups = this.shown.platform?.settings ? undefined : this.shown.backups;
+    const change = { text, cluster, edited, system: this.entry.definition };
+    const { items, goes, after } = planPolicy(change, backups, new Date());
+    const title = `Policy of ${cluster}`;
+    const message = `Save the policy of ${cluster}?`;
+    const detail = `${counted(goes.length, 'backup')} will be permanently deleted at the next prune. The page lists them.`;
+    return {
+      items,
+      diff: {
+        title,
+        before: vscode.Uri.file(file),
+        after: definitionUri(`${title} (after)`, { of: 'config', text: after }),
+      },
+      question: goes.length > 0 ? { message, detail, buttons: ['Save'] } : undefined,
+      save: async () => {
+        await changeConfigText(file, (current) => {
+          if (current === text) return after;
+          throw coreErrors.planChanged({
+            message: `${file} has changed since you reviewed the change.`,
+          });
+        });
+        await this.services.store.reload();
+        await this.read();
+      },
+    };
+  }
+
+  /** Reloads after another window, the agent or the user changed the file or the backup folder. */
+  #onExternalChange(changed: ClusterEntry | undefined): void {
+    const { key } = this.entry;
+    if (changed !== undefined && changed.key !== key) return;
+    this.entry = this.services.store.entries.find((entry) => entry.key === key) ?? this.entry;
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => {
+      if (!this.isIdle || this.page.isClosed) return;
+      void this.read().catch((error: unknown) => this.page.showError(error));
+    }, DEBOUNCE_MS);
+  }
+
+  /** Returns undefined if the backups can't be read. Never asks for a secret. */
+  async #loadBackups(): Promise<NamedBackup[] | undefined> {
+    const { store, client, secrets, log } = this.services;
+    const { config } = this.entry;
+    if (!prunesOnPlatform(this.entry)) {
+      if (backupFolderErrorOf(this.entry) !== undefined) return undefined;
+      return backupsInFolder(this.entry).map((one) => ({
+        ...factsOfBackup(one),
+        ...defined({ label: one.files[0].manifest.label }),
+      }));
+    }
+    try {
+      const cluster = await store.resolve(this.entry, secrets.stored);
+      return await client.call('policyBackups', { cluster, mode: config.policy?.mode });
+    } catch (error) {
+      log.debug(`Backups of ${config.name} for its policy: ${toErrorInfo(error).message}`);
+      return undefined;
+    }
+  }
+
+  async #loadLastRun() {
+    const activities = await this.services.activityLog.list().catch(() => []);
+    const [last] = activities
+      .filter((one) => one.scheduled && one.kind === 'backup' && one.cluster === this.shown.cluster)
+      .sort((a, b) => Date.parse(b.started) - Date.parse(a.started));
+    return last && { started: last.started, state: last.state };
+  }
+}

@@ -1,0 +1,159 @@
+import * as vscode from 'vscode';
+import { labelText } from '../../core/backups/safetyName';
+import { isCancellation, toErrorInfo } from '../../core/errors';
+import type { PrunePlan } from '../../core/operations/prune/prune';
+import { applicableEntries } from '../../core/sheet';
+import { commands } from '../../ids';
+import { openReadOnlyText } from '../documents/definitionContent';
+import { resolvePruneTarget, canPrune, prunesOnPlatform } from '../store/pruning';
+import { runOperation } from '../commands/runOperation';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { filterOf } from '../commands/filters';
+import {
+  withNamesAsLabels,
+  narrowPrunePlan,
+  pruneAmountText,
+  pruneDocument,
+  pruneResultText,
+  pruneSummary,
+  itemsToDelete,
+} from '../../sheets/prune';
+import { bytesText, counted } from '../../text/figures';
+import { fullTimeText, timeText } from '../../text/localTime';
+import { notify } from '../ui/messages/notify';
+import { messageFrom } from '../ui/messages/message';
+import { secretsToFreeSpace } from '../../runtime/storage/unusedData';
+import { configuredDecryption } from '../secrets/decryption';
+import { noPruningReason } from '../../core/retention/decideHosted';
+
+/** Above this many backups, no quick pick is shown; the plan can be read as a document. */
+const MAX_PICK_ITEMS = 500;
+const SHOW_PLAN = 'Show Plan';
+
+/**
+ * *Prune…*: shows the backups that the policy would delete, and deletes them after confirmation. The policy's mode
+ * decides whether they are in the backup folder or on the platform.
+ */
+export async function pruneCluster(services: Services, argument?: ClusterArgument): Promise<void> {
+  const { ui } = services;
+  const entry = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to prune its backups',
+    filterOf<ClusterEntry>(canPrune, {
+      text: 'No cluster has a policy that deletes backups.',
+      next: { button: 'Edit Policy…', command: commands.editPolicy },
+    }),
+  );
+  if (entry === undefined) return;
+  const { name, policy } = entry.config;
+  if (policy === undefined || !canPrune(entry)) {
+    void explainNoPrune(services, entry);
+    return;
+  }
+  const onPlatform = prunesOnPlatform(entry);
+  const target = {
+    ...(await resolvePruneTarget(services.store, entry, services.secrets.storedOrPrompt)),
+    policy,
+  };
+  const rawPlan = await runOperation(services, `Plan the prune of ${name}`, 'planPrune', target);
+  const plan = onPlatform ? withNamesAsLabels(rawPlan) : rawPlan;
+  const showIfAsked = async (answer: string | undefined, shown = plan) => {
+    if (answer !== SHOW_PLAN) return;
+    const query = { of: 'prune', cluster: entry.key } as const;
+    const uri = await openReadOnlyText(
+      `Prune plan of ${name}`,
+      query,
+      pruneDocument(shown, fullTimeText),
+    );
+    await vscode.window.showTextDocument(uri, { preview: true });
+  };
+  const deletable = itemsToDelete(plan);
+  if (deletable.length === 0 || plan.stopped) {
+    const actions = plan.items.length === 0 ? [] : [SHOW_PLAN];
+    void ui[plan.stopped ? 'warn' : 'info'](
+      messageFrom(pruneSummary(plan, timeText)),
+      ...actions,
+    ).then(showIfAsked);
+    return;
+  }
+  const chosen =
+    deletable.length > MAX_PICK_ITEMS
+      ? deletable
+      : await pickBackupsToDelete(services, plan, onPlatform);
+  if (chosen === undefined || chosen.length === 0) return;
+  const chosenPlan = narrowPrunePlan(plan, new Set(chosen.map(({ id }) => id)));
+  const accept = `Delete ${counted(chosen.length, 'Backup')}`;
+  const answer = await ui.decide({
+    message: `Delete ${counted(chosen.length, 'backup')} ${onPlatform ? 'on the platform of' : 'of'} cluster "${name}"?`,
+    detail: applicableEntries([
+      `This permanently deletes ${pruneAmountText(chosenPlan)}.`,
+      !!plan.lastGood && `The newest restorable backup (${timeText(plan.lastGood)}) is kept.`,
+    ]).join('\n'),
+    buttons: [accept, SHOW_PLAN],
+  });
+  await showIfAsked(answer, chosenPlan);
+  if (answer !== accept) return;
+  const show = ['Show Overview', commands.showOverview, { entry }] as const;
+  try {
+    const params = {
+      ...target,
+      plan: chosenPlan,
+      ...(await secretsToFreeSpace(entry.config, () => configuredDecryption(services, entry))),
+    };
+    const result = await runOperation(services, `Prune ${name}`, 'prune', params);
+    notify(ui.info, messageFrom(pruneResultText(name, result)), show);
+  } catch (error) {
+    if (!isCancellation(error)) throw error;
+    // Some backups may already be deleted.
+    const text = toErrorInfo(error).message;
+    notify(ui.warn, messageFrom(text), show);
+  } finally {
+    if (onPlatform) {
+      void services.hosted.refresh(entry);
+      void services.store.refreshHealth(entry);
+    }
+  }
+}
+
+/** Explains why the policy deletes nothing, and offers the relevant settings. */
+async function explainNoPrune({ ui }: Services, entry: ClusterEntry): Promise<void> {
+  const { definition, config } = entry;
+  const offer = async (text: string, button: string, command: string) => {
+    if (await ui.warn(text, button)) await vscode.commands.executeCommand(command, { entry });
+  };
+  if (config.policy === undefined) {
+    const text = `Cluster "${config.name}" has no policy that limits how long its backups are kept.`;
+    await offer(text, 'Edit Policy…', commands.editPolicy);
+  } else if (definition.capabilities.retention) {
+    const text = `${definition.title} makes and deletes the backups of cluster "${config.name}" according to its own settings, not the policy.`;
+    await offer(text, 'Edit Retention on the Platform…', commands.editRetention);
+  } else {
+    await ui.warn({
+      text: `The policy does not delete backups on the platform of cluster "${config.name}".`,
+      more: `Reason: ${noPruningReason(definition) ?? ''}.`,
+    });
+  }
+}
+
+function pickBackupsToDelete({ ui }: Services, plan: PrunePlan, onPlatform: boolean) {
+  const items = itemsToDelete(plan).map(({ id, label, created, bytes, why }) => {
+    const [name = id, ...facts] = applicableEntries([
+      label && labelText(label),
+      !!created && timeText(created),
+      bytes > 0 && bytesText(bytes),
+    ]);
+    return { id, label: name, description: facts.join(' · '), detail: why, picked: true };
+  });
+  return ui.pickMany(items, {
+    title: `Prune ${plan.cluster}: ${pruneAmountText(plan)}`,
+    placeHolder: onPlatform
+      ? 'Uncheck backups to keep them for now'
+      : 'Uncheck to keep for now, pin to keep permanently',
+    matchOnDescription: true,
+    matchOnDetail: true,
+  });
+}

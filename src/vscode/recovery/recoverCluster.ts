@@ -1,0 +1,32 @@
+import { coreErrors } from '../../core/errors';
+import { showRecovery } from './recoveryPanel';
+import type { Services } from '../services';
+import { chooseCluster } from '../commands/choose';
+import type { ClusterArgument } from '../commands/choose';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+
+/** *Recover Cluster…*: opens the guided recovery from a lost quorum, if the system has one. */
+export async function recoverCluster(
+  services: Services,
+  argument?: ClusterArgument,
+): Promise<void> {
+  const recoverable = services.store.entries.filter(PALETTE_CAPABILITIES.recover);
+  const [only] = recoverable;
+  const entry =
+    argument?.entry === undefined && recoverable.length === 1 && only !== undefined
+      ? only
+      : await chooseCluster(
+          services,
+          argument,
+          'Select a cluster to recover',
+          PALETTE_CAPABILITIES.recover,
+        );
+  if (entry === undefined) return;
+  if (entry.definition.capabilities.recovery === undefined) {
+    throw coreErrors.unsupported({
+      message: `${entry.definition.title} has no guided recovery.`,
+      next: 'Restore a backup into the cluster instead.',
+    });
+  }
+  await showRecovery(services, entry);
+}

@@ -1,0 +1,53 @@
+// The last question before a restore or an undo. The details are on the plan's page.
+import { isHostedPlan, isUndoPlan } from '../../core/plan';
+import type { AnyPlan, PlanLine } from '../../core/plan';
+import { countActions, destructiveChanges, destructiveLines } from '../../core/restoreChoices';
+import { applicableEntries } from '../../core/sheet';
+import { wordsOf } from '../../sheets/planWords';
+import {
+  restoreEffectParts,
+  restoreEffectText,
+  restoreQuestion,
+  safetyBackupText,
+} from '../../sheets/restore';
+import { counted, truncatedListText } from '../../text/figures';
+import { withLocalTimes } from '../../text/localTime';
+import { fitDialog } from '../ui/messages/dialog';
+
+const MAX_NAMES = 2;
+
+export function restoreDialog(plan: AnyPlan, backup: string) {
+  const overwritten = destructiveChanges(plan.changes ?? []).map(({ id }) => id);
+  const message = isHostedPlan(plan)
+    ? `Restore "${plan.cluster}" from ${backup}?`
+    : restoreQuestion(plan);
+  const counts = restoreEffectParts(plan).join(', ');
+  const effect = isHostedPlan(plan) ? '' : `From ${backup}${counts && `: ${counts}`}.`;
+  const losses = lossLines(plan.items, overwritten, wordsOf(plan).overwritten);
+  if (isUndoPlan(plan))
+    return {
+      ...dialog(message, restoreEffectText(plan), losses, plan),
+      accept: `Undo in ${plan.cluster}`,
+    };
+  const { conflict, cannot } = countActions(plan.changes ?? []);
+  if (conflict + cannot > 0)
+    losses.push(`${counted(conflict + cannot, 'object is', 'objects are')} not restored.`);
+  return { ...dialog(message, effect, losses, plan), accept: `Restore ${plan.cluster}` };
+}
+
+function lossLines(items: readonly PlanLine[], paths: string[], subject: string): string[] {
+  return applicableEntries([
+    ...destructiveLines(items).map(({ title }) => `${withLocalTimes(title)}.`),
+    paths.length > 0 && `${subject} is lost from ${truncatedListText(paths, MAX_NAMES)}.`,
+  ]);
+}
+
+/** The effect is left to the details if there is no room for it. */
+function dialog(message: string, effect: string, losses: string[], plan: AnyPlan) {
+  const all = plan.items.filter(({ severity }) => severity === 'warning');
+  const areAllShown = all.every(({ destructive }) => destructive);
+  const warnings = areAllShown ? '' : ` The plan has ${counted(all.length, 'warning')}.`;
+  const mustRead = [...losses, safetyBackupText(plan) + warnings];
+  const whole = fitDialog(message, [effect !== '' && effect, ...mustRead]);
+  return whole.unabridged === undefined ? whole : fitDialog(message, mustRead, [effect]);
+}

@@ -1,0 +1,147 @@
+import { newestRestorable } from '../../core/backups/restorable';
+import { isUsableFile } from '../../core/backups/backup';
+import { toErrorInfo } from '../../core/errors';
+import type { HostedBackup } from '../../core/model';
+import type { PlanLine } from '../../core/plan';
+import { spanText } from '../../text/figures';
+import { planLineText } from '../backup/backupPlanText';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import { commands } from '../../ids';
+import { TRY_AGAIN } from '../commands/runCommand';
+import { runOperation } from '../commands/runOperation';
+import type { Services } from '../services';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../store/clusterStore';
+import { chooseBackup, chooseCluster } from '../commands/choose';
+import type { BackupArgument } from '../commands/choose';
+import { PALETTE_CAPABILITIES } from '../commands/paletteCapabilities';
+import { fitDialog } from '../ui/messages/dialog';
+import { notify } from '../ui/messages/notify';
+import { messageFrom } from '../ui/messages/message';
+import { flashStatusMessage } from '../ui/progress';
+import { backupName } from '../tree/backupItem';
+
+const rehearsesOnPlatform = ({ definition }: ClusterEntry): boolean =>
+  definition.capabilities.hosted?.rehearse !== undefined;
+
+/** *Test Restore (Rehearse)…*: rehearses the selected backup, or a cluster's newest one. */
+export async function rehearseRestore(
+  services: Services,
+  argument?: BackupArgument,
+): Promise<void> {
+  const cluster = await chooseCluster(
+    services,
+    argument,
+    'Select a cluster to rehearse a restore for',
+    PALETTE_CAPABILITIES.rehearse,
+  );
+  if (cluster === undefined) return;
+  if (rehearsesOnPlatform(cluster)) {
+    await rehearseHosted(services, cluster, argument?.hosted);
+    return;
+  }
+  // On a cluster's row, use its newest restorable backup. From the palette, ask.
+  const preselected =
+    argument?.backup ??
+    (argument?.entry && newestRestorable(cluster.backups, cluster.config, new Date()));
+  const chosen = await chooseBackup(
+    services,
+    { entry: cluster, ...(preselected && { backup: preselected }) },
+    'Select a backup to rehearse with',
+    (backup) => backup.files.some(isUsableFile),
+  );
+  if (chosen === undefined) return;
+  const { entry, backup } = chosen;
+  const { manifest, path } = backup.files[0];
+  const name = `"${backupName(backup)}"`;
+  const configured = await configuredDecryption(services, entry);
+  const rehearsal = await withDecryption(services, path, configured, (decryption) =>
+    runOperation(services, `Rehearse the restore of ${name}`, 'rehearse', {
+      source: backupSourceOf(entry, manifest.id),
+      cluster: entry.config,
+      decryption,
+    }),
+  );
+  if (rehearsal === undefined) return;
+  const { result, seconds = 0, message: more } = rehearsal;
+  if (result === 'ok') {
+    const text = rehearsal.partial
+      ? `The rehearsal restored ${name}, but did not prove that its data can be read.`
+      : `${name} can be restored: the rehearsal took ${spanText(seconds)}.`;
+    notify(rehearsal.partial ? services.ui.warn : services.ui.info, { text, more }, [
+      'Open',
+      commands.openBackup,
+      chosen,
+    ]);
+    return;
+  }
+  const text = `The restore of ${name} failed in the rehearsal.`;
+  const next =
+    entry.definition.rehearsalTexts?.failureAdvice ?? 'Make a new backup and rehearse again.';
+  notify(services.ui.error, { text, more, next }, [
+    'Back Up Now…',
+    commands.createBackup,
+    { entry },
+  ]);
+}
+
+/** Shows the plan, restores into a new environment on the platform, and offers to remove that environment. */
+async function rehearseHosted(
+  services: Services,
+  entry: ClusterEntry,
+  hosted: HostedBackup | undefined,
+): Promise<void> {
+  const { name } = entry.config;
+  const title = `Rehearse a restore of ${name}`;
+  const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+  const ref = hosted && { id: hosted.id, group: hosted.group };
+  const plan = await runOperation(services, title, 'planHostedRehearsal', { cluster, ref });
+  const { rehearsedIn: place, source: backup } = plan;
+  const linesOf = (severity: PlanLine['severity']) =>
+    plan.items.filter((line) => line.severity === severity).map(planLineText);
+  if (!plan.possible) {
+    const blocked = `The restore can't be rehearsed now: ${linesOf('blocker').join(' ')}`;
+    notify(services.ui.error, messageFrom(blocked), [
+      TRY_AGAIN,
+      commands.rehearseRestore,
+      { entry, hosted },
+    ]);
+    return;
+  }
+  const isConfirmed = await services.ui.confirm({
+    ...fitDialog(
+      `Restore ${backup} into the new environment ${place}?`,
+      plan.items.map(({ severity, title }) => severity === 'warning' && `${title}.`),
+      linesOf('warning'),
+    ),
+    accept: 'Rehearse Restore',
+  });
+  if (!isConfirmed) return;
+  const source = { kind: 'hosted' as const, id: plan.backup.id };
+  const start = performance.now();
+  let outcome: string;
+  let failure: string | undefined;
+  try {
+    await runOperation(services, title, 'restore', { source, cluster, plan });
+    const took = spanText((performance.now() - start) / 1000);
+    outcome = `${backup} can be restored: the rehearsal took ${took}.`;
+  } catch (error) {
+    outcome = `The restore of ${backup} failed in the rehearsal.`;
+    failure = toErrorInfo(error).message;
+  }
+  const shouldRemove = await services.ui.confirm({
+    ...fitDialog(
+      outcome,
+      [`The environment ${place} uses resources until you remove it.`],
+      [
+        failure,
+        `To inspect it first, select Cancel and remove it later with: cluster-backup rehearse ${name} --remove ${place}`,
+      ],
+    ),
+    accept: 'Remove Environment',
+  });
+  if (!shouldRemove) return;
+  await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
+  flashStatusMessage('trash', `Removed ${place}`);
+}
+

@@ -1,0 +1,113 @@
+import { existsSync } from 'node:fs';
+import { backupSourceOf, unfinishedRestoresOf } from '../../runtime/cluster/clusterEntry';
+import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
+import type { Way } from '../../runtime/messages/planMessages';
+import { isRemote, splitAddress } from '../../core/copies/copyAddress';
+import { coreErrors } from '../../core/errors';
+import { unfinishedText } from '../../core/operations/replace/unfinishedText';
+import type { UnfinishedRestore, WayOut } from '../../core/restoreRecord';
+import { isHalfRestored, KEEP_RISK, stepsOf, wayButtons } from '../../sheets/unfinished';
+import { configuredDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import { showDetailsPage } from '../ui/messages/detailsPage';
+import { fitDialog } from '../ui/messages/dialog';
+import { detailsSheet } from '../ui/messages/message';
+import { offerWaysOut, unfinishedMessage } from '../ui/messages/unfinishedMessage';
+import { chooseCluster, type ClusterArgument } from '../commands/choose';
+import { filterOf } from '../commands/filters';
+import { restoreFrom, type ChosenSource } from './restoreBackup';
+import { runOperation } from '../commands/runOperation';
+
+const mayBeUnfinished = filterOf(
+  (entry: ClusterEntry) => entry.health.state !== 'known' || unfinishedRestoresOf(entry).length > 0,
+  { text: 'No cluster has an unfinished restore.' },
+);
+
+/** *Show Unfinished Restore*: finishes it, goes back, or keeps the files. Without `way`, a page offers all three. */
+export async function resolveRestore(
+  services: Services,
+  argument?: ClusterArgument & { way?: Way },
+): Promise<void> {
+  const { store, client, secrets, ui } = services;
+  const entry = await chooseCluster(services, argument, 'Select a cluster', mayBeUnfinished);
+  if (entry === undefined) return;
+  const { name } = entry.config;
+  const cluster = await store.resolve(entry, secrets.storedOrPrompt);
+  const look = () => {
+    void store.refreshHealth(entry);
+    return client.call('unfinished', { cluster });
+  };
+  const resume = (keepsFiles: boolean) =>
+    runOperation(services, `Clean up ${name}`, 'resume', { cluster, keepsFiles });
+
+  // A button can be much older than the cluster's state.
+  const found = await look();
+  if (found.length === 0) {
+    // If another machine has ended the restore, the backups here are still marked as needed.
+    await resume(false);
+    void ui.info(`"${name}" has no unfinished restore.`);
+    return;
+  }
+  const way = argument?.way;
+  if (way === undefined) {
+    const chosen = await chooseWay(entry, found);
+    if (chosen !== undefined) await resolveRestore(services, { entry, way: chosen });
+    return;
+  }
+  if (way === 'keep' && !(await confirmKeeping(services, name, found))) return;
+  const done = await resume(way === 'keep');
+  for (const step of way === 'keep' ? [] : stepsOf(found, way)) {
+    const source = await findSource(services, entry, step);
+    const options = { dryRun: false, choices: step.choices, way };
+    if (!(await restoreFrom(services, entry, source, options))) return;
+  }
+  const left = await look();
+  if (left.length > 0)
+    offerWaysOut(ui, entry, left, { more: [...done, unfinishedText(left)].join(' ') });
+  else if (way === 'keep' || !isHalfRestored(found))
+    void ui.info({ text: `Nothing in "${name}" is kept stopped any more.`, more: done.join(' ') });
+}
+
+async function chooseWay(
+  entry: ClusterEntry,
+  all: readonly UnfinishedRestore[],
+): Promise<Way | undefined> {
+  const buttons = wayButtons(all);
+  const titles = buttons.map(({ title }) => title);
+  const answer = await showDetailsPage(detailsSheet(unfinishedMessage(entry, all), 'bad', titles));
+  return buttons.find(({ title }) => title === answer)?.way;
+}
+
+async function confirmKeeping(
+  { ui }: Services,
+  name: string,
+  all: readonly UnfinishedRestore[],
+): Promise<boolean> {
+  const mayBeRunning = all.some((one) => one.mayBeRunning);
+  if (!mayBeRunning && !isHalfRestored(all)) return true;
+  const risks = [KEEP_RISK, mayBeRunning && 'The restore may still be running.'];
+  const dialog = fitDialog(`Keep the files and start the programs of "${name}"?`, risks, [
+    unfinishedText(all),
+  ]);
+  return ui.confirm({ ...dialog, accept: 'Keep Files' });
+}
+
+async function findSource(
+  services: Services,
+  entry: ClusterEntry,
+  { backup: id, path }: WayOut,
+): Promise<ChosenSource> {
+  const listed = services.store.findBackup(id);
+  const configured = await configuredDecryption(services, listed?.entry ?? entry);
+  if (path !== undefined && existsSync(path))
+    return { ref: { kind: 'file', path }, name: path, configured };
+  if (listed !== undefined)
+    return { ref: backupSourceOf(listed.entry, id), name: listed.backup.files[0].path, configured };
+  const copy = path !== undefined && isRemote(path) ? splitAddress(path) : undefined;
+  if (copy !== undefined)
+    return { ref: { kind: 'backup', backupFolder: copy.address, id }, name: copy.file, configured };
+  throw coreErrors.unknownBackup({
+    message: `The unfinished restore needs a backup that is not available here. It is ${path ?? id}.`,
+    next: 'Continue on the machine that began the restore, or restore the half-restored data from any backup and replace what exists.',
+  });
+}

@@ -1,0 +1,365 @@
+import { basename } from 'node:path';
+import * as vscode from 'vscode';
+import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import type { ShownPlan } from '../../runtime/messages/planMessages';
+import type { ContentsItem, RestoreChoices } from '../../core/model';
+import { rememberKeys } from '../../core/operations/restore/rememberKeys';
+import type { Revert } from '../../core/operations/restore/revert';
+import { isHostedPlan } from '../../core/plan';
+import type { AnyRestorePlan } from '../../core/plan';
+import type { DecryptionSecrets } from '../../core/ports';
+import { defined } from '../../core/util/defined';
+import { commands } from '../../ids';
+import { restoresFromBackupFolder } from '../../sheets/backupFolder';
+import { hostedLabel } from '../../sheets/hosted';
+import { staysLine } from '../../sheets/restoreOutcome';
+import { hasNothingToDo } from '../../sheets/unfinished';
+import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
+import type { PlanSession } from './planSession';
+import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import { isSafetyBackupEnabled } from '../settings';
+import type { ClusterEntry } from '../store/clusterStore';
+import { findBackupByPath } from '../store/findByPath';
+import { backupName, hasFile } from '../tree/backupItem';
+import type { PickItem } from '../ui/quickPickItems';
+import { askSecretValue } from '../commands/askQuestion';
+import { backupPicks, chooseCluster, chooseHosted, chooseItem } from '../commands/choose';
+import type { BackupArgument, ClusterArgument, KindsOf } from '../commands/choose';
+import { selectorOf } from '../backup/createBackup';
+import { runWhenStarted } from './planRun';
+import { confirmAndRestore } from './runRestore';
+import { runCommand } from '../commands/runCommand';
+import { keyPrompt, runOperation } from '../commands/runOperation';
+import { selectorPath } from '../../core/restoreChoices';
+
+const SELECT_TARGET = 'Select a cluster to restore into';
+
+export interface ChosenSource {
+  ref: SourceRef;
+  /** The file's path, or the backup's name on the platform. */
+  name: string;
+  configured: DecryptionSecrets;
+}
+
+/** `decryption`: secrets that the user has already entered. */
+type RestoreArgument = BackupArgument & { decryption?: DecryptionSecrets };
+
+interface RestoreOptions {
+  /** Returns as soon as the plan is shown. */
+  dryRun: boolean;
+  /** The initial choices, such as one stack. */
+  choices?: RestoreChoices;
+  /** The plan for another cluster, which this plan replaces. */
+  replaces?: PlanSession<AnyRestorePlan>;
+  reverts?: ShownPlan['reverts'];
+  way?: ShownPlan['way'];
+}
+
+/** *Restore…*: chooses a backup, plans, confirms, makes a safety backup, restores and checks. */
+export async function restoreBackup(
+  services: Services,
+  argument: RestoreArgument | undefined,
+  options: RestoreOptions,
+): Promise<void> {
+  const entry = await chooseCluster(services, argument, 'Select a cluster to restore', canRestore);
+  if (entry === undefined) return;
+  const source =
+    argument?.hosted === undefined && restoresFromBackupFolder(entry.definition)
+      ? await chooseSource(services, entry, argument)
+      : await chooseHostedSource(services, { ...argument, entry });
+  if (source !== undefined) await restoreFrom(services, entry, source, options);
+}
+
+/** *Restore This Object…*: a restore whose plan has only one object of the cluster, such as a project. */
+export async function restoreSingleObject(
+  services: Services,
+  argument?: ClusterArgument & { item?: ContentsItem },
+): Promise<void> {
+  const kindsOf: KindsOf = ({ contents }) => contents?.scopes ?? [];
+  const chosen = await chooseItem(services, argument, kindsOf, 'Select an object to restore');
+  if (chosen === undefined) return;
+  const choices = { only: [selectorOf(chosen.item)] };
+  await restoreBackup(services, { entry: chosen.entry }, { dryRun: false, choices });
+}
+
+/**
+ * Restores from any file.
+ *
+ * @param options `into` is the cluster; by default the backup's own, and the user picks one for a file that belongs to none
+ */
+export async function restoreFile(
+  services: Services,
+  path: string,
+  decryptionSecrets?: DecryptionSecrets,
+  { into, choices }: { into?: ClusterEntry; choices?: RestoreChoices } = {},
+): Promise<void> {
+  const folderBackup = findBackupByPath(services.store, path);
+  const takers = typesRestoring(
+    await possibleFormats(path),
+    choices?.only?.map(selectorPath) ?? [],
+  );
+  const fits = ({ definition }: ClusterEntry) => takers.length === 0 || takers.includes(definition);
+  const target =
+    into ?? (folderBackup && fits(folderBackup.entry) ? folderBackup.entry : undefined);
+  const entry = await chooseCluster(
+    services,
+    target && { entry: target },
+    SELECT_TARGET,
+    takers.length > 0 ? fits : await targetFilterFor(services, path),
+  );
+  if (entry === undefined) return;
+  const ref: SourceRef =
+    folderBackup === undefined
+      ? { kind: 'file', path }
+      : backupSourceOf(folderBackup.entry, folderBackup.backup.id);
+  const configured =
+    decryptionSecrets ?? (await configuredDecryption(services, folderBackup?.entry ?? entry));
+  await restoreFrom(
+    services,
+    entry,
+    { ref, name: path, configured },
+    { dryRun: false, ...defined({ choices }) },
+  );
+}
+
+/** Offers the clusters that can read the file, or else all that can be restored from a file. */
+async function targetFilterFor(
+  { store }: Services,
+  path: string,
+): Promise<(entry: ClusterEntry) => boolean> {
+  const takesFiles = ({ definition }: ClusterEntry) => restoresFromBackupFolder(definition);
+  const formats = await possibleFormats(path);
+  const matches = (entry: ClusterEntry) =>
+    takesFiles(entry) && formats.some((id) => readsFormat(entry.definition, id));
+  return store.entries.some(matches) ? matches : takesFiles;
+}
+
+function canRestore({ definition }: ClusterEntry): boolean {
+  return (
+    restoresFromBackupFolder(definition) || definition.capabilities.hosted?.restore !== undefined
+  );
+}
+
+function runInBackground(services: Services, run: () => Promise<unknown>): void {
+  void runCommand(services, commands.restoreBackup, run);
+}
+
+/** Returns a function that plans the restore into a cluster that the user picks, if there is another of this type. */
+function otherTargetChooser(services: Services, entry: ClusterEntry, source: ChosenSource) {
+  const isOther = ({ key, definition }: ClusterEntry) =>
+    key !== entry.key && definition.id === entry.definition.id;
+  if (source.ref.kind === 'hosted' || !services.store.entries.some(isOther)) return undefined;
+  return ({ choices: { only, except } = {}, ...options }: RestoreOptions) =>
+    runInBackground(services, async () => {
+      const other = await chooseCluster(services, undefined, SELECT_TARGET, isOther);
+      // Answers and accepted blockers apply to one cluster, so only the selection is kept.
+      const selection = (only ?? except) && { choices: defined({ only, except }) };
+      if (other !== undefined)
+        await restoreFrom(services, other, source, { ...options, ...selection });
+    });
+}
+
+/** Makes the first plan. Returns undefined if the backup is encrypted and the user cancels. */
+async function firstPlan(
+  services: Services,
+  entry: ClusterEntry,
+  source: ChosenSource,
+  options: RestoreOptions,
+) {
+  const { name } = entry.config;
+  try {
+    const cluster = await services.store.resolve(entry, services.secrets.storedOrPrompt);
+    return await withDecryption(services, source.name, source.configured, async (decryption) => {
+      const target = { source: source.ref, cluster, decryption };
+      const params = { ...target, choices: options.choices, safetyBackup: isSafetyBackupEnabled() };
+      const title = `Plan the restore of ${name}`;
+      const askKey = options.choices?.only && rememberKeys(keyPrompt(services, title));
+      const plan = await runOperation(
+        services,
+        title,
+        'planRestore',
+        params,
+        undefined,
+        undefined,
+        askKey,
+      );
+      return { target, plan, askKey };
+    });
+  } catch (error) {
+    // If the backup's cluster is lost, there is no page on which to choose another one.
+    const chooseOther = otherTargetChooser(services, entry, source);
+    if (chooseOther !== undefined && options.way === undefined) {
+      void services.ui
+        .info(
+          `If "${name}" is not available, you can restore into another cluster.`,
+          'Choose Another Cluster…',
+        )
+        .then((answer) => (answer === undefined ? undefined : chooseOther(options)));
+    }
+    throw error;
+  }
+}
+
+/** Shows the plan, and restores when it is confirmed. Returns whether the next step of a way out may follow. */
+export async function restoreFrom(
+  services: Services,
+  entry: ClusterEntry,
+  source: ChosenSource,
+  options: RestoreOptions,
+): Promise<boolean> {
+  const planned = await firstPlan(services, entry, source, options);
+  if (planned === undefined) return false;
+  const { target, plan, askKey } = planned;
+  const { dryRun, replaces, reverts, way } = options;
+  if (way !== undefined && hasNothingToDo(plan)) return true;
+  const opened = { ...source, configured: target.decryption };
+  const chooseOther = (reverts ?? way) ? undefined : otherTargetChooser(services, entry, opened);
+  const name = isHostedPlan(plan)
+    ? hostedLabel({ entry, hosted: plan.backup })
+    : shortNameOf(services, source);
+  const planRevert = (revert: Revert) =>
+    runInBackground(services, () =>
+      showRevertPlan(services, entry, page.shown.plan, revert, target.decryption),
+    );
+  for (const { severity, code, title } of plan.items)
+    services.log.info(`Restore plan of ${plan.cluster}: ${severity} ${code}: ${title}`);
+  if (replaces !== undefined) closeUnusedPlan(replaces);
+  const page: PlanSession<AnyRestorePlan> = showRestorePlan(services, plan, {
+    dryRun,
+    reverts,
+    way,
+    backupName: name,
+    planRevert,
+    takeWayOut: (chosen) =>
+      void vscode.commands.executeCommand(commands.resolveRestore, { entry, way: chosen }),
+    openObject: objectOpener(services, entry, plan, opened),
+    safetyBackup: isSafetyBackupEnabled(),
+    replan: (planOptions, signal) =>
+      services.client.call('planRestore', { ...target, ...planOptions }, { signal, askKey }),
+    askSecretValue: (asked, from) => askSecretValue(services, asked, from),
+    planOther: (only) =>
+      runInBackground(services, () =>
+        restoreFrom(services, entry, opened, { dryRun: false, choices: { only } }),
+      ),
+    chooseOtherTarget:
+      chooseOther && (() => chooseOther({ dryRun, choices: page.shown.choices, replaces: page })),
+  });
+  const shown = { entry, target, page, askKey, planRevert };
+  const restoreWhenConfirmed = () =>
+    runWhenStarted(page, (confirmed) => confirmAndRestore(services, shown, confirmed));
+  if (!dryRun) return restoreWhenConfirmed();
+  runInBackground(services, restoreWhenConfirmed);
+  return false;
+}
+
+function shortNameOf({ store }: Services, { ref, name }: ChosenSource): string {
+  const listed = ref.kind === 'backup' ? store.findBackup(ref.id) : undefined;
+  return listed === undefined ? basename(name) : backupName(listed.backup);
+}
+
+/** Returns a function that opens the diff or the history of an object, if this plan names objects. */
+function objectOpener(
+  services: Services,
+  entry: ClusterEntry,
+  plan: AnyRestorePlan,
+  source: ChosenSource,
+) {
+  if (isHostedPlan(plan) || entry.definition.capabilities.inside === undefined) return undefined;
+  const comparedAt = Date.parse(plan.comparedWith ?? '');
+  const sides = {
+    entry,
+    file: source.name,
+    source: source.ref,
+    name: shortNameOf(services, source),
+    decryption: source.configured,
+    newest: entry.backups.find(({ created }) => created === comparedAt),
+  };
+  return (view: 'diff' | 'history', path: string) =>
+    runInBackground(services, async () =>
+      (await import('./planObjects')).openPlanObject(services, sides, view, path),
+    );
+}
+
+/** Shows the plan that returns to a restore's safety backup. */
+async function showRevertPlan(
+  services: Services,
+  restored: ClusterEntry,
+  plan: AnyRestorePlan,
+  revert: Revert,
+  knownSecrets: DecryptionSecrets,
+): Promise<void> {
+  // A restore can replace the cluster's tokens, so its configuration may have changed since.
+  const entry = services.store.entries.find(({ key }) => key === restored.key) ?? restored;
+  const { safetyBackup: id } = revert;
+  const reverts = { stays: staysLine(revert.stays) };
+  if (revert.by === 'undo') {
+    const { showUndoPlan } = await import('./undoChanges');
+    const changes = { entry, from: id, to: undefined, choices: { only: revert.paths } };
+    await showUndoPlan(services, { ...changes, paths: revert.paths, reverts }, knownSecrets);
+    return;
+  }
+  const source: ChosenSource = isHostedPlan(plan)
+    ? {
+        ref: { kind: 'hosted', id, group: plan.safetyGroup },
+        name: 'the safety backup',
+        configured: {},
+      }
+    : {
+        ref: backupSourceOf(entry, id),
+        name: services.store.entryOfBackup(id).backup.files[0].path,
+        configured: withEarlierSecrets(await configuredDecryption(services, entry), knownSecrets),
+      };
+  await restoreFrom(services, entry, source, {
+    dryRun: false,
+    reverts,
+    ...defined({ choices: revert.choices }),
+  });
+}
+
+/** Chooses a backup that the platform stores and restores itself. */
+async function chooseHostedSource(
+  services: Services,
+  argument: BackupArgument,
+): Promise<ChosenSource | undefined> {
+  const chosen = await chooseHosted(services, argument, 'Select a backup to restore', {
+    backup: ({ restore }) => restore === true,
+  });
+  if (chosen === undefined) return undefined;
+  const { id, group, name } = chosen.hosted;
+  return { ref: { kind: 'hosted', id, group }, name, configured: {} };
+}
+
+async function chooseSource(
+  services: Services,
+  entry: ClusterEntry,
+  argument: RestoreArgument | undefined,
+): Promise<ChosenSource | undefined> {
+  const configured = argument?.decryption ?? (await configuredDecryption(services, entry));
+  const ref = (id: string) => backupSourceOf(entry, id);
+  if (argument?.backup !== undefined) {
+    const { backup } = services.store.entryOfBackup(argument.backup.id);
+    return { ref: ref(backup.id), name: backup.files[0].path, configured };
+  }
+  const file: PickItem & { backup?: undefined } = {
+    icon: 'folder-opened',
+    label: 'Choose File…',
+    detail: 'Any snapshot file, including one outside the backup folder',
+  };
+  const items = [...backupPicks(entry, hasFile), file];
+  const picked = await services.ui.pick(items, {
+    title: `Restore ${entry.config.name}`,
+    placeHolder: 'Select a backup to restore (newest first)',
+    matchOnDescription: true,
+    matchOnDetail: true,
+  });
+  if (picked === undefined) return undefined;
+  if (picked.backup !== undefined) {
+    return { ref: ref(picked.backup.id), name: picked.backup.files[0].path, configured };
+  }
+  const uri = await services.ui.openFile({ title: 'Restore from file', openLabel: 'Choose' });
+  return uri && { ref: { kind: 'file', path: uri.fsPath }, name: uri.fsPath, configured };
+}

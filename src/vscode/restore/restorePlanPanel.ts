@@ -1,0 +1,160 @@
+import type * as vscode from 'vscode';
+import type { PlanRequest, ShownPlan, Way } from '../../runtime/messages/planMessages';
+import type { ItemSelector } from '../../core/model';
+import type { Revert } from '../../core/operations/restore/revert';
+import { isHostedPlan, isUndoPlan } from '../../core/plan';
+import type { AnyPlan } from '../../core/plan';
+import { wordsOf } from '../../sheets/planWords';
+import { systemById } from '../../systems/registry';
+import type { Services } from '../services';
+import { PlanSession } from './planSession';
+import type { AnySession, Replan } from './planSession';
+import { openPage } from '../ui/webviewPage';
+
+/** How a plan is shown, and what can be done with it. */
+export interface PlanPageOptions<Plan = AnyPlan> extends Pick<
+  ShownPlan,
+  'baseName' | 'dryRun' | 'reverts' | 'way'
+> {
+  /** The backup's short name. Default: that of its file. */
+  backupName?: string;
+  /** Whether the user wants a safety backup, even if this plan can't have one. Defaults to the plan's value. */
+  safetyBackup?: boolean;
+  replan: Replan<Plan>;
+  /** Handles *Plan Again*. By default, the same page shows the new plan. */
+  planAgain?: () => void;
+  cancel?: () => void;
+  compareBase?: (path: string) => void;
+  /** Asks for a value that the backup can't contain. Returns base64, or undefined if the user cancels. */
+  askSecretValue?: (
+    asked: { id: string; title: string },
+    from: 'file' | 'text',
+  ) => Promise<string | undefined>;
+  /** Plans another restore of the same backup. */
+  planOther?: (only: ItemSelector[]) => void;
+  planRevert?: (revert: Revert) => void;
+  takeWayOut?: (way: Way) => void;
+  /** Opens the diff or the history of an object. */
+  openObject?: ((view: 'diff' | 'history', path: string) => void) | undefined;
+  /** Plans the restore into another cluster. Absent if there is none. */
+  chooseOtherTarget?: (() => void) | undefined;
+}
+
+/** By `pageKey`. */
+const pages = new Map<
+  string,
+  Omit<PlanPageOptions, 'replan'> & { panel: vscode.WebviewPanel; session: AnySession }
+>();
+let series = 0;
+
+/**
+ * A restore plan replaces the cluster's previous one. Each undo has a panel of its own, because only its result has the
+ * paths that revert it.
+ */
+export function pageKey({ shown }: AnySession): string {
+  const { cluster } = shown.plan;
+  return isUndoPlan(shown.plan) ? `${cluster}/${shown.series}` : cluster;
+}
+
+/** Shows what a restore or an undo would do. The panel stays open, so that the plan can be read during the restore. */
+export function showRestorePlan<Plan extends AnyPlan>(
+  { context }: Pick<Services, 'context'>,
+  plan: Plan,
+  options: PlanPageOptions<Plan>,
+): PlanSession<Plan> {
+  const { dryRun, replan, reverts, safetyBackup = plan.safetyBackup } = options;
+  const { title: system = plan.system, capabilities } = systemById(plan.system) ?? {};
+  const covers = isHostedPlan(plan) ? capabilities?.hosted?.covers : undefined;
+  const kinds = isUndoPlan(plan) ? undefined : capabilities?.contents?.compare?.kinds;
+  const session: PlanSession<Plan> = new PlanSession(
+    {
+      plan,
+      backupName: options.backupName ?? plan.source,
+      objects: options.openObject && { kinds },
+      baseName: options.baseName,
+      reverts,
+      way: options.way,
+      system,
+      covers,
+      answers: capabilities?.answers,
+      dryRun,
+      hasOtherTargets: options.chooseOtherTarget !== undefined,
+      safetyBackup,
+      series: ++series,
+    },
+    { replan, onChange: () => postPlan(key) },
+  );
+  const key = pageKey(session);
+  const title = `${wordsOf(plan).title} plan: ${plan.cluster}`;
+  pages.get(key)?.session.end();
+  const panel = pages.get(key)?.panel ?? openPanel(context.extensionUri, key, title);
+  pages.set(key, { ...options, panel, session });
+  postPlan(key);
+  panel.reveal();
+  return session;
+}
+
+function openPanel(extension: vscode.Uri, key: string, title: string): vscode.WebviewPanel {
+  const panel = openPage(extension, 'plan', 'clusterBackup.restorePlan', title);
+  panel.webview.onDidReceiveMessage((request: PlanRequest) => handlePlanRequest(key, request));
+  panel.onDidDispose(() => {
+    pages.get(key)?.session.end();
+    pages.delete(key);
+  });
+  return panel;
+}
+
+/** Closes a plan, unless its restore has started or another plan has replaced it. */
+export function closeUnusedPlan(session: AnySession): void {
+  const { outcome } = session.shown;
+  const page = pages.get(pageKey(session));
+  if (page?.session === session && outcome === undefined) page.panel.dispose();
+}
+
+/** Returns false if the page was closed, or shows another plan. */
+export function revealPlan(session: AnySession): boolean {
+  const page = pages.get(pageKey(session));
+  if (page?.session !== session) return false;
+  page.panel.reveal();
+  return true;
+}
+
+export function shownPlanOf(key: string): ShownPlan | undefined {
+  return pages.get(key)?.session.shown;
+}
+
+/** A hidden page loses messages, and sends `ready` when it becomes visible again. */
+function postPlan(key: string): void {
+  void pages.get(key)?.panel.webview.postMessage({ shown: shownPlanOf(key) });
+}
+
+export function handlePlanRequest(key: string, request: PlanRequest): void {
+  const page = pages.get(key);
+  if (page === undefined) return;
+  const { session } = page;
+  const { type } = request;
+  if (type === 'close') page.panel.dispose();
+  else if (type === 'choose') session.choose(request.choices, request.edit, request.safetyBackup);
+  else if (type === 'forget') session.setSecretValue(request.id, undefined);
+  else if (type === 'cancel') page.cancel?.();
+  else if (type === 'diffBase') page.compareBase?.(request.path);
+  else if (type === 'replan' && page.planAgain) page.planAgain();
+  else if (type === 'replan') session.replan();
+  else if (type === 'afterwards') page.planOther?.(request.only);
+  else if (type === 'wayOut') page.takeWayOut?.(request.way);
+  else if (type === 'otherTarget') page.chooseOtherTarget?.();
+  else if (type === 'diff' || type === 'history') page.openObject?.(type, request.path);
+  else if (type === 'revert') {
+    const revert = session.shown.outcome?.revert;
+    if (typeof revert === 'object') page.planRevert?.(revert);
+  } else if (type === 'give') {
+    const { id, from } = request;
+    const { changes, items } = session.shown.plan;
+    const requester =
+      changes?.find((one) => one.id === id) ?? items.find(({ asks }) => asks?.id === id);
+    if (requester?.asks === undefined) return;
+    void page.askSecretValue?.({ id, title: requester.asks.title }, from).then((secretValue) => {
+      if (secretValue !== undefined) session.setSecretValue(id, secretValue);
+    });
+  } else if (type === 'ready' || !session.confirm(request.edit)) postPlan(key);
+}

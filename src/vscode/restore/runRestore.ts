@@ -1,0 +1,178 @@
+import type { ResolvedCluster } from '../../runtime/cluster/resolvedCluster';
+import type { SourceRef } from '../../runtime/cluster/createClusterDependencies';
+import { messageOf, toErrorInfo } from '../../core/errors';
+import type { ErrorInfo } from '../../core/errors';
+import { unfinishedText } from '../../core/operations/replace/unfinishedText';
+import type { RestoreResult } from '../../core/operations/restore/itemisedRestore';
+import { revertOf } from '../../core/operations/restore/revert';
+import type { Revert } from '../../core/operations/restore/revert';
+import { isHostedPlan } from '../../core/plan';
+import type { AnyRestorePlan } from '../../core/plan';
+import type { AskKey, DecryptionSecrets } from '../../core/ports';
+import { secondPlanChoices } from '../../core/restoreChoices';
+import { commands } from '../../ids';
+import { restoreChecksText } from '../../sheets/restore';
+import { restoredMessage } from '../../sheets/restoreOutcome';
+import { waysAdvice } from '../../sheets/unfinished';
+import { spanText } from '../../text/figures';
+import type { ConfirmedPlan } from './planSession';
+import { revealPlan } from './restorePlanPanel';
+import type { Services } from '../services';
+import { errorMessage, STILL_SEALED } from '../ui/messages/errorMessage';
+import { offerWaysOut } from '../ui/messages/unfinishedMessage';
+import { showCommandError } from '../commands/runCommand';
+import { runOperation } from '../commands/runOperation';
+import {
+  confirmPlan,
+  copySafetyBackup,
+  failureOutcome,
+  incompleteText,
+  logFailure,
+  notify,
+} from './planRun';
+import type { PlanPage } from './planRun';
+
+/** A plan's page, and what it restores. */
+export interface ShownRestore extends PlanPage<AnyRestorePlan> {
+  target: { source: SourceRef; cluster: ResolvedCluster; decryption: DecryptionSecrets };
+  /** Has the keys that the plan was made with. */
+  askKey?: AskKey | undefined;
+}
+
+/** Asks for confirmation, restores exactly the plan that was shown, and reports the result. */
+export async function confirmAndRestore(
+  services: Services,
+  shown: ShownRestore,
+  { plan, payloads }: ConfirmedPlan<AnyRestorePlan>,
+): Promise<'over' | 'again'> {
+  const { entry, target, page } = shown;
+  const checkSecrets = await askCheckSecret(services, plan);
+  if (checkSecrets === undefined) {
+    page.setOutcome(undefined);
+    return 'again';
+  }
+  if (!(await confirmPlan(services, page))) return 'again';
+  const start = performance.now();
+  try {
+    const params = { ...target, plan, checkSecrets, payloads };
+    const result = await runOperation(
+      services,
+      `Restore ${plan.cluster}`,
+      'restore',
+      params,
+      undefined,
+      undefined,
+      shown.askKey,
+    );
+    void reportResult(services, shown, result, spanText((performance.now() - start) / 1000));
+    if (result.safetyBackup !== undefined && !isHostedPlan(plan)) copySafetyBackup(services, entry);
+    return 'over';
+  } catch (error) {
+    const info = await withUnfinished(services, shown, toErrorInfo(error));
+    const { message, code, changes, safetyBackup, unfinished } = info;
+    const second = secondPlanChoices(plan, code);
+    if (second !== undefined) {
+      page.setOutcome(undefined);
+      page.choose(second, 0);
+      revealPlan(page);
+      const text = `"${plan.cluster}" refused the backup and is unchanged, so check the second plan.`;
+      void services.ui.warn(errorMessage(info, text));
+      return 'again';
+    }
+    const outcome = { ...failureOutcome(info), changes, safetyBackup };
+    if (unfinished !== undefined) {
+      page.setOutcome({ ...outcome, next: waysAdvice(unfinished), unfinished });
+      // This step is complete, and a later one may restore the rest.
+      if (page.shown.way !== undefined && code === 'core.restoreUnfinished') return 'over';
+      logFailure(services, info);
+      offerWaysOut(services.ui, entry, unfinished, { more: message, code });
+      return 'again';
+    }
+    const revert = revertFor(shown, info);
+    page.setOutcome({ ...outcome, revert });
+    // The page does not offer to repeat a restore of a whole cluster.
+    const isWhole = !isHostedPlan(plan) && plan.changes === undefined;
+    // A sealed cluster accepts no other restore, so the notification offers to recover it instead.
+    if (STILL_SEALED.test(code)) throw error;
+    if (typeof revert === 'object') void reportIncomplete(services, shown, info, revert);
+    else if (isWhole) throw error;
+    else if (outcome.kind === 'failed')
+      void showCommandError(services, commands.restoreBackup, info);
+    else if (isHostedPlan(plan)) void services.ui.warn(incompleteText(plan, info));
+    return isWhole ? 'over' : 'again';
+  } finally {
+    if (isHostedPlan(plan)) void services.hosted.refresh(entry);
+    void services.store.refreshHealth(entry);
+  }
+}
+
+/** A process that was killed, as after a slow cancel, has neither cleaned up nor reported what it left. */
+async function withUnfinished(
+  { client, log }: Services,
+  { target: { cluster }, page }: ShownRestore,
+  error: ErrorInfo,
+): Promise<ErrorInfo> {
+  const mayBeKilled = error.code === 'core.cancelled' || error.code === 'core.unexpected';
+  if (!mayBeKilled || error.unfinished || page.shown.plan.changes === undefined) return error;
+  const orNothing = (cause: unknown) => {
+    log.warn(`The restore could not be cleaned up: ${messageOf(cause)}`);
+    return [];
+  };
+  await client.call('resume', { cluster, isLocalOnly: true }).catch(orNothing);
+  const unfinished = await client.call('unfinished', { cluster }).catch(orNothing);
+  if (unfinished.length === 0) return error;
+  return { ...error, message: `${error.message} ${unfinishedText(unfinished)}`, unfinished };
+}
+
+/** The safety backup of a way out has half-restored files, so it is not offered. */
+function revertFor({ page, entry }: ShownRestore, result: RestoreResult | ErrorInfo) {
+  const { plan, way } = page.shown;
+  return way === undefined ? revertOf(plan, result, entry.definition.capabilities) : undefined;
+}
+
+async function reportResult(
+  services: Services,
+  shown: ShownRestore,
+  result: RestoreResult,
+  duration: string,
+): Promise<void> {
+  const { plan, backupName } = shown.page.shown;
+  const { changes, safetyBackup } = result;
+  const revert = revertFor(shown, result);
+  const message = restoreChecksText(plan, result);
+  shown.page.setOutcome({ kind: 'done', message, duration, changes, safetyBackup, revert });
+  const { text, isPartial } = restoredMessage(
+    plan,
+    backupName,
+    typeof revert !== 'string',
+    changes,
+  );
+  await notify(services, shown, isPartial ? 'warn' : 'info', text, revert);
+}
+
+async function reportIncomplete(
+  services: Services,
+  shown: ShownRestore,
+  error: ErrorInfo,
+  revert: Revert,
+): Promise<void> {
+  logFailure(services, error);
+  const level = error.category === 'cancelled' ? 'warn' : 'error';
+  await notify(services, shown, level, incompleteText(shown.page.shown.plan, error), revert);
+}
+
+/** Returns undefined if the user cancels. With an empty answer, the check uses the current token. */
+async function askCheckSecret(
+  services: Services,
+  plan: AnyRestorePlan,
+): Promise<Record<string, string> | undefined> {
+  if (plan.asksForSecret === undefined) return {};
+  const { field, reason } = plan.asksForSecret;
+  const value = await services.ui.input({
+    title: `Restore ${plan.cluster}`,
+    prompt: `${reason}. Enter a ${field} from the time of the backup to check the restore with. Leave it empty to keep using the current one.`,
+    password: true,
+  });
+  if (value === undefined) return undefined;
+  return value === '' ? {} : { [field]: value };
+}

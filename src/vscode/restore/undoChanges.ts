@@ -1,0 +1,162 @@
+import * as vscode from 'vscode';
+import { withEarlierSecrets } from '../../runtime/secrets/earlierSecrets';
+import { backupSourceOf } from '../../runtime/cluster/clusterEntry';
+import { newerFirst } from '../../core/backups/backup';
+import type { Revert } from '../../core/operations/restore/revert';
+import { choicesByPath, selectExactly } from '../../core/operations/undo/selection';
+import type { UndoChoices, UndoPlan } from '../../core/plan';
+import type { DecryptionSecrets } from '../../core/ports';
+import { applicableEntries } from '../../core/sheet';
+import { commands } from '../../ids';
+import type { UndoTarget } from '../../runtime/calls/undoOperations';
+import type { ShownPlan } from '../../runtime/messages/planMessages';
+import { undoableChanges } from '../documents/comparisonTabs';
+import type { BackupChanges } from '../documents/comparisonTabs';
+import type { PlanSession } from './planSession';
+import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
+import { configuredDecryption, withDecryption } from '../secrets/decryption';
+import type { Services } from '../services';
+import { isSafetyBackupEnabled } from '../settings';
+import { backupName, hasFile } from '../tree/backupItem';
+import { backupPicks, chooseCluster } from '../commands/choose';
+import { compareBackupObjectWithLive } from '../documents/compareObject';
+import { openPlanObject } from './planObjects';
+import { runWhenStarted } from './planRun';
+import { confirmAndUndo, undoReplanner } from './runUndo';
+import { runCommand } from '../commands/runCommand';
+import { runOperation } from '../commands/runOperation';
+import { chooseBackupByTime } from './chooseTime';
+
+interface UndoRequest extends Omit<BackupChanges, 'path'>, Pick<ShownPlan, 'reverts'> {
+  /** Set if exactly these objects are meant, and none below them. */
+  paths?: readonly string[];
+}
+
+/**
+ * *Undo Changes…*: shows the plan for undoing what changed between two backups, or since one.
+ *
+ * @param argument a URI, if the command was run from the title bar of a comparison
+ */
+export async function undoChanges(
+  services: Services,
+  argument?: unknown,
+): Promise<PlanSession<UndoPlan> | undefined> {
+  const shown = argument instanceof vscode.Uri ? undoableChanges(services) : undefined;
+  const changes = shown ?? (await askForBackups(services));
+  if (changes === undefined) return undefined;
+  return showUndoPlan(services, { ...changes, paths: applicableEntries([changes.path]) });
+}
+
+async function askForBackups(services: Services): Promise<BackupChanges | undefined> {
+  const entry = await chooseCluster(
+    services,
+    undefined,
+    'Select a cluster to undo changes in',
+    ({ definition }) => definition.capabilities.undo !== undefined,
+  );
+  if (entry === undefined) return undefined;
+  const from = await chooseBackupByTime(services, entry, 'Undo Changes Since');
+  if (from === undefined) return undefined;
+  const now = {
+    icon: 'pulse',
+    label: `${entry.config.name} now`,
+    detail: 'The cluster as it is now: all changes since the backup',
+    backup: undefined,
+  };
+  const later = backupPicks(entry, (backup) => hasFile(backup) && newerFirst(backup, from) < 0);
+  const picked = await services.ui.pick([now, ...later], {
+    placeHolder: 'Select a state from after the changes',
+    matchOnDescription: true,
+  });
+  return picked && { entry, from: from.id, to: picked.backup?.id, choices: {} };
+}
+
+/** Returns undefined if a backup is encrypted and the user cancels. */
+export async function showUndoPlan(
+  services: Services,
+  request: UndoRequest,
+  known?: DecryptionSecrets,
+): Promise<PlanSession<UndoPlan> | undefined> {
+  const { store, secrets } = services;
+  const { entry, from, to, choices, paths = [] } = request;
+  const cluster = await store.resolve(entry, secrets.storedOrPrompt);
+  const configured = await configuredDecryption(services, entry);
+  let decryption = known === undefined ? configured : withEarlierSecrets(configured, known);
+  const subject = `the backups of ${entry.config.name}`;
+  return withDecryption(services, subject, decryption, async (entered) => {
+    decryption = withEarlierSecrets(entered, decryption);
+    const side = (id: string) => ({ source: backupSourceOf(entry, id), decryption });
+    const target = { cluster, from: side(from), to: to === undefined ? undefined : side(to) };
+    const params = { ...target, safetyBackup: isSafetyBackupEnabled() };
+    const title = `Plan the undo in ${entry.config.name}`;
+    const planWith = (chosen: UndoChoices) =>
+      runOperation(services, title, 'planUndo', { ...params, choices: chosen });
+    let plan = await planWith(choices);
+    // A key can have the path of a folder, which also chooses the keys below it.
+    if (paths.some((path) => path.endsWith('/'))) {
+      const all = plan.changes.map((change) => change.path);
+      plan = await planWith(selectExactly(paths, all));
+    }
+    return openUndoPage(services, request, target, plan);
+  });
+}
+
+function openUndoPage(
+  services: Services,
+  { entry, from, to, reverts }: UndoRequest,
+  target: UndoTarget,
+  plan: UndoPlan,
+): PlanSession<UndoPlan> {
+  const { store } = services;
+  const { decryption = {} } = target.from;
+  const { backup } = store.entryOfBackup(plan.from.backupId ?? from);
+  const base = to === undefined ? undefined : store.entryOfBackup(plan.to.backupId ?? to).backup;
+  const sides = {
+    entry,
+    source: backupSourceOf(entry, backup.id),
+    file: backup.files[0].path,
+    name: backupName(backup),
+    decryption,
+  };
+  const inBackground = (run: () => Promise<unknown>) =>
+    void runCommand(services, commands.undoChanges, run);
+  const planOther = (other: Omit<UndoRequest, 'entry'>) => {
+    // The configuration may have changed while the page was open.
+    const current = store.entries.find(({ key }) => key === entry.key) ?? entry;
+    return showUndoPlan(services, { ...other, entry: current }, decryption);
+  };
+  const planRevert = (revert: Revert) => {
+    if (revert.by !== 'undo') return;
+    const choices = { only: revert.paths, except: revert.except };
+    inBackground(() => planOther({ from: revert.safetyBackup, to: revert.to, choices }));
+  };
+  const planAgain = async () => {
+    // The conflicts may have other values by now, so the user decides about them again.
+    const choices = choicesByPath(page.shown.plan, { ...page.shown.choices, conflicts: {} });
+    if (await planOther({ from, to, choices, reverts })) closeUnusedPlan(page);
+  };
+  const abort = new AbortController();
+  const page: PlanSession<UndoPlan> = showRestorePlan(services, plan, {
+    dryRun: false,
+    reverts,
+    backupName: sides.name,
+    baseName: base && backupName(base),
+    safetyBackup: isSafetyBackupEnabled(),
+    replan: undoReplanner(services, target),
+    planAgain: () => inBackground(planAgain),
+    planRevert,
+    cancel: () => abort.abort(),
+    openObject: (view, path) => inBackground(() => openPlanObject(services, sides, view, path)),
+    compareBase: (path) => {
+      if (base === undefined) return;
+      inBackground(() =>
+        compareBackupObjectWithLive(services, { entry, backup: base }, decryption, path),
+      );
+    },
+  });
+  const shown = { entry, target, page, planRevert, abort };
+  inBackground(() =>
+    runWhenStarted(page, (confirmed) => confirmAndUndo(services, shown, confirmed.plan)),
+  );
+  return page;
+}

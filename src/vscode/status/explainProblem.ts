@@ -1,0 +1,114 @@
+import * as vscode from 'vscode';
+import type { ClusterArgument } from '../commands/choose';
+import { secretNeeds } from '../../core/config/secretNeeds';
+import type { ErrorInfo } from '../../core/errors';
+import { applicableEntries, noticeText } from '../../core/sheet';
+import { commands } from '../../ids';
+import { backupSheet } from '../../sheets/backup';
+import { isCredentialError } from '../../sheets/cluster';
+import { TRY_AGAIN } from '../commands/runCommand';
+import { copyTargets } from '../store/copyLocations';
+import type { Services } from '../services';
+import type { ClusterEntry, ListedBackup } from '../store/clusterStore';
+import { errorMessage } from '../ui/messages/errorMessage';
+import { messageFrom } from '../ui/messages/message';
+import { flashStatusMessage, withStatusBarProgress } from '../ui/progress';
+import type { SheetNode } from '../tree/nodes';
+import { isFolderMissing } from '../tree/menus';
+
+const ENTER_SECRETS = 'Enter Secrets…';
+const OPEN_CONFIGURATION = 'Open Configuration';
+const BACK_UP = 'Back Up Now…';
+const REFILL = 'Refill from Copies…';
+const DELETE = 'Delete Backup…';
+
+/** The command of each button. */
+const BUTTON_COMMANDS: Readonly<Record<string, string>> = {
+  [ENTER_SECRETS]: commands.enterSecrets,
+  [OPEN_CONFIGURATION]: commands.openConfig,
+  [BACK_UP]: commands.createBackup,
+  [REFILL]: commands.refillFolder,
+  [DELETE]: commands.deleteBackup,
+};
+
+/** Handles a click on a red row: asks for a missing secret, or shows the error with buttons for what to do. */
+export async function explainProblem(
+  services: Services,
+  { entry, error, backup }: ClusterArgument & Pick<SheetNode, 'error'>,
+): Promise<void> {
+  if (entry === undefined) return;
+  if (error?.code === 'config.secretMissing' && (await askMissingSecrets(services, entry))) return;
+  // Not awaited, because a notification stays until it is closed.
+  if (error !== undefined) void showError(services, entry, error);
+  else if (backup !== undefined)
+    void showMissingBackup(services, services.store.entryOfBackup(backup.id));
+}
+
+function storedSecretNeeds({ config, definition }: ClusterEntry) {
+  return secretNeeds(config, definition).filter(({ reference }) => 'secret' in reference);
+}
+
+/** @returns false if there was nothing to ask for, because the secret comes from the environment */
+async function askMissingSecrets(
+  { secrets, store }: Services,
+  entry: ClusterEntry,
+): Promise<boolean> {
+  let hasAsked = false;
+  for (const need of storedSecretNeeds(entry)) {
+    if (await secrets.stored(need)) continue;
+    hasAsked = true;
+    if ((await secrets.ask(need)) === undefined) break;
+  }
+  if (hasAsked) await store.refreshHealth(entry);
+  return hasAsked;
+}
+
+async function showError(services: Services, entry: ClusterEntry, error: ErrorInfo): Promise<void> {
+  const { code } = error;
+  const canEnter = isCredentialError(code, entry.definition) && storedSecretNeeds(entry).length > 0;
+  const canRefill =
+    code === 'vault.notMounted' && isFolderMissing(entry) && copyTargets(entry).length > 0;
+  const buttons = applicableEntries([
+    canEnter && ENTER_SECRETS,
+    TRY_AGAIN,
+    canRefill && REFILL,
+    OPEN_CONFIGURATION,
+  ]);
+  const answer = await services.ui.error(errorMessage(error), ...buttons);
+  // The configuration may have changed while the notification was open.
+  const current = services.store.entries.find(({ key }) => key === entry.key);
+  if (current === undefined) return;
+  if (answer !== TRY_AGAIN) return runButton(answer, { entry: current });
+  const { name } = current.config;
+  const errors = await withStatusBarProgress(`Checking ${name}`, () => recheck(services, current));
+  const remaining = errors.find((one) => one.code === code) ?? errors[0];
+  if (remaining === undefined) flashStatusMessage('check', `${name}: the problem is solved`);
+  else await showError(services, current, remaining);
+}
+
+/** Repeats the requests behind a cluster's rows, and returns their errors. */
+async function recheck({ store, contents, hosted }: Services, entry: ClusterEntry) {
+  const failed = [contents, hosted].filter((list) => list.of(entry).error !== undefined);
+  await Promise.all([
+    store.refreshCopies(entry),
+    store.refreshBackups(),
+    store.refreshHealth(entry),
+    ...failed.map((list) => list.refresh(entry)),
+  ]);
+  const { health, unknown } = store.entries.find(({ key }) => key === entry.key) ?? entry;
+  return applicableEntries([
+    health.state === 'unreachable' && health.error,
+    ...unknown.map(({ error }) => error),
+    ...failed.map((list) => list.of(entry).error),
+  ]);
+}
+
+async function showMissingBackup({ ui }: Services, { entry, backup }: ListedBackup) {
+  const text = messageFrom(noticeText(backupSheet(backup.files[0]).verdict));
+  await runButton(await ui.warn(text, BACK_UP, DELETE), { entry, backup });
+}
+
+async function runButton(title: string | undefined, row: object): Promise<void> {
+  const command = BUTTON_COMMANDS[title ?? ''];
+  if (command !== undefined) await vscode.commands.executeCommand(command, row);
+}

@@ -1,0 +1,213 @@
+import * as vscode from 'vscode';
+import { basename } from 'node:path';
+import { commands } from '../../ids';
+import { VERDICT_TITLES } from '../../core/verdict/verdictReport';
+import { hasFailed } from '../../sheets/clusterState';
+import { TRY_AGAIN, runCommand, withCurrentEntry } from '../commands/runCommand';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { Observable } from '../store/observable';
+import { remedyFor } from '../ui/remedies';
+import { CONFIG_FILE } from '../../runtime/environment/userFolders';
+import type { ConfigProblem } from '../../core/config/parse';
+import { messageFrom } from '../ui/messages/message';
+import { editorAdvice } from '../ui/messages/errorMessage';
+import type { Message } from '../ui/messages/message';
+
+/** The delay before an overdue backup is reported, so that an agent can catch up after the machine wakes. */
+const MISSED_DELAY_MS = 2 * 60_000;
+/** More problems than this are combined into one notification. */
+const MAX_SEPARATE = 2;
+const SHOWN_STORAGE_KEY = 'notices.told';
+const MAX_REMEMBERED = 500;
+
+interface ProblemNotification {
+  /** Identifies the problem, so that it is shown only once across all windows. */
+  key: string;
+  severity: 'warning' | 'bad';
+  message: Message;
+  actions: Action[];
+}
+
+type Action = [title: string, command: string, argument?: object];
+
+/**
+ * Notifies the user of failed scheduled runs, and of damaged, vanished or overdue backups. Each problem is shown once, in the
+ * focused window. Nothing is shown when it is resolved.
+ */
+export class ProblemNotifier extends Observable {
+  /** When each problem was first seen. */
+  readonly #firstSeen = new Map<string, number>();
+
+  constructor(
+    private readonly services: Pick<Services, 'store' | 'policyStatus' | 'runs' | 'ui' | 'log'>,
+    /** Shared by all windows. */
+    private readonly memory: vscode.Memento,
+    private readonly options = {
+      settleMs: MISSED_DELAY_MS,
+      isFocused: () => vscode.window.state.focused,
+    },
+  ) {
+    super();
+    const { policyStatus, runs } = services;
+    this.subscriptions.push(
+      showConfigProblems(services),
+      policyStatus.onDidChange(() => this.check()),
+      runs.onDidChange(() => this.check()),
+      vscode.window.onDidChangeWindowState(() => this.check()),
+    );
+  }
+
+  /** Shows the notifications that are due. */
+  check(): void {
+    clearTimeout(this.timer);
+    const now = Date.now();
+    const all = this.services.store.entries.flatMap((entry) => this.#notificationsFor(entry));
+    for (const key of this.#firstSeen.keys()) {
+      if (!all.some((notification) => notification.key === key)) this.#firstSeen.delete(key);
+    }
+    const { settleMs, isFocused } = this.options;
+    if (!isFocused()) return;
+    const shown = new Set(this.memory.get<string[]>(SHOWN_STORAGE_KEY, []));
+    const pending = all.filter(({ key }) => !shown.has(key));
+    const due = pending.filter(({ key }) => {
+      const since = this.#firstSeen.get(key) ?? now;
+      this.#firstSeen.set(key, since);
+      return !key.startsWith('missed:') || now - since >= settleMs;
+    });
+    if (due.length < pending.length) this.timer = setTimeout(() => this.check(), settleMs).unref();
+    if (due.length === 0) return;
+    const kept = [...shown, ...due.map(({ key }) => key)].slice(-MAX_REMEMBERED);
+    void this.memory.update(SHOWN_STORAGE_KEY, kept);
+    if (due.length <= MAX_SEPARATE) for (const notification of due) void this.#show(notification);
+    else void this.#show(combineNotifications(due));
+  }
+
+  #notificationsFor(entry: ClusterEntry): ProblemNotification[] {
+    const { policyStatus, runs } = this.services;
+    const { name } = entry.config;
+    const { lines, verdict } = policyStatus.of(entry);
+    const cluster = entry.judged.key;
+    const hasFailure = lines.some(({ code }) => code === 'failed');
+    const activity = runs.lastFinished(name);
+    return lines.flatMap((line): ProblemNotification | [] => {
+      const { code, severity, label, text, id } = line;
+      const key = {
+        // A failure already explains why the backup is overdue.
+        overdue: !hasFailure && `missed:${cluster}:${verdict?.backup?.created ?? 0}`,
+        damaged: `damaged:${id ?? ''}`,
+        vanished: `vanished:${cluster}:${entry.vanished[0]?.id ?? ''}`,
+        // A manual backup has its own notification.
+        gap: verdict?.backup?.scheduled && `gap:${cluster}`,
+        foldersUndecided: verdict?.backup?.scheduled && `folders:${cluster}:${text}`,
+        // A failed run is retried many times, so notify only once until a run succeeds.
+        failed:
+          activity &&
+          hasFailed(activity) &&
+          `failed:${cluster}:${runs.lastSuccessful(name)?.id ?? ''}`,
+      }[code];
+      if (!key) return [];
+      const message = { ...messageFrom(`${name}: ${text}`), next: editorAdvice(line) };
+      if (code === 'failed') {
+        const actions: Action[] = [
+          [TRY_AGAIN, commands.createBackup, { entry }],
+          ['Show Log', commands.showActivityLog, { kind: 'activity', activity }],
+        ];
+        return { key, severity, message: { ...message, code: activity?.error?.code }, actions };
+      }
+      const show: Action = ['Show Overview', commands.showOverview, { entry }];
+      const remedy = remedyFor(code, verdict, entry);
+      if (!line.isReason || verdict === undefined || remedy === undefined) {
+        return { key, severity, message, actions: [show] };
+      }
+      const state = VERDICT_TITLES[verdict.state];
+      const actions: Action[] = [[remedy.title, remedy.command, { entry }], show];
+      return { key, severity, message: { text: `${name}: ${state} · ${label}.` }, actions };
+    });
+  }
+
+  async #show({ severity, message, actions }: Omit<ProblemNotification, 'key'>): Promise<void> {
+    const { ui } = this.services;
+    const titles = actions.map(([title]) => title);
+    const answer = await ui[severity === 'bad' ? 'error' : 'warn'](message, ...titles);
+    const [, command, argument] = actions.find(([title]) => title === answer) ?? [];
+    if (command === undefined) return;
+    await runCommand(this.services, command, async () =>
+      vscode.commands.executeCommand(command, withCurrentEntry(this.services, argument)),
+    );
+  }
+}
+
+function combineNotifications(
+  notifications: readonly ProblemNotification[],
+): Omit<ProblemNotification, 'key'> {
+  return {
+    severity: notifications.some(({ severity }) => severity === 'bad') ? 'bad' : 'warning',
+    message: {
+      text: `${notifications.length} backup problems need attention.`,
+      notices: notifications.map(({ severity: tone, message: { text, more, next, code } }) => ({
+        tone,
+        title: text,
+        text: more,
+        next,
+        code,
+      })),
+    },
+    actions: [['Show Overview', commands.showOverview]],
+  };
+}
+
+/** The pause in typing after which the text is checked. */
+const DEBOUNCE_MS = 400;
+
+/** Shows errors and warnings in the configuration files as diagnostics, including while they are edited. */
+function showConfigProblems({ store }: Pick<Services, 'store'>): vscode.Disposable {
+  const collection = vscode.languages.createDiagnosticCollection('Cluster Backup');
+  let timer: NodeJS.Timeout | undefined;
+  const updateDiagnostics = async () => {
+    if (!vscode.workspace.isTrusted) return;
+    const [{ systems }, { parseConfig }, { readConfigText }] = await Promise.all([
+      import('../store/lazyDependencies'),
+      import('../../core/config/parse'),
+      import('../configText'),
+    ]);
+    for (const file of store.configFiles()) {
+      const text = await readConfigText(file);
+      const options = { systems, defaultBackupFolder: store.folders.backupFolder };
+      const { problems, warnings = [] } = parseConfig(text, file, options);
+      const { Error: error, Warning: warning } = vscode.DiagnosticSeverity;
+      collection.set(vscode.Uri.file(file), [
+        ...problems.map((problem) => toDiagnostic(text, problem, error)),
+        ...warnings.map((problem) => toDiagnostic(text, problem, warning)),
+      ]);
+    }
+  };
+  const scheduleUpdate = () => {
+    clearTimeout(timer);
+    // The tree already reports files that can't be read.
+    timer = setTimeout(() => void updateDiagnostics().catch(() => undefined), DEBOUNCE_MS);
+  };
+  return vscode.Disposable.from(
+    collection,
+    store.onDidChange((entry) => entry === undefined && scheduleUpdate()),
+    vscode.workspace.onDidChangeTextDocument(({ document }) => {
+      if (basename(document.uri.fsPath) === CONFIG_FILE) scheduleUpdate();
+    }),
+    { dispose: () => clearTimeout(timer) },
+  );
+}
+
+/** Marks the problem from its offset to the end of the line. */
+function toDiagnostic(
+  text: string,
+  { offset, line, message }: ConfigProblem,
+  severity: vscode.DiagnosticSeverity,
+): vscode.Diagnostic {
+  const start = text.lastIndexOf('\n', offset - 1) + 1;
+  const end = text.indexOf('\n', offset);
+  const length = (end < 0 ? text.length : end) - start;
+  const range = new vscode.Range(line - 1, offset - start, line - 1, length);
+  const shown = new vscode.Diagnostic(range, message, severity);
+  shown.source = 'Cluster Backup';
+  return shown;
+}

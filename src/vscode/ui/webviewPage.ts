@@ -1,0 +1,85 @@
+import { randomBytes } from 'node:crypto';
+import * as vscode from 'vscode';
+import { htmlText } from '../../text/escape';
+
+/** A screen of src/webview, built to dist/webview. */
+export type Screen = 'backup' | 'history' | 'overview' | 'plan' | 'policy' | 'sheet';
+
+function webviewFolder(extension: vscode.Uri): vscode.Uri {
+  return vscode.Uri.joinPath(extension, 'dist', 'webview');
+}
+
+/** Allows a page only to run its own script and to read its own folder. */
+export function pageOptions(extension: vscode.Uri): vscode.WebviewOptions {
+  return {
+    enableScripts: true,
+    enableForms: false,
+    enableCommandUris: false,
+    localResourceRoots: [webviewFolder(extension)],
+  };
+}
+
+/**
+ * Opens a panel with a screen. Add the message listener immediately, because the page sends the first message.
+ *
+ * @param title for the tab, and for screen readers
+ */
+export function openPage(
+  extension: vscode.Uri,
+  screen: Screen,
+  viewType: string,
+  title: string,
+): vscode.WebviewPanel {
+  const panel = vscode.window.createWebviewPanel(
+    viewType,
+    title,
+    { viewColumn: vscode.ViewColumn.Active },
+    { ...pageOptions(extension), enableFindWidget: true },
+  );
+  panel.webview.html = pageHtml(panel.webview, extension, screen, title);
+  return panel;
+}
+
+/**
+ * Returns the HTML that loads a screen. It contains no data, which is sent by message once the script is ready.
+ *
+ * @param title for screen readers
+ */
+export function pageHtml(
+  webview: vscode.Webview,
+  extension: vscode.Uri,
+  screen: Screen,
+  title: string,
+): string {
+  const nonce = randomBytes(18).toString('base64url');
+  const file = (name: string) =>
+    htmlText(webview.asWebviewUri(vscode.Uri.joinPath(webviewFolder(extension), name)).toString());
+  const policy = [
+    "default-src 'none'",
+    `style-src ${webview.cspSource}`,
+    `font-src ${webview.cspSource}`,
+    `script-src 'nonce-${nonce}'`,
+  ].join('; ');
+  return `<!DOCTYPE html>
+<html lang="${htmlText(vscode.env.language)}">
+<head>
+<meta charset="utf-8">
+<meta http-equiv="Content-Security-Policy" content="${htmlText(policy)}">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<title>${htmlText(title)}</title>
+<link rel="stylesheet" href="${file('codicon.css')}">
+<link rel="stylesheet" href="${file(`${screen}.css`)}">
+</head>
+<body>
+<script nonce="${nonce}" src="${file(`${screen}.js`)}"></script>
+</body>
+</html>`;
+}
+
+/** A message from the `sheet` page: `ready`, `answer`, or the ID of an action. */
+export interface SheetRequest {
+  type: string;
+  on?: string;
+  value?: string | boolean;
+}
+

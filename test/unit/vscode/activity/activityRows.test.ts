@@ -1,0 +1,56 @@
+import assert from 'node:assert/strict';
+import type { Activity } from '../../../../src/core/operations/activity';
+import { activityTitle, foldActivities } from '../../../../src/vscode/activity/activityRows';
+
+/** An activity that starts at this second, and takes one second. */
+function at(second: number, kind: Activity['kind'], changes: Partial<Activity> = {}): Activity {
+  const [started = '', finished = ''] = [second, second + 1].map((s) =>
+    new Date(s * 1000).toISOString(),
+  );
+  const id = `${kind}${second}`;
+  return { id, kind, cluster: 'prod', by: 'test', state: 'done', started, finished, ...changes };
+}
+
+const rowsOf = (...oldestFirst: Activity[]) =>
+  foldActivities(oldestFirst.reverse()).map(({ activity, folded }) =>
+    [activity?.id ?? 'background', ...folded.map(({ id }) => id)].join(' '),
+  );
+
+describe('The rows of the Activity view', () => {
+  const scheduled = true;
+
+  it('fold a copy into the row of the backup before it', () => {
+    assert.deepEqual(rowsOf(at(0, 'backup'), at(2, 'copy'), at(10, 'backup'), at(12, 'copy')), [
+      'backup10 copy12',
+      'backup0 copy2',
+    ]);
+  });
+
+  it('fold other background work into one row', () => {
+    const rows = rowsOf(
+      at(0, 'backup', { scheduled }),
+      at(2, 'backup'),
+      at(4, 'copy', { cluster: 'other' }),
+      at(6, 'prune', { scheduled }),
+      at(500, 'copy'),
+      at(600, 'verify'),
+    );
+    assert.deepEqual(rows, ['verify600', 'background copy500 prune6 copy4 backup0', 'backup2']);
+  });
+
+  it('never fold what runs or did not succeed', () => {
+    for (const state of ['running', 'failed', 'refused', 'cancelled', 'interrupted'] as const) {
+      const rows = rowsOf(
+        at(0, 'backup'),
+        at(2, 'copy', { state }),
+        at(4, 'prune', { state, scheduled }),
+      );
+      assert.deepEqual(rows, ['prune4', 'copy2', 'backup0']);
+    }
+  });
+
+  it('tell a refill from an import', () => {
+    assert.equal(activityTitle(at(0, 'adopt', { subject: 'copies' })), 'Refill prod');
+    assert.equal(activityTitle(at(0, 'adopt', { subject: 'a.snap' })), 'Import into prod');
+  });
+});

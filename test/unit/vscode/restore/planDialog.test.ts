@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { restoredMessage } from '../../../../src/sheets/restoreOutcome';
+import { restoreDialog } from '../../../../src/vscode/restore/planDialog';
+import { change, itemisedPlan } from '../../../support/pages/samplePlans';
+
+const replaced = (id: string) => change(id, { action: 'update', destructive: true });
+
+describe('the dialog before a restore', () => {
+  it('has the effect, what is lost and the safety backup in four lines', () => {
+    const items = [{ severity: 'warning', code: 'x.old', title: 'The backup is old' } as const];
+    const plan = itemisedPlan([change('kv/new'), replaced('kv/a')], { items });
+    const { message, detail = '', more } = restoreDialog(plan, 'nightly');
+    assert.deepEqual(`${message}\n${detail}`.split('\n'), [
+      'Restore into cluster "prod"?',
+      'From nightly: create 1 object, change 1 object.',
+      'Existing data is lost from kv/a.',
+      'A safety backup is made first. The plan has 1 warning.',
+    ]);
+    assert.equal(more, undefined);
+  });
+
+  it('says how many of the chosen objects are not restored', () => {
+    const skipped = [change('kv/a', { action: 'conflict' }), change('kv/b', { action: 'cannot' })];
+    const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new'), ...skipped]), 'nightly');
+    assert.match(detail, /\n2 objects are not restored\.\n/);
+  });
+
+  it('counts the warnings as the page does, unless it shows all of them', () => {
+    const old = { severity: 'warning', code: 'x.old', title: 'The backup is old' } as const;
+    const loss = { ...old, code: 'x.loss', title: 'Tasks are killed', destructive: true };
+    const detailOf = (...items: (typeof old | typeof loss)[]) =>
+      restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly').detail ?? '';
+    assert.match(detailOf(old, loss), /The plan has 2 warnings\.$/);
+    assert.match(detailOf(loss), /Tasks are killed\.\nA safety backup is made first\.$/);
+  });
+
+  it('shows the first loss if not all losses fit', () => {
+    const loss = (title: string) =>
+      ({ severity: 'warning', code: title, title, destructive: true }) as const;
+    const items = [loss('All data is replaced'), loss('A backup is deleted too. '.repeat(5))];
+    const { detail = '' } = restoreDialog(itemisedPlan([change('kv/new')], { items }), 'nightly');
+    assert.match(detail, /^All data is replaced\.\nSelect Details/);
+  });
+
+  it('keeps the loss and the missing safety backup in view if the names are long', () => {
+    const id = `kv/${'long/'.repeat(10)}end`;
+    const plan = itemisedPlan([replaced(id)], { safetyBackup: false });
+    const { detail = '', more = '' } = restoreDialog(plan, 'nightly');
+    assert.match(detail, /^Existing data is lost from .*end\.\nNo safety backup/);
+    assert.match(more, /From nightly/);
+  });
+});
+
+describe('the notification after a restore', () => {
+  it('says in one sentence what was left out, and that there is no way to revert', () => {
+    const plan = itemisedPlan([change('kv/a'), change('kv/b', { action: 'conflict' })]);
+    assert.deepEqual(restoredMessage(plan, 'nightly', false), {
+      text: `Restored "prod" from nightly, except for 1 object; this can't be reverted.`,
+      isPartial: true,
+    });
+  });
+});
