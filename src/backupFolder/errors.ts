@@ -76,7 +76,7 @@ export const backupFolderErrors = errorTable('vault', {
    */
   notMounted: {
     category: 'refused',
-    next: advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${commandPart('backUp', 'create')}${cliOnly(' with --new-vault, or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'refill')}.`,
+    next: advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${commandPart('backUp', 'create')}${cliOnly(' with --new-backup-folder, or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'refill')}.`,
   },
   /** The manifest exists, but its file does not. */
   missingFile: {

@@ -218,7 +218,10 @@ export const coreErrors = errorTable('core', {
     next: advise`Run ${commandPart('resume', 'resume CLUSTER')} to see how to finish the restore or to go back.`,
   },
   /** A volume, folder or claim has files, although the plan expected none. They were kept. */
-  placeHasFiles: { category: 'refused', next: 'To replace them, restore again with "replace".' },
+  placeHasFiles: {
+    category: 'refused',
+    next: advise`To replace them, restore again with ${cliOnly('--conflict replace', '"replace"')}.`,
+  },
   /** Something started a program on data that was being restored. */
   placeInUse: { category: 'failed', next: 'Stop what starts the program, and restore again.' },
   /**

@@ -62,7 +62,7 @@ export type Operations = ReturnType<typeof createOperations>;
 interface BackupParams extends BackupOptions {
   cluster: ResolvedCluster;
   /** The answer to `vault.notMounted`: start a backup folder in this folder, or accept the one that is there. */
-  newVault?: boolean | undefined;
+  newBackupFolder?: boolean | undefined;
 }
 
 interface RestoreSource {
@@ -126,8 +126,8 @@ export function createOperations(options: OperationsOptions) {
 
     /** Backs up into the backup folder, or on the platform if the mode is `hosted`. */
     backup: asActivity(
-      async (deps, { cluster, newVault, ...of }: BackupParams, c) => {
-        if (newVault && !isHostedMode(deps, of.mode))
+      async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
+        if (newBackupFolder && !isHostedMode(deps, of.mode))
           await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
         return backUp(threaded(deps), of, c);
       },

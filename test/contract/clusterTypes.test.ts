@@ -66,7 +66,7 @@ const EXCEPTIONS: Record<string, string[]> = {
 
 /** In released codes, fields and flags, "vault" means the backup folder. Alone in quotes, it may be the type's ID. */
 const BACKUP_FOLDER_NAMES =
-  /\b(newVault|vaultSilent|vault_free_bytes)\b|(?<!['"`/])\bvault\b|\bvault(?=[.\\-])/g;
+  /\b(vaultSilent|vault_free_bytes)\b|(?<!['"`/])\bvault\b|\bvault(?=[.\\-])/g;
 
 /** Returns the words of a file's code and texts, with names split at capitals. Comments may give examples. */
 function wordsOf(content: string): Set<string> {

@@ -43,11 +43,11 @@ export async function runBackup(services: Services, run: BackupRun): Promise<voi
   const start = performance.now();
   const took = () => spanText((performance.now() - start) / 1000);
   const isHosted = isHostedMode(entry, mode);
-  const newVault = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
+  const newBackupFolder = isHosted ? undefined : await confirmNewBackupFolder(services, entry);
   const params = {
     ...choices,
     cluster,
-    newVault,
+    newBackupFolder,
     newCluster: run.isNewCluster,
     knownPassphrase: run.isNewPassphrase === true,
   };

@@ -83,15 +83,15 @@ describe('The identity marker of a backup folder, on the command line', function
     assert.equal((await at.run(['create', 'prod'])).code, 0);
   });
 
-  it('is created anew with --new-vault, and both folders are accepted afterwards', async () => {
+  it('is created again with --new-backup-folder, and both folders are accepted afterwards', async () => {
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     const other = `${at.backupFolder}.other`;
     await rename(at.backupFolder, other);
     const refused = await at.run(['create', 'prod']);
     assert.equal(refused.code, 3);
-    assert.match(refused.err, /--new-vault/);
+    assert.match(refused.err, /--new-backup-folder/);
     assert.ok(!existsSync(at.backupFolder));
-    const begun = await at.run(['create', 'prod', '--new-vault']);
+    const begun = await at.run(['create', 'prod', '--new-backup-folder']);
     assert.equal(begun.code, 0, begun.err);
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
@@ -100,6 +100,12 @@ describe('The identity marker of a backup folder, on the command line', function
     await rename(other, at.backupFolder);
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);
+  });
+
+  it('is also created again with the released flag --new-vault', async () => {
+    assert.equal((await at.run(['create', 'prod'])).code, 0);
+    await rm(at.backupFolder, { recursive: true });
+    assert.equal((await at.run(['create', 'prod', '--new-vault'])).code, 0);
   });
 
   it('is added to a backup folder of the first version without other changes', async () => {

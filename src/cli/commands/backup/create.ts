@@ -37,7 +37,7 @@ interface Options {
   only?: ItemSelector[];
   on?: string;
   answer?: [name: string, value: string][];
-  newVault?: boolean;
+  newBackupFolder?: boolean;
   newPassphrase?: boolean;
   newCluster?: boolean;
   dryRun?: boolean;
@@ -69,9 +69,10 @@ export function createCommand(program: Command, withCli: WithCli): void {
     .option('--on <name>', 'server or environment to back up, if there is a choice')
     .option('--answer <key=value>', 'answer to a question in the plan; repeatable', collectPairs)
     .option(
-      '--new-vault',
+      '--new-backup-folder',
       'create a new backup folder here, although an earlier one is missing (its disk may not be mounted)',
     )
+    .addOption(new Option('--new-vault').hideHelp().implies({ newBackupFolder: true }))
     .option(
       '--new-passphrase',
       'encrypt with this passphrase, although it does not open the newest backup',
@@ -143,7 +144,7 @@ export async function backUpCluster(
   name: string,
   options: Options,
 ): Promise<NewBackup | undefined> {
-  const { label, mode, on, answer, newVault, dryRun, yes } = options;
+  const { label, mode, on, answer, newBackupFolder, dryRun, yes } = options;
   const { context } = cli;
   const config = requireCluster(await cli.configuration(), name);
   const system = (await cli.services.systems()).find(({ id }) => id === config.system);
@@ -191,7 +192,7 @@ export async function backUpCluster(
       {
         cluster,
         label,
-        newVault,
+        newBackupFolder,
         newCluster,
         knownPassphrase,
         origin: { kind: 'manual' },

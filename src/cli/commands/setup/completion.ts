@@ -122,7 +122,7 @@ async function findCompletions(
   }
   if (prefix.startsWith('-')) {
     return optionsOf(command, program)
-      .flatMap(({ long }) => long ?? [])
+      .flatMap(({ long, hidden }) => (hidden ? [] : (long ?? [])))
       .filter(hasPrefix);
   }
   const names = program

@@ -126,5 +126,5 @@ function unfinishedText({ meanwhile = {}, owners, status }: Step): string {
     owners.size > 0 && 'lack its owners',
   ].filter((state) => state !== false);
   const rest = states.length > 0 ? `, and may ${states.join(' or ')}` : '';
-  return `It was written, but not finished${rest}. Remove the cause, and run this again`;
+  return `The object was written, but not finished${rest}. Remove the cause, and run this again`;
 }
