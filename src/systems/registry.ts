@@ -4,7 +4,7 @@ import { dcos } from './dcos/definition';
 import { etcd } from './etcd/definition';
 import { kubernetes } from './kubernetes/definition';
 import { nomad } from './nomad/definition';
-import { swarm } from './docker/swarm/definition';
+import { swarm } from './docker/swarmDefinition';
 import { docker } from './docker/definition';
 import { ucp } from './ucp/definition';
 import { upsun } from './upsun/definition';

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Lister } from '../../src/core/index/lister';
 import { createSwarmArchive } from '../../src/systems/docker/archive/archiveWriter';
-import { swarmFormat } from '../../src/systems/docker/archive/snapshotFormat';
+import { swarmFormat } from '../../src/systems/docker/snapshotFormat';
 import { repositoryRoot } from '../programs/folders';
 import { tarWith, writeArchive } from '../support/snapshots/swarm';
 import type { BenchRow } from './measure';

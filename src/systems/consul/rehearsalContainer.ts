@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { messageOf } from '../../core/errors';
 import type { RunContext } from '../../core/ports';
-import { removeEngineObject, RUN_LABEL } from '../docker/cluster/helperContainers';
-import { createdSchema, imagesSchema } from '../docker/cluster/apiSchemas';
+import { removeEngineObject, RUN_LABEL } from '../docker/helperContainers/helperContainers';
+import { createdSchema, imagesSchema } from '../docker/engine/apiSchemas';
 import { callEngine } from '../docker/engine/callEngine';
 import { openEngine } from '../docker/engine/client';
 import { Demultiplexer } from '../docker/engine/demultiplex';

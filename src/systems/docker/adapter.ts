@@ -10,31 +10,31 @@ import type {
 import { callEngine } from './engine/callEngine';
 import type { Environment, ReachedEngines } from './cluster/engines';
 import { stoppedServiceWarnings } from './cluster/stoppedServices';
-import { readInterruptedRuns } from './cluster/runJournal';
+import { readInterruptedRuns } from './helperContainers/runJournal';
 import { isLeaderlessError, sharedHostNameNotes, swarmHealth } from './cluster/nodes';
 import {
   describeInterruptedRuns as interruptedHere,
   resumeRuns as resumeHere,
 } from './cluster/resume';
-import { nodesSchema, serviceSchema, swarmSchema } from './cluster/apiSchemas';
+import { nodesSchema, serviceSchema, swarmSchema } from './engine/apiSchemas';
 import { startBackup } from './backup/startBackup';
-import { DockerConnections } from './connections';
-import { interruptedReplacements, resumeReplacements } from './containers/replace';
+import { DockerConnections } from './cluster/connections';
+import { interruptedReplacements, resumeReplacements } from './compose/containers/replace';
 import { engineWarnings } from './engine/connectionFields';
 import { assertHelperImage } from './data/incremental/backup/helperImage';
-import { readDefinitions } from './readDefinitions';
+import { readDefinitions } from './inventory/readDefinitions';
 import {
   findAbandonedPauses,
   abandonedPauseText,
   resumeAbandonedPauses,
 } from './data/pause/pauseRecords';
-import { applyChanges } from './restore/apply/restoreRun';
+import { applyChanges } from './restore/restoreRun';
 import { prepareData } from './restore/prepareData';
-import { planChanges } from './restore/plan/planChanges';
+import { planChanges } from './restore/planChanges';
 import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
-import { interruptedConfigs, resumeConfigs } from './swarm/undo/replaceConfig';
-import { dockerSite } from './data/places/site';
-import { interruptedStops, migrateStops } from './data/places/earlierJournals';
+import { interruptedConfigs, resumeConfigs } from './restore/undo/replaceConfig';
+import { dockerSite } from './restore/places/site';
+import { interruptedStops, migrateStops } from './restore/places/earlierJournals';
 
 /** Creates the adapter for Docker and Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createDockerAdapter(

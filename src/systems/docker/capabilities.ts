@@ -1,9 +1,9 @@
 import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 import { DEFINITION_KINDS } from './archive/layout';
-import { coversPath, liveScopeOf } from './coversPath';
+import { coversPath, liveScopeOf } from './browse/coversPath';
 import { folderDecisions, folderEdits } from './data/folders/decisions';
-import { patternFor } from './data/folders/pathRules';
+import { patternFor } from './objects/folders/pathRules';
 
 export const dockerCapabilities = {
   answers: {
@@ -15,7 +15,7 @@ export const dockerCapabilities = {
     pinPorts: 'The same ports are published',
   },
   incremental: true,
-  dataSize: lazy(async () => (await import('./data/incremental/dataSize')).measureData),
+  dataSize: lazy(async () => (await import('./backup/dataSize')).measureData),
   inside: { live: 'live', liveScope: liveScopeOf, restores: () => true, covers: coversPath },
   modes: [
     {
@@ -72,11 +72,11 @@ export const dockerCapabilities = {
       { id: 'stacks', title: 'Projects and Containers' },
       { id: 'volumes', title: 'Volumes' },
     ],
-    list: lazy(async () => (await import('./clusterTree')).readClusterTree),
+    list: lazy(async () => (await import('./browse/clusterTree')).readClusterTree),
     compare: {
       // A folder has only its files to compare.
       kinds: DEFINITION_KINDS.filter((kind) => kind !== 'folder'),
-      liveText: lazy(async () => (await import('./liveText')).readLiveText),
+      liveText: lazy(async () => (await import('./browse/liveText')).readLiveText),
     },
     icons: {
       nodes: 'server',
@@ -93,7 +93,7 @@ export const dockerCapabilities = {
     },
   },
   folders: {
-    survey: lazy(async () => (await import('./data/folders/survey')).surveyFolders),
+    survey: lazy(async () => (await import('./backup/surveyFolders')).surveyFolders),
     planCode: 'swarm.undecidedFolders',
     decisions: folderDecisions,
     patternFor,

@@ -1,5 +1,5 @@
 import type { SystemDefinition } from '../../core/ports';
-import { archiveFiles } from './archive/formatInfo';
+import { archiveFiles } from './formatInfo';
 import { dockerCapabilities } from './capabilities';
 import {
   dockerPathFields,
@@ -8,9 +8,9 @@ import {
   engineSecretBinding,
   engineWarnings,
 } from './engine/connectionFields';
-import { dockerManualRestoreSteps, manualRestoreStepsByBackup } from './restore/manualRestore';
-import { dockerSchema } from './schema';
-import { dockerSetup } from './setup';
+import { dockerManualRestoreSteps, manualRestoreStepsByBackup } from './recoverySheet/manualRestore';
+import { dockerSchema } from './config/schema';
+import { dockerSetup } from './setup/setup';
 import { DOCKER_TYPE } from './typeNames';
 
 /** The static description of the cluster type Docker: one machine with containers or Compose projects. */
@@ -32,7 +32,7 @@ export const docker: SystemDefinition = {
   ),
   rehearsalNeedsRoot: true,
   loadRehearsal: async () => (await import('./rehearsal/localEngine')).startRehearsalSystem,
-  find: async (env) => (await import('./findTypedEngines')).findTypedEngines(env),
+  find: async (env) => (await import('./setup/findTypedEngines')).findTypedEngines(env),
   commands: (connection) =>
     (dockerSchema.parse(connection).dumps ?? []).map(
       ({ service, command }) => `${command} (service ${service})`,

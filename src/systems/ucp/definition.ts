@@ -19,7 +19,7 @@ import {
   dockerConnectionWarnings,
   dockerVariables,
 } from '../docker/engine/connectionFields';
-import { swarmSetup } from '../docker/setup';
+import { swarmSetup } from '../docker/setup/setup';
 import { nonEmptyText, seconds } from '../shared/http/fields';
 import { loginQuestions } from '../shared/http/questions';
 import { TAR_BLOCK_BYTES, isTar } from '../shared/tar/tarHeaders';

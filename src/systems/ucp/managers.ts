@@ -3,7 +3,7 @@ import { listText } from '../../text/figures';
 import { callEngine } from '../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../docker/cluster/engines';
 import { nodeNames, isLeaderlessError } from '../docker/cluster/nodes';
-import type { SwarmNode } from '../docker/cluster/apiSchemas';
+import type { SwarmNode } from '../docker/engine/apiSchemas';
 import { isOlderApiVersion } from '../docker/engine/apiText';
 import type { DockerEngine } from '../docker/engine/engine';
 import { listNodes } from '../docker/swarm/recovery/survey';

@@ -2,7 +2,7 @@ import { tmpdir } from 'node:os';
 import { planBackup } from '../../../src/systems/docker/backup/backupPlan';
 import { startMockEngine } from '../../mocks/dockerEngine';
 import type { BenchRow } from '../measure';
-import { DockerConnections } from '../../../src/systems/docker/connections';
+import { DockerConnections } from '../../../src/systems/docker/cluster/connections';
 
 const MANY = 300;
 const FEW = 3;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
-import { HelperContainers } from '../../../src/systems/docker/cluster/helperContainers';
+import { HelperContainers } from '../../../src/systems/docker/helperContainers/helperContainers';
 import { openEngine } from '../../../src/systems/docker/engine/client';
 import { parseDockerConnection } from '../../../src/systems/docker/engine/connectionFields';
 import type { DockerEngine } from '../../../src/systems/docker/engine/engine';
 import { resolveEngineTarget } from '../../../src/systems/docker/engine/target';
-import { createParents } from '../../../src/systems/docker/restore/folders/createParents';
-import { emptyInPlace } from '../../../src/systems/docker/restore/folders/deleteEntries';
+import { createParents } from '../../../src/systems/docker/data/folders/write/createParents';
+import { emptyInPlace } from '../../../src/systems/docker/data/folders/write/deleteEntries';
 import { run } from '../../programs/processes';
 import { context } from '../swarm/support/adapterFixture';
 import { ComposeMachine } from './support/composeMachine';

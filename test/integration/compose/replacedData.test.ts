@@ -3,7 +3,7 @@ import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { SourceRef } from '../../../src/runtime/cluster/createClusterDependencies';
 import type { RestoreChoices } from '../../../src/core/model';
-import { DockerConnections } from '../../../src/systems/docker/connections';
+import { DockerConnections } from '../../../src/systems/docker/cluster/connections';
 import { ensureSqlite } from '../../programs/tools/sqlite';
 import { run } from '../../programs/processes';
 import { actions, changeOf } from '../swarm/support/swarmFixture';

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { chmod, mkdir, readFile, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { joinPieces } from '../../../src/systems/docker/restore/manualFolders';
+import { joinPieces } from '../../../src/systems/docker/recoverySheet/manualFolders';
 import { ensureDebianPackage } from '../../programs/debian';
 import { repositoryRoot, temporaryFolder } from '../../programs/folders';
 import { ensureGpg } from '../../programs/tools/gpg';

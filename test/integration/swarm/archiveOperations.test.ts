@@ -7,7 +7,7 @@ import type { Operations } from '../../../src/runtime/operations';
 import { backupFolderOptions } from '../../../src/runtime/storage/backupFolderOptions';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
 import type { Verification } from '../../../src/core/model';
-import type { ArchiveFindings } from '../../../src/systems/docker/sheet';
+import type { ArchiveFindings } from '../../../src/systems/docker/browse/sheet';
 import type { RunContext } from '../../../src/core/ports';
 import { CREATED, smallCluster, swarmArchive } from '../../support/snapshots/swarm';
 import { membersOf } from '../../support/snapshots/swarmDamage';

@@ -2,7 +2,7 @@ import { createServer, request } from 'node:http';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { join } from 'node:path';
 import { createDockerAdapter } from '../../../src/systems/docker/adapter';
-import { swarmConnectionSchema } from '../../../src/systems/docker/schema';
+import { swarmConnectionSchema } from '../../../src/systems/docker/config/schema';
 
 // Backs up one volume consistently, and kills itself at its Nth change of the engine. Arguments: the engine's socket, a
 // folder, the volume, N (0 for never), and `before` or `after` the change. Prints each change, such as `POST

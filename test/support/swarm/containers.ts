@@ -3,8 +3,8 @@ import {
   stackFromLabels,
   type Definition,
 } from '../../../src/systems/docker/archive/layout';
-import { nameMapOf } from '../../../src/systems/docker/archive/portable';
-import type { RestoreSource, RestoreTarget } from '../../../src/systems/docker/restore/model';
+import { nameMapOf } from '../../../src/systems/docker/objects/portable';
+import type { RestoreSource, RestoreTarget } from '../../../src/systems/docker/changes/model';
 import { manifestOf } from '../snapshots/swarm';
 
 type Value = Record<string, unknown>;

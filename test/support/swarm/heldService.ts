@@ -1,8 +1,8 @@
 import { mkdir, utimes, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { stopService } from '../../../src/systems/docker/cluster/stoppedServices';
-import type { DockerConnections } from '../../../src/systems/docker/connections';
-import { serviceSchema } from '../../../src/systems/docker/cluster/apiSchemas';
+import type { DockerConnections } from '../../../src/systems/docker/cluster/connections';
+import { serviceSchema } from '../../../src/systems/docker/engine/apiSchemas';
 
 const RUN = '01maddya8f3fa485mrj7fdhcqm';
 const SINCE = '2026-11-22T12:00:00.000Z';

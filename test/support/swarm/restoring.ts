@@ -4,13 +4,13 @@ import type {
   PlanInput,
   RestoreSource,
   RestoreTarget,
-} from '../../../src/systems/docker/restore/model';
+} from '../../../src/systems/docker/changes/model';
 import { planObjects } from '../../../src/systems/docker/restore/plan/planner';
-import { subnetsOf } from '../../../src/systems/docker/restore/plan/decideNetwork';
 import { volumeFolder, type Definition } from '../../../src/systems/docker/archive/layout';
-import { nameMapOf } from '../../../src/systems/docker/archive/portable';
+import { nameMapOf } from '../../../src/systems/docker/objects/portable';
 import { manifestOf } from '../snapshots/swarm';
 import { definitionsOf, type EngineLists } from './definitions';
+import { subnetsOf } from '../../../src/systems/docker/objects/networks';
 
 type Value = Record<string, unknown>;
 

@@ -26,7 +26,7 @@ import {
   forbiddenMemberError,
   type Member,
 } from './members';
-import { assertDataListed } from '../data/incremental/listedData';
+import { assertDataListed } from './listedData';
 
 /** Limits the list of members, which stays in memory. It is enough for about 250,000 definitions. */
 const MAX_SUMS_BYTES = 32 << 20;

@@ -5,7 +5,7 @@ import type { RecordStat, SnapshotChecker, SnapshotReport } from '../../../core/
 import { EntryChecker } from '../../shared/tar/entryChecker';
 import { isRestorableTime } from '../../shared/tar/entryStates';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
-import { dataSummaries } from '../data/incremental/listedData';
+import { dataSummaries } from './listedData';
 import { ArchiveReader } from './archiveReader';
 import { valueAt } from '../../shared/jsonValues';
 import {

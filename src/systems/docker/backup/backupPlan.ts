@@ -24,8 +24,8 @@ import {
   readDefinitions,
   sortDefinitions,
   type ClusterDefinitions,
-} from '../readDefinitions';
-import { swarmErrors } from '../cluster/errors';
+} from '../inventory/readDefinitions';
+import { swarmErrors } from '../errors';
 import { stoppedServiceWarnings } from '../cluster/stoppedServices';
 import { ensureHelperImage } from '../data/incremental/backup/helperImage';
 import { leftOutNotes } from './leftOut';
@@ -35,11 +35,11 @@ import { AUTOLOCK_NOTE, raftNote } from '../swarm/raftState';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
 import { planProjectFiles } from '../compose/files/planFiles';
 import type { ContentSizes } from '../data/pause/pauseLimit';
-import { parseServices, type EngineOf } from '../data/volumes';
-import { resolveBackupScope, requestedParts, type BackupPart } from '../scope';
+import { parseServices, type EngineOf } from '../inventory/volumes';
+import { resolveBackupScope, requestedParts, type BackupPart } from '../inventory/scope';
 import { planServiceParts, type ServiceParts } from './serviceParts';
-import { nodeSchema } from '../cluster/apiSchemas';
-import type { DockerConnections } from '../connections';
+import { nodeSchema } from '../engine/apiSchemas';
+import type { DockerConnections } from '../cluster/connections';
 import { checkClusterType } from '../swarm/withoutSwarm';
 import { isLeaderlessError, sharedHostNameNotes } from '../cluster/nodes';
 

@@ -5,14 +5,14 @@ import type { ContentWriter, SwarmArchiveWriter } from '../archive/archiveWriter
 import { RAFT_FOLDER, type Definition } from '../archive/layout';
 import { FolderFilter } from '../data/folders/backup/folderFilter';
 import { isPlannedFolder } from '../data/folders/backup/planFolders';
-import { contentFolderOf, contentsText } from './contents';
+import { contentFolderOf, contentsText } from '../data/contents';
 import { JoinedTar } from '../../shared/tar/joinedTar';
 import type { DockerEngine } from '../engine/engine';
-import { swarmErrors } from '../cluster/errors';
-import { HelperContainers, type HelperMount } from '../cluster/helperContainers';
+import { swarmErrors } from '../errors';
+import { HelperContainers, type HelperMount } from '../helperContainers/helperContainers';
 import type { ContentSpool } from '../data/pause/contentSpool';
-import { isPermanentFailure, isVolumeFailure } from './retries';
-import type { EngineOf } from '../data/volumes';
+import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
+import type { EngineOf } from '../inventory/volumes';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;

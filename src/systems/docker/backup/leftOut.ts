@@ -2,21 +2,22 @@ import type { Note } from '../archive/notes';
 import { defined } from '../../../core/util/defined';
 import { definitionId, type Definition, type SwarmManifest } from '../archive/layout';
 import type { ReachedEngines } from '../cluster/engines';
-import { engineNodeName, type ClusterDefinitions } from '../readDefinitions';
-import type { SwarmConnection } from '../schema';
-import { pathMountsOf } from '../data/folders/mounts';
-import { isSkippedPath, matchesPatterns } from '../data/folders/pathRules';
-import { objectText } from './contents';
-import type { BackupSelection } from '../scope';
+import { engineNodeName, type ClusterDefinitions } from '../inventory/readDefinitions';
+import type { SwarmConnection } from '../config/schema';
+import { pathMountsOf } from '../objects/folders/mounts';
+import { isSkippedPath, matchesPatterns } from '../objects/folders/pathRules';
+import { objectText } from '../data/contents';
+import type { BackupSelection } from '../inventory/scope';
 import {
   mountedVolumes,
   mountMatchesVolume,
   parseServices,
   unreachedNodes,
   findUnreachedVolumes,
-} from '../data/volumes';
-import type { SwarmService } from '../cluster/apiSchemas';
+} from '../inventory/volumes';
+import type { SwarmService } from '../engine/apiSchemas';
 import type { LeftOutObject, LeftOut } from '../archive/layout';
+import { matchesName } from '../objects/namePattern';
 
 /** Lists the requested volumes that could not be read. */
 export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftOut {
@@ -47,11 +48,6 @@ export function isExcluded(patterns: readonly string[], name: string, node: stri
   );
 }
 
-/** Whether a pattern from the configuration matches a name. `*` stands for any text without a slash. */
-export function matchesName(pattern: string, name: string): boolean {
-  const text = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '[^/]*');
-  return new RegExp(`^${text}$`).test(name);
-}
 
 /**
  * Lists the chosen volumes, mounted folders and nodes whose engines were not reached. They make the backup incomplete only if the engine

@@ -3,18 +3,18 @@ import { defined } from '../../../core/util/defined';
 import type { Clock } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
 import type { ReachedEngines } from '../cluster/engines';
-import { swarmSchema, type SwarmService } from '../cluster/apiSchemas';
-import { composeOf } from '../archive/compose/stack';
+import { swarmSchema, type SwarmService } from '../engine/apiSchemas';
+import { composeOf } from '../compose/generate/stack';
 import {
   FORMAT_VERSION,
   volumeFolder,
   type Definition,
   type SwarmManifest,
 } from '../archive/layout';
-import { isInComposeProject } from '../containers/decide';
+import { isInComposeProject } from '../compose/projects/decideContainer';
 import { isPodman } from '../images/engineImages';
-import type { BackupSelection } from '../scope';
-import { servicesMounting } from '../data/volumes';
+import type { BackupSelection } from '../inventory/scope';
+import { servicesMounting } from '../inventory/volumes';
 
 type Volume = SwarmManifest['volumes'][number];
 

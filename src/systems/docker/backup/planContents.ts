@@ -9,16 +9,16 @@ import { measurePausedFolders } from '../data/pause/folderSizes';
 import type { ContentSize, ContentSizes } from '../data/pause/pauseLimit';
 import { buildPauseRules, type PauseRules } from '../data/pause/pauseRules';
 import { groupVolumesForPause, unpausedGroups, type VolumeGroup } from '../data/pause/volumeGroups';
-import { engineNodeName } from '../readDefinitions';
-import type { BackupSelection } from '../scope';
-import { findUnnamedMounts } from '../data/unnamedVolumes';
+import { engineNodeName } from '../inventory/readDefinitions';
+import type { BackupSelection } from '../inventory/scope';
+import { findUnnamedMounts } from '../inventory/unnamedVolumes';
 import {
   findUnreadableVolumes,
   parseServices,
   readVolumeSizes,
   type EngineOf,
-} from '../data/volumes';
-import { contentFolderOf } from './contents';
+} from '../inventory/volumes';
+import { contentFolderOf } from '../data/contents';
 import {
   isExcluded,
   leftOutExcluded,

@@ -3,13 +3,13 @@ import { applicableLines, warning, info } from '../../../core/planLines';
 import type { BackupPlan, BackupRequest, RunContext } from '../../../core/ports';
 import { bytesText } from '../../../text/figures';
 import { readCluster } from './backupPlan';
-import { contentsText, objectText } from './contents';
+import { contentsText, objectText } from '../data/contents';
 import { engineLookupOf, readPauseRules, selectVolumes } from './planContents';
-import type { DockerConnections } from '../connections';
+import type { DockerConnections } from '../cluster/connections';
 import { planProjectFiles } from '../compose/files/planFiles';
 import { addProjectFiles } from '../compose/files/addProjectFiles';
 import { misnamedDumps, unknownDumps } from '../data/dumps/dumpCommands';
-import { resolveBackupScope, requestedParts } from '../scope';
+import { resolveBackupScope, requestedParts } from '../inventory/scope';
 import type { Definition } from '../archive/layout';
 import type { FolderCluster } from '../data/folders/backup/machines';
 import { planFolders, undecidedAdvice, type FolderPlan } from '../data/folders/backup/planFolders';
@@ -26,7 +26,7 @@ import {
   type ContentSize,
   type ContentSizes,
 } from '../data/pause/pauseLimit';
-import { readVolumeSizes } from '../data/volumes';
+import { readVolumeSizes } from '../inventory/volumes';
 
 /** The time limit for measuring volumes. It is short because the user is waiting for the plan. */
 const VOLUME_SIZES_TIMEOUT_SECONDS = 5;

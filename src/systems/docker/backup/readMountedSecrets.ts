@@ -4,7 +4,7 @@ import type { DockerEngine } from '../engine/engine';
 import { runInContainer } from '../engine/exec';
 import { objectAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
-import type { RunningTask } from '../runningTasks';
+import type { RunningTask } from '../inventory/runningTasks';
 import { withTimeLimit } from '../../shared/timeLimit';
 
 /** The maximum size of a secret (swarmkit api/validation/secrets.go). */

@@ -12,12 +12,12 @@ import {
   type DumpCommand,
 } from '../data/dumps/dumpCommands';
 import { findLocalImages, localImageNotes, type LocalImage } from '../images/localImages';
-import { containerTasks, listRunningTasks, type RunningTask } from '../runningTasks';
+import { containerTasks, listRunningTasks, type RunningTask } from '../inventory/runningTasks';
 import type { LeftOut } from '../archive/layout';
-import type { BackupPart } from '../scope';
+import type { BackupPart } from '../inventory/scope';
 import { readMountedSecrets } from './readMountedSecrets';
-import { isMountedFile } from '../compose/files/mountedFiles';
-import type { DockerConnections } from '../connections';
+import { isMountedFile } from '../objects/mountedFiles';
+import type { DockerConnections } from '../cluster/connections';
 import { messageOf } from '../../../core/errors';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import { JoinedTar } from '../../shared/tar/joinedTar';

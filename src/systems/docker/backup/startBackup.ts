@@ -9,11 +9,11 @@ import {
 import type { BackupRequest, BackupSource, RunContext, Standstill } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
-import { isMountedFile } from '../compose/files/mountedFiles';
+import { isMountedFile } from '../objects/mountedFiles';
 import { isEmptyBackup, planBackup, type BackupPlan } from './backupPlan';
 import { startColdBackup } from '../swarm/raftState';
-import { requestedParts } from '../scope';
-import type { DockerConnections } from '../connections';
+import { requestedParts } from '../inventory/scope';
+import type { DockerConnections } from '../cluster/connections';
 import { writeContents } from './writeContents';
 import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
 

@@ -1,14 +1,14 @@
 import type { RunContext } from '../../../core/ports';
 import { definitionId, type Definition } from '../archive/layout';
-import { containersSchema } from '../cluster/apiSchemas';
-import { isHelperContainer, RunHelpers } from '../cluster/helperContainers';
+import { containersSchema } from '../engine/apiSchemas';
+import { isHelperContainer, RunHelpers } from '../helperContainers/helperContainers';
 import { MachineFiles, unreadText } from '../compose/files/machineFiles';
-import { isMountedFile, mountedFileSchema } from '../compose/files/mountedFiles';
-import type { DockerConnections } from '../connections';
+import { isMountedFile, mountedFileSchema } from '../objects/mountedFiles';
+import type { DockerConnections } from '../cluster/connections';
 import { isPlannedFolder } from '../data/folders/backup/planFolders';
-import { isWithin, machinePathOf } from '../data/folders/folder';
+import { isWithin, machinePathOf } from '../objects/folders/folder';
 import { PathReader } from '../data/folders/pathReader';
-import { isLeftOutOf } from '../data/folders/pathRules';
+import { isLeftOutOf } from '../objects/folders/pathRules';
 import type { BackupPlan } from './backupPlan';
 import { callEngine } from '../engine/callEngine';
 

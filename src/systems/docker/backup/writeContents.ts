@@ -1,19 +1,19 @@
 import { isClusterBackupError } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
-import { beginRunJournal } from '../cluster/runJournal';
+import { beginRunJournal } from '../helperContainers/runJournal';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter } from '../archive/archiveWriter';
 import { dataOf, type Definition } from '../archive/layout';
-import type { DockerConnections } from '../connections';
+import type { DockerConnections } from '../cluster/connections';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
-import { saveData } from '../data/incremental/backup/saveData';
+import { saveData } from './saveIncremental';
 import { ContentSpool } from '../data/pause/contentSpool';
 import { PausingReader } from '../data/pause/pausingReader';
-import { isUnnamedVolume } from '../data/unnamedVolumes';
+import { isUnnamedVolume } from '../inventory/unnamedVolumes';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
-import { contentFolderOf, contentsText } from './contents';
+import { contentFolderOf, contentsText } from '../data/contents';
 import { writeServiceParts } from './serviceParts';
 
 /** How a safety backup reads data that programs use. */

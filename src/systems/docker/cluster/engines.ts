@@ -5,10 +5,10 @@ import { openEngine } from '../engine/client';
 import type { DockerEngine } from '../engine/engine';
 import { engineSecretBinding, engineEntries, type EngineEntry } from '../engine/connectionFields';
 import { resolveEngineTarget, type EngineTarget } from '../engine/target';
-import { swarmErrors } from './errors';
+import { swarmErrors } from '../errors';
 import { journalFolder } from '../../shared/journal';
-import { infoSchema } from './apiSchemas';
-import type { EngineInfo } from './apiSchemas';
+import { infoSchema } from '../engine/apiSchemas';
+import type { EngineInfo } from '../engine/apiSchemas';
 import { PodmanAwareEngine } from '../podman/podmanEngine';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -260,4 +260,9 @@ export function newestManager(engines: readonly NodeEngine[]): NodeEngine | unde
 export function isNewerEngineVersion(one: string | undefined, other: string | undefined): boolean {
   const [a, b] = [one, other].map((version) => /^\d+\.\d+/.exec(version ?? '')?.[0]);
   return a !== undefined && b !== undefined && a.localeCompare(b, 'en', { numeric: true }) > 0;
+}
+
+/** Returns an engine's ID, or its host name if it has none. */
+export function engineId({ info, node }: NodeEngine): string {
+  return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
 }

@@ -6,7 +6,7 @@ import type { ClusterStatus, ServerStatus } from '../../../core/model';
 import { listText } from '../../../text/figures';
 import { parseHost } from '../engine/host';
 import type { NodeEngine, ReachedEngines } from './engines';
-import type { SwarmNode } from './apiSchemas';
+import type { SwarmNode } from '../engine/apiSchemas';
 import { withTimeLimit } from '../../shared/timeLimit';
 
 /**

@@ -1,9 +1,9 @@
 import { isCancellation, messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { ClusterEngines } from './engines';
-import { removeLeftovers } from './helperContainers';
+import { removeLeftovers } from '../helperContainers/helperContainers';
 import { removeJournal } from '../../shared/journal';
-import { readInterruptedRuns, type RunKind } from './runJournal';
+import { readInterruptedRuns, type RunKind } from '../helperContainers/runJournal';
 import { restartService } from './stoppedServices';
 import { listText } from '../../../text/figures';
 

@@ -6,9 +6,9 @@ import { textAt } from '../../shared/jsonValues';
 import { callEngine } from '../engine/callEngine';
 import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
-import { swarmErrors } from './errors';
-import type { StoppedService } from './runJournal';
-import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from './apiSchemas';
+import { swarmErrors } from '../errors';
+import type { StoppedService } from '../helperContainers/runJournal';
+import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from '../engine/apiSchemas';
 
 /** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */
 export const STOPPED_LABEL = 'cluster-backup.held';

@@ -1,7 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import * as z from 'zod';
 import { defined } from '../../../core/util/defined';
-import { createdSchema } from '../cluster/apiSchemas';
+import { createdSchema } from './apiSchemas';
 import { Demultiplexer } from './demultiplex';
 import { callEngine } from './callEngine';
 import type { DockerEngine } from './engine';

@@ -1,7 +1,7 @@
 import type { Duplex, Readable } from 'node:stream';
 import type * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
-import { RUN_LABEL } from '../cluster/helperContainers';
+import { RUN_LABEL } from '../helperContainers/helperContainers';
 import type { DockerEngine, EngineRequest, ProbedEngine } from '../engine/engine';
 import { asDockerContainer } from './containerFields';
 import { HelperArchives } from './helperArchives';

@@ -2,12 +2,12 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { succeeds } from '../../../core/util/catchErrors';
 import type { StartRehearsalSystem } from '../../../core/ports';
-import { swarmErrors } from '../cluster/errors';
+import { swarmErrors } from '../errors';
 import { callEngine } from '../engine/callEngine';
 import { openEngine } from '../engine/client';
 import { resolveEngineTarget } from '../engine/target';
 import { waitOrExplainFailure, startRehearsalProgram } from '../../shared/rehearsalProgram';
-import { swarmConnectionSchema } from '../schema';
+import { swarmConnectionSchema } from '../config/schema';
 import { startOnConfiguredEngine } from './configuredEngine';
 import { nodeNamesIn, planSingleNodeRounds } from './rounds';
 

@@ -2,11 +2,11 @@ import type { RestoreChoices } from '../../../core/model';
 import type { Contents, RehearsalSystem } from '../../../core/ports';
 import { isObject, objectAt } from '../../shared/jsonValues';
 import type { JsonObject } from '../../shared/jsonValues';
-import { ON_NODES } from '../archive/portable';
-import { WITHOUT_CONTAINERS } from '../containers/rehearsal';
-import { externalStorageOf, isInMemoryVolume } from '../restore/plan/decideVolume';
-import { BLOCKER_CODES } from '../restore/model';
-import { KEEP_UNNAMED } from '../restore/volumes/unnamed';
+import { ON_NODES } from '../objects/portable';
+import { WITHOUT_CONTAINERS } from '../changes/rehearsal';
+import { BLOCKER_CODES } from '../changes/model';
+import { KEEP_UNNAMED } from '../changes/unnamed';
+import { isInMemoryVolume, externalStorageOf } from '../objects/volumeStorage';
 
 /** The kinds that differ from one swarm to another. */
 const SWARM_SPECIFIC_KINDS = ['node', 'swarm', 'network'];

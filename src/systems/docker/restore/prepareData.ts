@@ -2,16 +2,16 @@ import { hasCode, rewordError } from '../../../core/errors';
 import type { PlannedChange } from '../../../core/plan';
 import type { ItemisedAdapter, RunContext } from '../../../core/ports';
 import { isActiveChange } from '../../../core/restoreChoices';
-import { RunHelpers } from '../cluster/helperContainers';
-import type { DockerConnections } from '../connections';
+import { RunHelpers } from '../helperContainers/helperContainers';
+import type { DockerConnections } from '../cluster/connections';
 import { listContents } from '../data/incremental/restore/listContents';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
 import { openSavedBackup } from '../data/incremental/restore/walkBackup';
-import { savedFolderOf } from './folders/savedFolder';
-import { targetNodeFor } from './plan/planner';
-import type { ListedEntry } from './preparation';
-import { buildRestoreSource } from './source';
-import { readTarget, type LiveTarget } from './target';
+import { savedFolderOf } from '../changes/savedFolder';
+import type { ListedEntry } from '../cluster/preparation';
+import { buildRestoreSource } from '../changes/source';
+import { readTarget, type LiveTarget } from '../changes/target';
+import { targetNodeFor } from '../changes/targetNode';
 
 type Request = Parameters<NonNullable<ItemisedAdapter['verifyData']>>[0];
 

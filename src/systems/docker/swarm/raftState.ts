@@ -12,10 +12,10 @@ import { messageOf, throwIfCancelled } from '../../../core/errors';
 import { asError } from '../../../core/util/catchErrors';
 import type { BackupSource, RunContext } from '../../../core/ports';
 import { VERSION } from '../../../core/version';
-import { swarmErrors } from '../cluster/errors';
+import { swarmErrors } from '../errors';
 import { streamArchive } from '../archive/archiveWriter';
 import { FORMAT_VERSION, RAFT_FOLDER, type SwarmManifest } from '../archive/layout';
-import type { DockerConnections } from '../connections';
+import type { DockerConnections } from '../cluster/connections';
 import { readSmallText } from '../../../backupFolder/fs/smallFile';
 
 /** The note for a copy that needs the unlock key. */

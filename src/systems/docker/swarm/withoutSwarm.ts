@@ -1,13 +1,13 @@
 import type { RunContext, Recovery } from '../../../core/ports';
-import { containersSchema } from '../cluster/apiSchemas';
+import { containersSchema } from '../engine/apiSchemas';
 import { callEngine } from '../engine/callEngine';
 import type { NodeEngine } from '../cluster/engines';
-import { swarmErrors } from '../cluster/errors';
-import { isHelperContainer } from '../cluster/helperContainers';
+import { swarmErrors } from '../errors';
+import { isHelperContainer } from '../helperContainers/helperContainers';
 import { planRecovery } from './recovery/steps';
 import { surveyEngines } from './recovery/survey';
-import type { DockerConnections } from '../connections';
-import { isStandaloneContainer } from '../containers/read';
+import type { DockerConnections } from '../cluster/connections';
+import { isStandaloneContainer } from '../inventory/readContainers';
 import { DOCKER_TYPE } from '../typeNames';
 
 export function isDockerType({ cluster }: DockerConnections): boolean {

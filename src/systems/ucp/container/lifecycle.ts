@@ -1,7 +1,7 @@
 import { throwIfCancelled, messageOf } from '../../../core/errors';
 import type { Log, RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../../docker/cluster/engines';
-import { removeLeftovers } from '../../docker/cluster/helperContainers';
+import { removeLeftovers } from '../../docker/helperContainers/helperContainers';
 import { EngineStatusError } from '../../docker/engine/errors';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';

@@ -3,7 +3,7 @@ import { defined } from '../../../core/util/defined';
 import type { RunContext } from '../../../core/ports';
 import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
-import { swarmSchema, type SwarmNode } from '../../docker/cluster/apiSchemas';
+import { swarmSchema, type SwarmNode } from '../../docker/engine/apiSchemas';
 import { isStatus } from '../../docker/engine/errors';
 import { hasQuorum, listNodes } from '../../docker/swarm/recovery/survey';
 import type { UcpConnections } from '../api/connections';

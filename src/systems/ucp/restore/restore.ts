@@ -6,7 +6,7 @@ import { counted } from '../../../text/figures';
 import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine } from '../../docker/cluster/engines';
 import { advertisableAddresses } from '../../docker/cluster/nodes';
-import { infoSchema } from '../../docker/cluster/apiSchemas';
+import { infoSchema } from '../../docker/engine/apiSchemas';
 import type { UcpConnections } from '../api/connections';
 import { ucpErrors } from '../errors';
 import { reachManagers, readMembership, type ReachedManagers } from '../health/managerHealth';

@@ -4,8 +4,8 @@ import type { RunningEngine } from '../../../programs/docker/engine';
 import { startSwarm } from '../../../programs/docker/swarm';
 import type { RunningSwarm } from '../../../programs/docker/swarm';
 import { waitFor } from '../../../programs/wait';
-import { swarmConnectionSchema } from '../../../../src/systems/docker/schema';
-import { DockerConnections } from '../../../../src/systems/docker/connections';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
+import { DockerConnections } from '../../../../src/systems/docker/cluster/connections';
 import { leaveScaledToZero } from '../../../support/swarm/heldService';
 import {
   context,

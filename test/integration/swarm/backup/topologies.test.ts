@@ -3,7 +3,7 @@ import { execFile } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { swarm as definition } from '../../../../src/systems/docker/swarm/definition';
+import { swarm as definition } from '../../../../src/systems/docker/swarmDefinition';
 import type { ItemisedAdapter } from '../../../../src/core/ports';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
@@ -23,7 +23,7 @@ import {
   leftoverIds,
 } from '../support/adapterFixture';
 import { asVersion1 } from '../../../support/snapshots/swarmVersion1';
-import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarm/definition';
+import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarmDefinition';
 import { listContents } from '../../../support/capabilities';
 
 const run = promisify(execFile);

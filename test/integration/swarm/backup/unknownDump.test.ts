@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { context, save, AdapterFixture } from '../support/adapterFixture';
-import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarm/definition';
+import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarmDefinition';
 import { planBackupOf } from '../../../support/capabilities';
 import { sharedSwarm } from '../support/sharedSwarm';
 import { wipeEngine } from '../support/swarmFixture';

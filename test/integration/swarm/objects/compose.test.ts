@@ -3,21 +3,21 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type RunningEngine, startEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
-import { composeOf } from '../../../../src/systems/docker/archive/compose/stack';
+import { composeOf } from '../../../../src/systems/docker/compose/generate/stack';
 import { DEFINITION_KINDS, STACK_LABEL } from '../../../../src/systems/docker/archive/layout';
 import type { Definition } from '../../../../src/systems/docker/archive/layout';
 import {
   differingPaths,
   nameMapOf,
   portable,
-} from '../../../../src/systems/docker/archive/portable';
+} from '../../../../src/systems/docker/objects/portable';
 import { definition } from '../../../support/swarm/definitions';
 import { engineRequest, readDefinitions } from '../../../support/swarm/engineApi';
 import { SHOP, SHOP_FILES } from '../../../support/swarm/shop';
 import {
   buildCreateRequest,
   type TargetIds,
-} from '../../../../src/systems/docker/archive/createRequest';
+} from '../../../../src/systems/docker/objects/createRequest';
 
 const payload = Buffer.from('hush').toString('base64');
 const ofStack = (all: Definition[], stack = 'shop'): Definition[] =>

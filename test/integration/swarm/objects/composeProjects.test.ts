@@ -9,7 +9,7 @@ import { noLog } from '../../../programs/log';
 import { run } from '../../../programs/processes';
 import { changeOf, SwarmFixture } from '../support/swarmFixture';
 import { context, AdapterFixture } from '../support/adapterFixture';
-import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarm/definition';
+import { swarm as swarmDefinition } from '../../../../src/systems/docker/swarmDefinition';
 import { listContents, planBackupOf } from '../../../support/capabilities';
 
 const PROJECT = `

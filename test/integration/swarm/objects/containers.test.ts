@@ -5,8 +5,8 @@ import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDep
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
-import { DockerConnections } from '../../../../src/systems/docker/connections';
-import { beginReplaceJournal } from '../../../../src/systems/docker/containers/replace';
+import { DockerConnections } from '../../../../src/systems/docker/cluster/connections';
+import { beginReplaceJournal } from '../../../../src/systems/docker/compose/containers/replace';
 import { engineRequest } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
 import { inVolume, expectError } from '../support/adapterFixture';

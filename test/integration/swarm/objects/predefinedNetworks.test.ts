@@ -5,7 +5,7 @@ import {
   differingPaths,
   nameMapOf,
   portable,
-} from '../../../../src/systems/docker/archive/portable';
+} from '../../../../src/systems/docker/objects/portable';
 import { readDefinitions } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture } from '../support/swarmFixture';
 import { createService, save, AdapterFixture, untilRunning } from '../support/adapterFixture';

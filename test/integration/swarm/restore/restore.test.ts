@@ -10,7 +10,7 @@ import {
   differingPaths,
   nameMapOf,
   portable,
-} from '../../../../src/systems/docker/archive/portable';
+} from '../../../../src/systems/docker/objects/portable';
 import { readDefinitions } from '../../../support/swarm/engineApi';
 import { actions, changeOf, SwarmFixture, wipeEngine } from '../support/swarmFixture';
 import { createService, inVolume, expectError } from '../support/adapterFixture';

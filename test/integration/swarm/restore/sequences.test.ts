@@ -1,4 +1,4 @@
-import { swarm } from '../../../../src/systems/docker/swarm/definition';
+import { swarm } from '../../../../src/systems/docker/swarmDefinition';
 import { waitFor } from '../../../programs/wait';
 import { APPLICATION_COMMAND, JOURNAL_FOLDER } from '../../../support/sequences/application';
 import { startDocker } from '../../../support/sequences/dockerPlatform';

@@ -3,7 +3,7 @@ import { openEngine } from '../../../../src/systems/docker/engine/client';
 import type { DockerEngine } from '../../../../src/systems/docker/engine/engine';
 import { parseDockerConnection } from '../../../../src/systems/docker/engine/connectionFields';
 import { resolveEngineTarget } from '../../../../src/systems/docker/engine/target';
-import { HelperContainers } from '../../../../src/systems/docker/cluster/helperContainers';
+import { HelperContainers } from '../../../../src/systems/docker/helperContainers/helperContainers';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { waitFor } from '../../../programs/wait';
 import { wipeEngine, changeOf, SwarmFixture } from '../support/swarmFixture';

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createDockerAdapter } from '../../../../src/systems/docker/adapter';
-import { swarmConnectionSchema } from '../../../../src/systems/docker/schema';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
 import type {
   BackupRequest,
   ItemisedAdapter,

@@ -1,7 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { swarmConnectionSchema } from '../../../../src/systems/docker/schema';
+import { swarmConnectionSchema } from '../../../../src/systems/docker/config/schema';
 import { withClusterDependencies } from '../../../../src/runtime/cluster/createClusterDependencies';
 import type { SourceRef } from '../../../../src/runtime/cluster/createClusterDependencies';
 import { readSource } from '../../../../src/runtime/reading/readSource';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { covers } from '../../../../src/core/backups/covers';
 import type { Manifest } from '../../../../src/core/model';
-import { swarm } from '../../../../src/systems/docker/swarm/definition';
+import { swarm } from '../../../../src/systems/docker/swarmDefinition';
 
 const FILE = 'volume/n1/data/a.txt';
 const PATHS = [

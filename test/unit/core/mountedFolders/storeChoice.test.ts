@@ -3,7 +3,7 @@ import { parse } from 'jsonc-parser';
 import { toErrorInfo } from '../../../../src/core/errors';
 import { withFolderChoice } from '../../../../src/core/mountedFolders/storeChoice';
 import type { FolderChoice } from '../../../../src/core/ports';
-import { swarmCapabilities } from '../../../../src/systems/docker/swarm/capabilities';
+import { swarmCapabilities } from '../../../../src/systems/docker/swarmCapabilities';
 
 const folders = swarmCapabilities.folders ?? assert.fail();
 const NEW = '{ "clusters": { "prod": { "system": "swarm" } } }';

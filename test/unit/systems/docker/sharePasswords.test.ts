@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { readSwarmHead } from '../../../../src/systems/docker/archive/walkArchive';
-import { swarmFormat } from '../../../../src/systems/docker/archive/snapshotFormat';
+import { swarmFormat } from '../../../../src/systems/docker/snapshotFormat';
 import { Readable } from 'node:stream';
 import { contentsOf } from '../../../support/snapshots/reading';
 import { swarmArchive } from '../../../support/snapshots/swarm';

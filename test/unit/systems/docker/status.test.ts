@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readStatus } from '../../../../src/systems/docker/adapter';
 import { dockerErrors } from '../../../../src/systems/docker/engine/errors';
 import type { RunContext } from '../../../../src/core/ports';
-import type { DockerConnections } from '../../../../src/systems/docker/connections';
+import type { DockerConnections } from '../../../../src/systems/docker/cluster/connections';
 
 const silent = () => undefined;
 const context: RunContext = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { folderRows } from '../../../../src/core/mountedFolders/folderRows';
 import type { SurveyedFolder } from '../../../../src/core/ports';
-import { swarmCapabilities } from '../../../../src/systems/docker/swarm/capabilities';
+import { swarmCapabilities } from '../../../../src/systems/docker/swarmCapabilities';
 import { pickFolders } from '../../../../src/vscode/clusters/pickFolders';
 import type { PickItem } from '../../../../src/vscode/ui/quickPickItems';
 

@@ -1,17 +1,17 @@
 import type { BackupRequest, RunContext } from '../../../../core/ports';
 import type { ReachedEngines } from '../../cluster/engines';
-import { RunHelpers } from '../../cluster/helperContainers';
-import { containerLabels } from '../../containers/order';
-import type { DockerConnections } from '../../connections';
+import { RunHelpers } from '../../helperContainers/helperContainers';
+import { containerLabels } from '../../objects/containers/order';
+import type { DockerConnections } from '../../cluster/connections';
 import { findMachinePaths } from '../../data/folders/machine';
 import { PathReader } from '../../data/folders/pathReader';
-import { engineNodeName, sortDefinitions, type ClusterDefinitions } from '../../readDefinitions';
-import { composeCallOf } from './composeModel';
+import { engineNodeName, sortDefinitions, type ClusterDefinitions } from '../../inventory/readDefinitions';
 import { MachineFiles } from './machineFiles';
-import { isPlainPath } from './mountedFiles';
+import { isPlainPath } from '../../objects/mountedFiles';
 import { readProjectFiles, type ProjectFiles } from './readProjectFiles';
 import { includesProjectSecrets } from './secretRule';
 import type { WantedFile } from './wantedFiles';
+import { composeCallOf } from '../../objects/containers/composeCall';
 
 /** A backup of only these kinds contains no project file and no folder. */
 const KINDS_WITHOUT_FILES = ['volume', 'network', 'node'];

@@ -1,11 +1,11 @@
 /** Follows a project's Compose files to the files that they refer to, as compose-spec/compose-go (`loader`) does. */
 import { posix } from 'node:path';
-import { PROJECT_LABEL } from '../../archive/layout';
 import { declaredMountOf, pathOf, type Base, type DeclaredMount } from './composePaths';
 import { parseComposeFile, type ComposeDocument } from './composeYaml';
 import { unreadText, type FileState } from './machineFiles';
-import type { FileKind } from './mountedFiles';
+import type { FileKind } from '../../objects/mountedFiles';
 import { interpolate, withEnvFiles } from './variables';
+import type { ComposeCall } from '../../objects/containers/composeCall';
 
 /** Where Compose puts secrets in a container. */
 export const SECRETS_FOLDER = '/run/secrets';
@@ -17,13 +17,6 @@ const MAX_COMPOSE_FILES = 200;
 const MAX_FILES = 1000;
 const SECCOMP_FILE = /^seccomp[:=](?!unconfined$|builtin$)(.+)/;
 
-/** How Compose was called when it created a container. */
-export interface ComposeCall {
-  project: string;
-  folder: string;
-  composeFiles: string[];
-  envFiles: string[];
-}
 
 /** A config or secret in a service's containers. */
 export interface FileUse {
@@ -48,20 +41,6 @@ export interface ComposeModel {
   gaps: string[];
 }
 
-/** Reads the call from a container's labels. Undefined if Compose did not create the container. */
-export function composeCallOf(labels: Readonly<Record<string, string>>): ComposeCall | undefined {
-  const { [PROJECT_LABEL]: project, [`${PROJECT_LABEL}.working_dir`]: folder } = labels;
-  if (project === undefined || folder === undefined) return undefined;
-  // An absolute path can contain a comma.
-  const listOf = (text = '') =>
-    text.split(text.startsWith('/') ? /,(?=\/|-$|-,)/ : ',').filter((path) => path !== '');
-  return {
-    project,
-    folder,
-    composeFiles: listOf(labels[`${PROJECT_LABEL}.config_files`]),
-    envFiles: listOf(labels[`${PROJECT_LABEL}.environment_file`]),
-  };
-}
 
 /** Finds a project's files. What an override file resets is still listed. */
 export async function readComposeModel(

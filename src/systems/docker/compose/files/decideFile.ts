@@ -4,8 +4,8 @@ import { conflictPolicyOf, isActiveChange } from '../../../../core/restoreChoice
 import { listText } from '../../../../text/figures';
 import { textAt } from '../../../shared/jsonValues';
 import { definitionId, type Definition } from '../../archive/layout';
-import { machinePathOf } from '../../data/folders/folder';
-import { pathMountsOf } from '../../data/folders/mounts';
+import { machinePathOf } from '../../objects/folders/folder';
+import { pathMountsOf } from '../../objects/folders/mounts';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -16,9 +16,9 @@ import {
   type PlanInput,
   type Planning,
   type RestoreSource,
-} from '../../restore/model';
+} from '../../changes/model';
 import { missingInlineText } from './inlineFiles';
-import { isMountedFile, isPlainPath, mountedFileName, mountedFileSchema } from './mountedFiles';
+import { isMountedFile, isPlainPath, mountedFileName, mountedFileSchema } from '../../objects/mountedFiles';
 
 /** Returns the key of a path on a node, for the plan's facts. */
 export function nodePathKey(node: string, path: string): string {

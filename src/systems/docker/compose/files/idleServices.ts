@@ -1,8 +1,8 @@
 /** Services that have no container, because they are in a profile, scaled to zero, or only used with `run --rm`. */
 import { shellWord } from '../../../../text/escape';
 import type { Definition } from '../../archive/layout';
-import { composeService, isTransient } from '../../containers/order';
-import { IDLE_MOUNTS } from '../../data/folders/mounts';
+import { composeService, isTransient } from '../../objects/containers/order';
+import { IDLE_MOUNTS } from '../../objects/folders/mounts';
 import type { Deployment } from './wantedFiles';
 
 function idleMounts({ call, model }: Deployment, all: readonly Definition[]) {

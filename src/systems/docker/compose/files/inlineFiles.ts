@@ -9,14 +9,14 @@ import { isStatus } from '../../engine/errors';
 import { readFirstTarFile } from '../../engine/readFirstFile';
 import { listAt, textAt } from '../../../shared/jsonValues';
 import { definitionId, type Definition } from '../../archive/layout';
-import { composeService } from '../../containers/order';
-import { isWithin } from '../../data/folders/folder';
-import { pathMountsOf } from '../../data/folders/mounts';
+import { composeService } from '../../objects/containers/order';
+import { isWithin } from '../../objects/folders/folder';
+import { pathMountsOf } from '../../objects/folders/mounts';
 import type { PathReader } from '../../data/folders/pathReader';
-import type { RestoreSource } from '../../restore/model';
+import type { RestoreSource } from '../../changes/model';
 import type { ComposeModel } from './composeModel';
 import { MAX_FILE_BYTES } from './machineFiles';
-import { fileHeaderSchema } from './mountedFiles';
+import { fileHeaderSchema } from '../../objects/mountedFiles';
 import { tarOfFile, WRITE_TIMEOUT_SECONDS } from './writeFile';
 
 /** The key of these files in a container's definition. */

@@ -1,10 +1,10 @@
 import { isClusterBackupError } from '../../../../core/errors';
-import type { HelperContainers } from '../../cluster/helperContainers';
+import type { HelperContainers } from '../../helperContainers/helperContainers';
 import { readFirstTarFile } from '../../engine/readFirstFile';
 import { normalizeEntryPath } from '../../../shared/tar/entryStates';
 import { TarReader } from '../../../shared/tar/tarReader';
 import type { PathReader } from '../../data/folders/pathReader';
-import type { FileHeader } from './mountedFiles';
+import type { FileHeader } from '../../objects/mountedFiles';
 
 /** The largest project file that is backed up. A swarm accepts no larger config either. */
 export const MAX_FILE_BYTES = 1_000_000;

@@ -2,11 +2,11 @@ import type { PlanLine } from '../../../../core/plan';
 import { warning } from '../../../../core/planLines';
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
-import { machinePathOf } from '../../data/folders/folder';
-import { requestedParts } from '../../scope';
+import { machinePathOf } from '../../objects/folders/folder';
+import { requestedParts } from '../../inventory/scope';
 import type { ClusterWithFiles, FileRequest } from './addProjectFiles';
 import { inlineFilesOf } from './inlineFiles';
-import { isMountedFile, projectFilesText } from './mountedFiles';
+import { isMountedFile, projectFilesText } from '../../objects/mountedFiles';
 import { includeSecretsText, includesProjectSecrets } from './secretRule';
 
 const PLAIN_TEXT =

@@ -3,17 +3,18 @@ import { mapLimited } from '../../../../backupFolder/fs/files';
 import { defined } from '../../../../core/util/defined';
 import type { DockerEngine } from '../../engine/engine';
 import { definitionId, PROJECT_LABEL, type Definition } from '../../archive/layout';
-import { composeService, containerLabels, isTransient } from '../../containers/order';
-import { isWithin, machinePathOf } from '../../data/folders/folder';
-import { idleMountsOf, pathMountsOf } from '../../data/folders/mounts';
-import { isSkippedPath, matchesPatterns, type MachinePaths } from '../../data/folders/pathRules';
-import { composeCallOf, POST_START, readComposeModel } from './composeModel';
+import { composeService, containerLabels, isTransient } from '../../objects/containers/order';
+import { isWithin, machinePathOf } from '../../objects/folders/folder';
+import { idleMountsOf, pathMountsOf } from '../../objects/folders/mounts';
+import { isSkippedPath, matchesPatterns, type MachinePaths } from '../../objects/folders/pathRules';
+import { POST_START, readComposeModel } from './composeModel';
 import { unknownMountNotes, withIdleMounts } from './idleServices';
 import { INLINE_FILES, readInlineFiles, RECREATE_COMMAND } from './inlineFiles';
 import { unreadText, type FileState, type MachineFiles } from './machineFiles';
-import { mountedFileName, type MountedFile } from './mountedFiles';
+import { mountedFileName, type MountedFile } from '../../objects/mountedFiles';
 import { wantedFilesOf, type Deployment, type WantedFile } from './wantedFiles';
 import { DEPLOY_LABELS } from '../../data/dumps/dumpOwners';
+import { composeCallOf } from '../../objects/containers/composeCall';
 
 /** How many files of one machine are read in parallel. */
 const CONCURRENCY = 4;

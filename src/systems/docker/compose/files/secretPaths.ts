@@ -1,6 +1,6 @@
-import type { PlanInput } from '../../restore/model';
-import { targetNodeFor } from '../../restore/plan/planner';
-import { isMountedFile } from './mountedFiles';
+import type { PlanInput } from '../../changes/model';
+import { isMountedFile } from '../../objects/mountedFiles';
+import { targetNodeFor } from '../../changes/targetNode';
 
 /**
  * Lists a backup's secret files as `NODE/PATH` on the target. A safety backup can't find them itself after

@@ -1,5 +1,5 @@
 import type { BackupRequest } from '../../../../core/ports';
-import type { DockerConnections } from '../../connections';
+import type { DockerConnections } from '../../cluster/connections';
 
 /** Whether a backup contains the values of its projects' secrets. A request without `encryption` is never stored. */
 export function includesProjectSecrets(

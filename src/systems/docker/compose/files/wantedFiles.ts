@@ -1,16 +1,17 @@
 import { posix } from 'node:path';
 import { listAt, textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { composeService } from '../../containers/order';
-import { isWithin } from '../../data/folders/folder';
+import { composeService } from '../../objects/containers/order';
+import { isWithin } from '../../objects/folders/folder';
 import {
   idleMountsOf,
   normalizedPath,
   pathMountsOf,
   type PathMount,
-} from '../../data/folders/mounts';
-import { SECRETS_FOLDER, type ComposeCall, type ComposeModel } from './composeModel';
-import type { FileKind } from './mountedFiles';
+} from '../../objects/folders/mounts';
+import { SECRETS_FOLDER, type ComposeModel } from './composeModel';
+import type { FileKind } from '../../objects/mountedFiles';
+import type { ComposeCall } from '../../objects/containers/composeCall';
 
 /** File names that suggest a secret, wherever the file is mounted. */
 const SECRET_NAME = /secret|passw|token|credential|private|\.(env|key|pem|p12|pfx)$/i;

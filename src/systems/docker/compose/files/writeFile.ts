@@ -1,9 +1,9 @@
 import { posix } from 'node:path';
 import { Readable } from 'node:stream';
-import { HELPER_MOUNT, type HelperContainers } from '../../cluster/helperContainers';
+import { HELPER_MOUNT, type HelperContainers } from '../../helperContainers/helperContainers';
 import { tarOfEmptyEntries, tarOfSmallFile } from '../../../shared/tar/emptyEntries';
-import { createParents, entryNameOf } from '../../restore/folders/createParents';
-import type { MountedFile } from './mountedFiles';
+import { createParents, entryNameOf } from '../../data/folders/write/createParents';
+import type { MountedFile } from '../../objects/mountedFiles';
 
 /** The time that an engine gets to write a small file. */
 export const WRITE_TIMEOUT_SECONDS = 60;

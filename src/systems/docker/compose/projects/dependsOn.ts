@@ -1,7 +1,7 @@
 import { objectAt, textAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { isContainerRunning } from '../../containers/createRequest';
-import { conditionBetween, isOneOff } from '../../containers/order';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { conditionBetween, isOneOff } from '../../objects/containers/order';
 
 const NANOSECONDS = 1e9;
 

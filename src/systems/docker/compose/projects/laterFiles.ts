@@ -1,10 +1,10 @@
 import { posix } from 'node:path';
 import type { Definition } from '../../archive/layout';
-import { containerLabels } from '../../containers/order';
-import { composeCallOf, type ComposeCall } from '../files/composeModel';
+import { containerLabels } from '../../objects/containers/order';
 import { nodePathKey } from '../files/decideFile';
-import type { Planning } from '../../restore/model';
+import type { Planning } from '../../changes/model';
 import { liveContainers, savedContainers } from './selection';
+import { type ComposeCall, composeCallOf } from '../../objects/containers/composeCall';
 
 /** Lists the Compose files that the projects of these containers have now, and did not use in the backup. */
 export function laterComposeFiles(chosen: readonly Definition[], planning: Planning): string[] {

@@ -1,7 +1,7 @@
 import { listAt, textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { withTargetNames, type ContainerNames } from '../../containers/references';
-import type { LiveTarget } from '../../restore/target';
+import { withTargetNames, type ContainerNames } from '../../objects/containers/references';
+import type { LiveTarget } from '../../changes/target';
 import type { Member } from './conditions';
 
 /** Lists the existing containers as they are now. */

@@ -4,11 +4,10 @@ import { applicableLines, info, warning } from '../../../../core/planLines';
 import { listText } from '../../../../text/figures';
 import { textAt, listAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { composeService, isOneOff } from '../../containers/order';
+import { composeService, isOneOff } from '../../objects/containers/order';
 import { mountedImages } from '../../images/imageRecord';
 import { POST_START } from '../files/composeModel';
-import { BLOCKER_CODES, type Planning } from '../../restore/model';
-import { subnetsOf } from '../../restore/plan/decideNetwork';
+import { BLOCKER_CODES, type Planning } from '../../changes/model';
 import {
   changesOnlyState,
   DATA_NOT_RESTORED,
@@ -21,8 +20,9 @@ import { isAwaitedBy, keepsRunning } from './dependsOn';
 import { laterComposeFiles } from './laterFiles';
 import { liveContainers } from './selection';
 import { localChanges, type LocalChange } from './stops';
-import { withFixedSubnets } from './subnets';
+import { withFixedSubnets } from '../../changes/subnets';
 import { attachedTo, canStop, usersOf } from './users';
+import { subnetsOf } from '../../objects/networks';
 
 const namesText = (names: readonly string[]) => listText([...new Set(names)].sort());
 const nameOf = ({ name }: Pick<Definition, 'name'>) => name;

@@ -1,11 +1,11 @@
 import { definitionId, type Definition } from '../../archive/layout';
-import { containerFacts } from '../../containers/facts';
-import { requiredContainers } from '../../containers/order';
-import { withTargetNames, type NameMapping } from '../../containers/references';
-import type { Planning } from '../../restore/model';
-import { isContainerRunning } from '../../containers/createRequest';
+import { containerFacts } from '../../objects/containers/facts';
+import { requiredContainers } from '../../objects/containers/order';
+import { withTargetNames, type NameMapping } from '../../objects/containers/references';
+import type { Planning } from '../../changes/model';
+import { isContainerRunning } from '../../objects/containers/createRequest';
 import { SECOND_WRITER } from './changeKinds';
-import { dataOverlaps, isPartOf, mountedDataOf, type MountedData } from './mountedData';
+import { dataOverlaps, isPartOf, mountedDataOf, type MountedData } from '../../changes/mountedData';
 import { liveContainers, makesWay, savedContainers } from './selection';
 import { isAwaitedBy, keepsRunning } from './dependsOn';
 

@@ -2,11 +2,11 @@ import type { ItemSelector, RestoreChoices } from '../../../../core/model';
 import { conflictPolicyOf, isChosen, selectorOf } from '../../../../core/restoreChoices';
 import { defined } from '../../../../core/util/defined';
 import type { Definition } from '../../archive/layout';
-import { isContainerRunning } from '../../containers/createRequest';
-import { isTransient } from '../../containers/order';
-import { policyToStayStopped } from '../../containers/restartPolicy';
-import type { Planning, RestoreSource } from '../../restore/model';
-import { resolveBackupScope } from '../../scope';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { isTransient } from '../../objects/containers/order';
+import { policyToStayStopped } from '../containers/restartPolicy';
+import type { Planning, RestoreSource } from '../../changes/model';
+import { resolveBackupScope } from '../../inventory/scope';
 
 function selectsProject(only: readonly ItemSelector[] | undefined, project: string | undefined) {
   return only?.some(({ kind, name }) => kind === 'stack' && name === project) ?? true;

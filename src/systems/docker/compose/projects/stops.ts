@@ -3,17 +3,17 @@ import type { PlannedChange } from '../../../../core/plan';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
-import { isContainerRunning } from '../../containers/createRequest';
-import { containerVolumes } from '../../containers/references';
-import { policyToStayStopped } from '../../containers/restartPolicy';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { containerVolumes } from '../../objects/containers/references';
+import { policyToStayStopped } from '../containers/restartPolicy';
 import {
   acceptsBlocker,
   BLOCKER_CODES,
   cannotRestore,
   type Decision,
   type Planning,
-} from '../../restore/model';
-import { shortListText } from '../../restore/plan/decideNetwork';
+} from '../../changes/model';
+import { shortListText } from '../../changes/decideNetwork';
 import {
   changesOnlyState,
   displacesContainer,

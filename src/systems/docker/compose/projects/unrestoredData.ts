@@ -1,12 +1,12 @@
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
-import { requiredContainers } from '../../containers/order';
-import { machinePathOf } from '../../data/folders/folder';
-import { foldersMountedBy } from '../../restore/folders/savedFolder';
-import type { Planning } from '../../restore/model';
+import { requiredContainers } from '../../objects/containers/order';
+import { machinePathOf } from '../../objects/folders/folder';
+import type { Planning } from '../../changes/model';
 import { DATA_NOT_RESTORED } from './changeKinds';
 import { isAwaitedBy, keepsRunning } from './dependsOn';
 import { savedContainers } from './selection';
+import { foldersMountedBy } from '../../objects/folders/mounts';
 
 /**
  * Returns why a new container must not start: a folder of it stays in conflict. After `git clone`, such a folder has

@@ -1,16 +1,16 @@
 import type { PlannedChange } from '../../../../core/plan';
 import { valueAt } from '../../../shared/jsonValues';
 import { definitionId, type Definition } from '../../archive/layout';
-import { isTransient } from '../../containers/order';
-import { publishedPorts } from '../../containers/ports';
-import { containerNetworks, referencedContainers } from '../../containers/references';
-import { machinePathOf } from '../../data/folders/folder';
-import { BLOCKER_CODES, type Planning } from '../../restore/model';
-import { isJob } from '../../swarm/serviceMode';
-import { serviceVolumes } from '../../data/places/placeIds';
-import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from './mountedData';
+import { isTransient } from '../../objects/containers/order';
+import { publishedPorts } from '../../objects/containers/ports';
+import { containerNetworks, referencedContainers } from '../../objects/containers/references';
+import { machinePathOf } from '../../objects/folders/folder';
+import { BLOCKER_CODES, type Planning } from '../../changes/model';
+import { isJob } from '../../objects/serviceMode';
+import { serviceVolumes } from '../../changes/placeIds';
+import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from '../../changes/mountedData';
 import { liveContainers } from './selection';
-import { isContainerRunning } from '../../containers/createRequest';
+import { isContainerRunning } from '../../objects/containers/createRequest';
 
 /** What uses the volume, path or network that a change writes. */
 export interface Users {

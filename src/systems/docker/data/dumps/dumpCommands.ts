@@ -1,53 +1,14 @@
-import * as z from 'zod';
 import { dumpId, type Definition } from '../../archive/layout';
 import type { LeftOut } from '../../archive/layout';
 import { dumpOwners, ownerId } from './dumpOwners';
+import { DEFAULT_DUMP_NAME, NAME_RULE, dumpNameSchema, type ConfiguredDumps } from '../../config/dumpsField';
 
 /** The label with a dump command. A service with several dumps uses `cluster-backup.dump.NAME`. */
 const DUMP_LABEL = 'cluster-backup.dump';
 const LOAD_LABEL = 'cluster-backup.load';
-/** The name of a dump whose label has no name. */
-const DEFAULT_DUMP_NAME = 'dump';
-
-const NAME_RULE =
-  'A name has up to 63 letters, digits, "_", "." and "-", and starts with a letter or digit';
-const name = z.string().regex(/^[A-Za-z0-9][A-Za-z0-9_.-]{0,62}$/, NAME_RULE);
 /** How many characters of an invalid name a message shows. */
 const MAX_SHOWN_CHARS = 100;
 
-/** The field `dumps` in a cluster's configuration. */
-export const dumpsField = z
-  .array(
-    z.strictObject({
-      service: z
-        .string()
-        .min(1)
-        .describe(
-          'Name of the service or container, e.g. "shop_db". For a Compose project: "db" or "shop/db".',
-        ),
-      name: name.optional().describe(`Name of the dump. Default: "${DEFAULT_DUMP_NAME}".`),
-      command: z
-        .string()
-        .min(1)
-        .describe(
-          'Runs with "sh -c" in a running task of the service; what it prints is the dump. Example: "pg_dumpall -U postgres".',
-        ),
-      load: z
-        .string()
-        .min(1)
-        .optional()
-        .describe(
-          'Reads the dump from its standard input. Example: "psql -U postgres -v ON_ERROR_STOP=1".',
-        ),
-    }),
-  )
-  .max(1000)
-  .optional()
-  .describe(
-    'Dumps of databases that each backup contains. Instead, a service can have the labels `cluster-backup.dump` and ' +
-      '`cluster-backup.load` with the same commands.',
-  );
-type ConfiguredDumps = NonNullable<z.infer<typeof dumpsField>>;
 
 /** A dump that a backup contains, and the commands that write and read it. */
 export interface DumpCommand {
@@ -159,7 +120,7 @@ function invalidDumpNames(labels: Readonly<Record<string, unknown>>): string[] {
   return Object.keys(labels)
     .filter((label) => label.startsWith(`${DUMP_LABEL}.`))
     .map((label) => label.slice(DUMP_LABEL.length + 1))
-    .filter((dumpName) => !name.safeParse(dumpName).success)
+    .filter((dumpName) => !dumpNameSchema.safeParse(dumpName).success)
     .map((dumpName) => dumpName.slice(0, MAX_SHOWN_CHARS));
 }
 
@@ -170,7 +131,7 @@ function parseDumpLabels(
     const [, dumpName] = /^cluster-backup\.dump(?:\.(.+))?$/.exec(label) ?? [];
     const isDump = label === DUMP_LABEL || dumpName !== undefined;
     if (!isDump || typeof command !== 'string' || command.trim() === '') return [];
-    if (dumpName !== undefined && !name.safeParse(dumpName).success) return [];
+    if (dumpName !== undefined && !dumpNameSchema.safeParse(dumpName).success) return [];
     const load = labels[dumpName === undefined ? LOAD_LABEL : `${LOAD_LABEL}.${dumpName}`];
     return [
       {

@@ -1,7 +1,7 @@
 import type { RunContext } from '../../../../core/ports';
 import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
-import type { RunningTask } from '../../runningTasks';
+import type { RunningTask } from '../../inventory/runningTasks';
 import type { DumpCommand } from './dumpCommands';
 
 /** A command with almost no output for this long counts as stalled. */

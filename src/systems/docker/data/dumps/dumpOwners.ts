@@ -1,7 +1,7 @@
 import { objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { PROJECT_LABEL, type Definition } from '../../archive/layout';
-import { isContainerRunning } from '../../containers/createRequest';
-import { composeService, containerLabels } from '../../containers/order';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { composeService, containerLabels } from '../../objects/containers/order';
 import { ownLabels } from '../../images/imageRecord';
 
 /**

@@ -1,10 +1,10 @@
 import * as z from 'zod';
 import { configErrors } from '../../../../core/config/configErrors';
 import type { FolderDecisions, MountedFolders } from '../../../../core/ports';
-import { isWithin } from './folder';
-import { foldersField } from './folderFields';
-import { normalizedPath } from './mounts';
-import { isSkippedPath, matchesPatterns, patternFor } from './pathRules';
+import { isWithin } from '../../objects/folders/folder';
+import { foldersField } from '../../config/folderFields';
+import { normalizedPath } from '../../objects/folders/mounts';
+import { isSkippedPath, matchesPatterns, patternFor } from '../../objects/folders/pathRules';
 
 function decidedIn(connection: unknown) {
   const { folders } = z.object({ folders: foldersField }).parse(connection);

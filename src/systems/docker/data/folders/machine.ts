@@ -2,14 +2,14 @@ import { realpath } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { posix, resolve } from 'node:path';
 import { isLoopback } from '../../../../network/loopback';
-import { containerSchema } from '../../cluster/apiSchemas';
+import { containerSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { NodeEngine } from '../../cluster/engines';
 import { unlessNotFound } from '../../engine/errors';
-import type { DockerConnections } from '../../connections';
-import { findOwnContainerIds } from '../pause/ownContainer';
-import { isWithin } from './folder';
-import type { MachinePaths } from './pathRules';
+import type { DockerConnections } from '../../cluster/connections';
+import { findOwnContainerIds } from '../../cluster/ownContainer';
+import { isWithin } from '../../objects/folders/folder';
+import type { MachinePaths } from '../../objects/folders/pathRules';
 
 /** Finds Docker's data and the backup folder on an engine's machine. */
 export async function findMachinePaths(

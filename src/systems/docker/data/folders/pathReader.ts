@@ -1,11 +1,11 @@
 import { posix } from 'node:path';
 import type { Readable } from 'node:stream';
 import { isClusterBackupError, type ClusterBackupError } from '../../../../core/errors';
-import type { HelperContainers } from '../../cluster/helperContainers';
+import type { HelperContainers } from '../../helperContainers/helperContainers';
 import { EngineStatusError } from '../../engine/errors';
 import type { TarEntry } from '../../../shared/tar/tarHeaders';
 import { TarReader } from '../../../shared/tar/tarReader';
-import type { Parent } from './folder';
+import type { Parent } from '../../objects/folders/folder';
 
 /** What is at a path of a machine. `special` is a socket, a device or a pipe. */
 export type PathStatus =

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { messageOf } from '../../../../core/errors';
 import type { RunContext } from '../../../../core/ports';
 import { counted, listText } from '../../../../text/figures';
-import type { HelperContainers } from '../../cluster/helperContainers';
+import type { HelperContainers } from '../../helperContainers/helperContainers';
 import type { DockerEngine } from '../../engine/engine';
 import type { EngineTarget } from '../../engine/target';
 import { pauseContainer, unpauseContainer, type RunningContainer } from './containers';

@@ -3,12 +3,12 @@ import {
   containerSchema,
   listedContainerName,
   type ListedContainer,
-} from '../../cluster/apiSchemas';
+} from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError, isStatus, unlessNotFound } from '../../engine/errors';
 import { PROJECT_LABEL } from '../../archive/layout';
-import { normalizedPath } from '../folders/mounts';
+import { normalizedPath } from '../../objects/folders/mounts';
 
 /** The properties of a container that matter for pausing. */
 export interface RunningContainer {

@@ -1,9 +1,9 @@
 import type { RunContext } from '../../../../core/ports';
-import { RunHelpers } from '../../cluster/helperContainers';
-import type { DockerConnections } from '../../connections';
+import { RunHelpers } from '../../helperContainers/helperContainers';
+import type { DockerConnections } from '../../cluster/connections';
 import { measureFolder, type FolderSize } from '../folders/backup/folderSource';
 import { isPlannedFolder } from '../folders/backup/planFolders';
-import type { EngineOf } from '../volumes';
+import type { EngineOf } from '../../inventory/volumes';
 import { BYTES_PER_SECOND } from './pauseLimit';
 import type { VolumeGroup } from './volumeGroups';
 

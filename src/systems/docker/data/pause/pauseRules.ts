@@ -4,9 +4,9 @@ import { resolve } from 'node:path';
 import { portOf } from '../../engine/host';
 import type { EngineTarget } from '../../engine/target';
 import type { Definition } from '../../archive/layout';
-import { matchesName } from '../../backup/leftOut';
 import type { RunningContainer } from './containers';
-import { findOwnContainerIds } from './ownContainer';
+import { findOwnContainerIds } from '../../cluster/ownContainer';
+import { matchesName } from '../../objects/namePattern';
 
 /** Describes the containers that are never paused, because the backup depends on them. */
 export interface PauseRules {

@@ -2,12 +2,12 @@ import { isCancellation, messageOf } from '../../../../core/errors';
 import type { NodeEngine, ReachedEngines } from '../../cluster/engines';
 import { listText } from '../../../../text/figures';
 import type { Definition } from '../../archive/layout';
-import { engineNodeName, type ClusterDefinitions } from '../../readDefinitions';
+import { engineNodeName, type ClusterDefinitions } from '../../inventory/readDefinitions';
 import { listRunningContainers, type RunningContainer } from './containers';
 import { findPauseExclusion, type PauseRules } from './pauseRules';
 import { writersOf } from './volumeWatch';
-import { volumeSchema } from '../../cluster/apiSchemas';
-import { unreachedNodes } from '../volumes';
+import { volumeSchema } from '../../engine/apiSchemas';
+import { unreachedNodes } from '../../inventory/volumes';
 
 /** Volumes and mounted folders of one engine that are read together. */
 export interface VolumeGroup {

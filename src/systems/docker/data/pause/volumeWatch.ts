@@ -1,7 +1,7 @@
 import type { Definition } from '../../archive/layout';
 import { isPlannedFolder } from '../folders/backup/planFolders';
-import { isWithin } from '../folders/folder';
-import { isLeftOutOf } from '../folders/pathRules';
+import { isWithin } from '../../objects/folders/folder';
+import { isLeftOutOf } from '../../objects/folders/pathRules';
 import type { EngineEvents } from './engineEvents';
 import type { RunningContainer, Writes } from './containers';
 

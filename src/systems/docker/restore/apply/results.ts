@@ -5,15 +5,16 @@ import type { RunContext } from '../../../../core/ports';
 import { isActiveChange, staysMissing } from '../../../../core/restoreChoices';
 import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
-import { nodesSchema, serviceStatesSchema } from '../../cluster/apiSchemas';
+import { nodesSchema, serviceStatesSchema } from '../../engine/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
 import { definitionId } from '../../archive/layout';
-import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from '../model';
-import { compareObjects, targetNodeFor } from '../plan/planner';
-import { poll } from './changeTask';
-import { isUnnamedVolume } from '../../data/unnamedVolumes';
-import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../volumes/unnamed';
+import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from '../../changes/model';
+import { compareObjects } from '../plan/planner';
+import { poll } from '../../changes/changeTask';
+import { isUnnamedVolume } from '../../inventory/unnamedVolumes';
+import { isMountedByName, unnamedMountText, UNKNOWN_SERVICE_NOTE } from '../../changes/unnamed';
 import { changesOnlyState } from '../../compose/projects/changeKinds';
+import { targetNodeFor } from '../../changes/targetNode';
 
 /** Collects the result of each chosen change. */
 export class RestoreResults {

@@ -10,18 +10,19 @@ import type {
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { markedPlaces } from '../../../../core/restoreRecord';
 import type { NodeEngine } from '../../cluster/engines';
-import { RunHelpers } from '../../cluster/helperContainers';
+import { RunHelpers } from '../../helperContainers/helperContainers';
 import type { Definition } from '../../archive/layout';
-import type { DockerConnections } from '../../connections';
-import { placeIdOf, placesNeededBy, placesUsedBy } from '../../data/places/placeIds';
-import { runningUsers } from '../../data/places/runningUsers';
-import { writesPlace } from '../../data/places/plannedData';
+import type { DockerConnections } from '../../cluster/connections';
+import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
+import { runningUsers } from '../places/runningUsers';
+import { writesPlace } from '../places/plannedData';
 import type { LiveSecrets } from '../folders/targetFolders';
-import type { RestoreSource, Planning, TargetFacts } from '../model';
-import { targetNodeFor, emptyPlanning } from '../plan/planner';
-import { readTarget, type LiveTarget } from '../target';
+import type { RestoreSource, Planning, TargetFacts } from '../../changes/model';
+import { emptyPlanning } from '../plan/planner';
+import { readTarget, type LiveTarget } from '../../changes/target';
 import { RestoreResults } from './results';
 import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
+import { targetNodeFor } from '../../changes/targetNode';
 
 export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0] & {
   replacement: Replacement;

@@ -10,16 +10,12 @@ import type { RepositoryContent } from '../../data/incremental/restore/repositor
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
-import { isWithin } from '../../data/folders/folder';
-import type { FolderFacts, SourceContent } from '../model';
-import {
-  compareBudgetOf,
-  engineId,
-  recentComparisonResult,
-  type VolumeRecords,
-} from '../volumes/volumeState';
-import type { TargetFolder } from './targetFolder';
+import { isWithin } from '../../objects/folders/folder';
+import type { FolderFacts, SourceContent } from '../../changes/model';
+import { compareBudgetOf, recentComparisonResult, type VolumeRecords } from '../volumes/volumeState';
+import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { TargetFolders } from './targetFolders';
+import { engineId } from '../../cluster/engines';
 
 /** A larger content is not read to see whether it has only empty folders too. */
 const MAX_EMPTY_BYTES = 1 << 20;

@@ -14,15 +14,16 @@ import type { ContentSink } from '../../archive/walkArchive';
 import { plainName } from '../../data/incremental/restore/listContents';
 import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace } from '../../data/incremental/restore/resticPlace';
-import type { Listing } from '../preparation';
-import type { SourceContent } from '../model';
-import { assertContentUnchanged } from '../source';
+import type { Listing } from '../../cluster/preparation';
+import type { SourceContent } from '../../changes/model';
+import { assertContentUnchanged } from '../../changes/source';
 import { FLUSH_TIMEOUT_SECONDS, TarUpload } from '../volumes/tarUpload';
-import { engineId, type VolumeRecords } from '../volumes/volumeState';
-import { createFolder, entryNameOf } from './createParents';
-import { deleteEntries, parentOf, readEntries } from './deleteEntries';
-import { ExistingEntries } from './existingEntries';
-import type { TargetFolder } from './targetFolder';
+import type { VolumeRecords } from '../volumes/volumeState';
+import { createFolder, entryNameOf } from '../../data/folders/write/createParents';
+import { deleteEntries, parentOf, readEntries } from '../../data/folders/write/deleteEntries';
+import { ExistingEntries } from '../../data/folders/write/existingEntries';
+import type { TargetFolder } from '../../data/folders/write/targetFolder';
+import { engineId } from '../../cluster/engines';
 
 /** Each deletion takes two requests, so a file that shrinks by less is just replaced. */
 const LARGE_BYTES = 64 << 10;

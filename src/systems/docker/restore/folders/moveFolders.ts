@@ -4,18 +4,18 @@ import { blocker, info } from '../../../../core/planLines';
 import { defined } from '../../../../core/util/defined';
 import { cloneJson, isObject, listAt, objectAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { isWithin, machinePathOf } from '../../data/folders/folder';
-import { normalizedPath } from '../../data/folders/mounts';
-import { isMountedFile, isPlainPath } from '../../compose/files/mountedFiles';
-import type { RestoreSource } from '../model';
-import { shortListText } from '../plan/decideNetwork';
+import { isWithin, machinePathOf } from '../../objects/folders/folder';
+import { normalizedPath } from '../../objects/folders/mounts';
+import { isMountedFile, isPlainPath } from '../../objects/mountedFiles';
+import type { RestoreSource } from '../../changes/model';
+import { shortListText } from '../../changes/decideNetwork';
 import {
   bindDeviceOf,
   pathsInUse,
   PROJECT_FILE_LABELS,
   PROJECT_FOLDER_LABEL,
   projectFolderOf,
-} from './pathsInUse';
+} from '../../data/folders/write/pathsInUse';
 
 /** Begins the answer that restores a path to another one: `folder:/srv/shop=/opt/shop`. */
 const MOVE_ANSWER = 'folder:';

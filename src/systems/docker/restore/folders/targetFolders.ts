@@ -1,21 +1,21 @@
 import { coreErrors } from '../../../../core/errors';
 import type { NodeEngine } from '../../cluster/engines';
-import type { RunHelpers } from '../../cluster/helperContainers';
+import type { RunHelpers } from '../../helperContainers/helperContainers';
 import type { Definition } from '../../archive/layout';
-import type { DockerConnections } from '../../connections';
+import type { DockerConnections } from '../../cluster/connections';
 import { MachineFiles } from '../../compose/files/machineFiles';
 import { findSecretFiles } from '../../compose/files/readProjectFiles';
-import type { PlanInput } from '../model';
-import { targetNodeFor } from '../plan/planner';
-import type { LiveTarget } from '../target';
-import { savedFolderOf } from './savedFolder';
+import type { PlanInput } from '../../changes/model';
+import type { LiveTarget } from '../../changes/target';
+import { savedFolderOf } from '../../changes/savedFolder';
 import {
   findTargetFolder,
   openMachine,
   refusalOf,
   type TargetFolder,
   type TargetMachine,
-} from './targetFolder';
+} from '../../data/folders/write/targetFolder';
+import { targetNodeFor } from '../../changes/targetNode';
 
 /** The secret files that the target's projects have, by node. */
 export type LiveSecrets = Map<string, Promise<Definition[]>>;

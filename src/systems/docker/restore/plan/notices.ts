@@ -5,16 +5,16 @@ import { blocker, info, warning } from '../../../../core/planLines';
 import { isActiveChange } from '../../../../core/restoreChoices';
 import { listAt, objectAt, valueAt } from '../../../shared/jsonValues';
 import type { Definition, SwarmManifest } from '../../archive/layout';
-import { suggestDumps } from '../../data/dumps/suggestDumps';
+import { suggestDumps } from '../dumps/suggestDumps';
 import { raftNote } from '../../swarm/raftState';
-import { shortListText } from './decideNetwork';
-import { isJob } from '../../swarm/serviceMode';
+import { shortListText } from '../../changes/decideNetwork';
+import { isJob } from '../../objects/serviceMode';
 import { hasAutolock } from '../../swarm/restore/decideSwarm';
 import { lostDataNotices } from '../../swarm/restore/lostData';
-import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../model';
+import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../../changes/model';
 import { projectFileNotices } from '../../compose/files/decideFile';
-import { isMountedFileId } from '../../compose/files/mountedFiles';
-import { targetNodeFor, backupNodeNames } from './planner';
+import { isMountedFileId } from '../../objects/mountedFiles';
+import { targetNodeFor, backupNodeNames } from '../../changes/targetNode';
 
 /** Reports which nodes replace which, and which are missing. */
 function* nodeNotices(

@@ -6,17 +6,17 @@ import {
   type Definition,
   type DefinitionKind,
 } from '../../archive/layout';
-import { decideContainer } from '../../containers/decide';
+import { decideContainer } from '../../compose/projects/decideContainer';
 import { decideMountedFile } from '../../compose/files/decideFile';
-import { isMountedFile } from '../../compose/files/mountedFiles';
-import { sortByDependencies } from '../../containers/order';
-import { skippedInRehearsal } from '../../containers/rehearsal';
+import { isMountedFile } from '../../objects/mountedFiles';
+import { sortByDependencies } from '../../objects/containers/order';
+import { skippedInRehearsal } from '../../changes/rehearsal';
 import { decideSecretOrConfig } from '../../swarm/restore/decideSecretOrConfig';
-import { decideFolder, withBoundFolder } from '../folders/decideFolder';
-import { decideNetwork } from './decideNetwork';
+import { decideFolder, withBoundFolder } from '../../changes/decideFolder';
+import { decideNetwork } from '../../changes/decideNetwork';
 import { decideNode, decideSwarm, labelsAfter } from '../../swarm/restore/decideSwarm';
 import { decideService } from '../../swarm/restore/decideService';
-import { decideVolume } from './decideVolume';
+import { decideVolume } from '../../changes/decideVolume';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -24,11 +24,12 @@ import {
   type PlanInput,
   type Planning,
   type TargetNode,
-} from '../model';
-import { hasNewName, nameInBackup, withUnnamedNote } from '../volumes/unnamed';
+} from '../../changes/model';
+import { hasNewName, nameInBackup, withUnnamedNote } from '../../changes/unnamed';
 import { withProjectNeeds } from '../../compose/projects/selection';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
-import { replacedTogether, withMark } from './halfRestored';
+import { replacedTogether, withMark } from '../../compose/projects/halfRestored';
+import { targetNodeFor } from '../../changes/targetNode';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
@@ -73,31 +74,7 @@ export function emptyPlanning(input: PlanInput): Planning {
   return new Planner(input);
 }
 
-/**
- * Returns the target node for a node of the backup: the user's answer, the node with the same name, or the only node.
- * An ID without a node in the backup belongs to a node that had already left, and matches only that same node.
- */
-export function targetNodeFor(
-  name: string,
-  { source, target, choices }: Pick<PlanInput, 'source' | 'target' | 'choices'>,
-): TargetNode | undefined {
-  const answer = choices.answers?.[`node:${name}`];
-  if (answer !== undefined && answer !== '')
-    return target.nodes.find((node) => node.name === answer);
-  const same = target.nodes.find((node) => node.name === name || node.id === name);
-  if (same !== undefined || target.nodes.length !== 1) return same;
-  const backupNodes = backupNodeNames(source);
-  return backupNodes.size === 1 && backupNodes.has(name) ? target.nodes[0] : undefined;
-}
 
-/** Returns the names of the nodes that a backup mentions. */
-export function backupNodeNames({
-  definitions,
-}: Pick<PlanInput['source'], 'definitions'>): Set<string> {
-  return new Set(
-    definitions.flatMap(({ kind, name, node }) => (kind === 'node' ? [name] : (node ?? []))),
-  );
-}
 
 class Planner implements Planning {
   readonly changes: PlannedChange[] = [];

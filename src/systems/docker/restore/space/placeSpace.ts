@@ -13,20 +13,20 @@ import {
 } from '../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../cluster/engines';
 import type { LocalChange } from '../../compose/projects/stops';
-import { isWithin } from '../../data/folders/folder';
+import { isWithin } from '../../objects/folders/folder';
 import { linkKeyOf } from '../../data/incremental/restore/dataItem';
 import { listContents } from '../../data/incremental/restore/listContents';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace, type ResticPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
-import type { Store } from '../folders/deleteEntries';
-import type { TargetFolder } from '../folders/targetFolder';
+import type { Store } from '../../data/folders/write/deleteEntries';
+import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { TargetFolders } from '../folders/targetFolders';
-import { BLOCKER_CODES, type RestoreSource } from '../model';
-import { externalStorageOf } from '../plan/decideVolume';
-import type { ListedEntry } from '../preparation';
-import type { LiveTarget } from '../target';
+import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
+import type { ListedEntry } from '../../cluster/preparation';
+import type { LiveTarget } from '../../changes/target';
 import type { Disks, Usage } from './disks';
+import { externalStorageOf } from '../../objects/volumeStorage';
 
 const TAR_HEADER_BYTES = 512;
 

@@ -7,7 +7,7 @@ import { counted } from '../../../../text/figures';
 import { DEFAULT_ENTRY_LIMITS } from '../../../shared/tar/entryChecker';
 import { EntryStateReader } from '../../../shared/tar/entryStates';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
-import type { SourceContent } from '../model';
+import type { SourceContent } from '../../changes/model';
 
 /** Computes a checksum of a volume's entries, with their times as they are after a restore. */
 class RestorableChecksum {

@@ -10,16 +10,16 @@ import {
 } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
 import { findDefinition } from '../../archive/layout';
-import { constrainedNode } from '../../archive/references';
-import { answeredYes, type PlanInput, type RestoreSource } from '../model';
-import { targetNodeFor } from '../plan/planner';
+import { constrainedNode } from '../../objects/references';
+import { answeredYes, type PlanInput, type RestoreSource } from '../../changes/model';
 import {
   isSamePath,
   KEEP_UNNAMED,
   mountSourceAt,
   unnamedVolumesByService,
   type UnnamedVolume,
-} from './unnamed';
+} from '../../changes/unnamed';
+import { targetNodeFor } from '../../changes/targetNode';
 
 type Input = Pick<PlanInput, 'source' | 'target' | 'choices'>;
 

@@ -1,6 +1,6 @@
 import { PassThrough, type Readable } from 'node:stream';
 import { asError } from '../../../../core/util/catchErrors';
-import { HELPER_MOUNT } from '../../cluster/helperContainers';
+import { HELPER_MOUNT } from '../../helperContainers/helperContainers';
 import { TopFolderRenamer } from './topFolderRenamer';
 
 /** The time that an engine gets to finish writing after the stream has ended. */

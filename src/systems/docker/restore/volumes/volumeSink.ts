@@ -9,23 +9,22 @@ import { isFound } from '../../engine/errors';
 import type { ContentSink } from '../../archive/walkArchive';
 import { objectAt } from '../../../shared/jsonValues';
 import { RESTORED_LABEL, type ContentSummary } from '../../archive/layout';
-import type { NameMap } from '../../archive/portable';
-import type { NodeEngine } from '../../cluster/engines';
+import type { NameMap } from '../../objects/portable';
+import { type NodeEngine, engineId } from '../../cluster/engines';
 import {
   removeEngineObject,
   removeHelpersAt,
   type RunHelpers,
-} from '../../cluster/helperContainers';
-import { externalStorageOf } from '../plan/decideVolume';
-import { engineId, readVolumeIdentity, type VolumeRecords, compareVolumeTar } from './volumeState';
-import { BLOCKER_CODES, type SourceContent } from '../model';
+} from '../../helperContainers/helperContainers';
+import { readVolumeIdentity, type VolumeRecords, compareVolumeTar } from './volumeState';
+import { BLOCKER_CODES, type SourceContent } from '../../changes/model';
 import { FLUSH_TIMEOUT_SECONDS, TarUpload } from './tarUpload';
-import { NO_IDS } from '../../swarm/restore/decideSwarm';
-import { buildCreateRequest } from '../../archive/createRequest';
-import { assertContentUnchanged } from '../source';
-import type { ChangeTask } from '../apply/changeTask';
+import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
+import { assertContentUnchanged } from '../../changes/source';
+import type { ChangeTask } from '../../changes/changeTask';
 import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
-import { emptyInPlace } from '../folders/deleteEntries';
+import { emptyInPlace } from '../../data/folders/write/deleteEntries';
+import { externalStorageOf } from '../../objects/volumeStorage';
 
 export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | 'context'> {
   names: NameMap;

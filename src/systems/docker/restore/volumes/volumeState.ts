@@ -11,9 +11,9 @@ import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { rm, writeFileAtomic } from '../../../../backupFolder/fs/retryingFs';
 import { readSmallText } from '../../../../backupFolder/fs/smallFile';
 import { callEngine } from '../../engine/callEngine';
-import type { NodeEngine } from '../../cluster/engines';
-import type { RunHelpers } from '../../cluster/helperContainers';
-import { labelledSchema } from '../../cluster/apiSchemas';
+import { type NodeEngine, engineId } from '../../cluster/engines';
+import type { RunHelpers } from '../../helperContainers/helperContainers';
+import { labelledSchema } from '../../engine/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
 import { InnerTar } from '../../archive/contentVerifier';
 import { definitionId, RESTORED_LABEL } from '../../archive/layout';
@@ -21,9 +21,9 @@ import { differsFromListing } from '../../data/incremental/restore/compareListin
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { matchesRestoredContent } from './lostTimes';
-import { candidateNames, type SourceContent, type VolumeState } from '../model';
-import { targetNodeFor } from '../plan/planner';
-import type { ChangeTask } from '../apply/changeTask';
+import { candidateNames, type SourceContent, type VolumeState } from '../../changes/model';
+import type { ChangeTask } from '../../changes/changeTask';
+import { targetNodeFor } from '../../changes/targetNode';
 
 const recordSchema = z.object({
   version: z.literal(2),
@@ -102,10 +102,6 @@ export async function readVolumeIdentity(
   return Labels?.[RESTORED_LABEL] ?? CreatedAt ?? '';
 }
 
-/** Returns an engine's ID, or its host name if it has none. */
-export function engineId({ info, node }: NodeEngine): string {
-  return typeof info['ID'] === 'string' && info['ID'] !== '' ? info['ID'] : node;
-}
 
 interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   /** For volumes that can't be compared by checksum. */

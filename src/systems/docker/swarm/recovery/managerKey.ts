@@ -1,7 +1,7 @@
 import { createPrivateKey, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { pack, type Pack } from 'tar-stream';
-import { createdSchema } from '../../cluster/apiSchemas';
+import { createdSchema } from '../../engine/apiSchemas';
 import { callEngine, type EngineCall } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { readFirstTarFile } from '../../engine/readFirstFile';

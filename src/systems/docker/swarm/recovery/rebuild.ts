@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { ClusterBackupError, hasCode } from '../../../../core/errors';
 import { asError } from '../../../../core/util/catchErrors';
 import { retry } from '../../../../core/util/retry';
-import { swarmInfoSchema } from '../../cluster/apiSchemas';
+import { swarmInfoSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { EngineStatusError } from '../../engine/errors';

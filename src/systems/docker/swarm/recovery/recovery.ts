@@ -1,5 +1,5 @@
 import type { RunContext, Recovery } from '../../../../core/ports';
-import { swarmStateSchema, type SwarmNode } from '../../cluster/apiSchemas';
+import { swarmStateSchema, type SwarmNode } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import { removableManagers } from './stepsAfterQuorum';

@@ -1,4 +1,4 @@
-import type { SwarmNode } from '../../cluster/apiSchemas';
+import type { SwarmNode } from '../../engine/apiSchemas';
 import type { Situation } from './survey';
 import { nodeName } from './survey';
 import { engineQuestion, engineStateText } from './stepText';

@@ -7,7 +7,7 @@ import {
   serviceStatesSchema,
   swarmStateSchema,
   type SwarmNode,
-} from '../../cluster/apiSchemas';
+} from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 

@@ -1,18 +1,18 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { swarmErrors } from '../../cluster/errors';
-import { removeEngineObject } from '../../cluster/helperContainers';
-import { createdSchema } from '../../cluster/apiSchemas';
+import { swarmErrors } from '../../errors';
+import { removeEngineObject } from '../../helperContainers/helperContainers';
+import { createdSchema } from '../../engine/apiSchemas';
 import { callEngine } from '../../engine/callEngine';
 import { isFound, isStatus } from '../../engine/errors';
 import { listAt, objectAt, textAt, type JsonObject } from '../../../shared/jsonValues';
 import { findDefinition } from '../../archive/layout';
-import { ON_NODES } from '../../archive/portable';
-import { networkOnNode, subnetsOf } from '../../restore/plan/decideNetwork';
-import { NO_IDS } from './decideSwarm';
-import { BLOCKER_CODES, type TargetNode } from '../../restore/model';
-import { targetNodeFor } from '../../restore/plan/planner';
-import { poll, targetName, type ChangeTask } from '../../restore/apply/changeTask';
-import { buildCreateRequest } from '../../archive/createRequest';
+import { ON_NODES } from '../../objects/portable';
+import { networkOnNode } from '../../changes/decideNetwork';
+import { BLOCKER_CODES, type TargetNode } from '../../changes/model';
+import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
+import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
+import { targetNodeFor } from '../../changes/targetNode';
+import { subnetsOf } from '../../objects/networks';
 
 /** Creates a config-only network on each reachable node that lacks it. */
 async function applyNodeNetwork(work: ChangeTask): Promise<string> {

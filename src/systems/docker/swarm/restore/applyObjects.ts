@@ -10,16 +10,17 @@ import { EngineStatusError } from '../../engine/errors';
 import { objectAt, pickKeys, textAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition, DefinitionKind } from '../../archive/layout';
 import { findDefinition } from '../../archive/layout';
-import type { DockerConnections } from '../../connections';
-import { mountMatchesVolume } from '../../data/volumes';
-import { foldersMountedBy } from '../../restore/folders/savedFolder';
-import { specLabels, NO_IDS, nodeBody, swarmSpec } from './decideSwarm';
-import { serviceOptions, cloneDefinitionValue } from '../../restore/plan/expectedState';
-import type { RestoreSource } from '../../restore/model';
-import { targetNodeFor } from '../../restore/plan/planner';
-import type { LiveTarget } from '../../restore/target';
-import { poll, targetName, type ChangeTask } from '../../restore/apply/changeTask';
-import { buildCreateRequest, type TargetIds } from '../../archive/createRequest';
+import type { DockerConnections } from '../../cluster/connections';
+import { mountMatchesVolume } from '../../inventory/volumes';
+import { nodeBody, swarmSpec } from './decideSwarm';
+import { serviceOptions, cloneDefinitionValue } from '../../changes/expectedState';
+import type { RestoreSource } from '../../changes/model';
+import type { LiveTarget } from '../../changes/target';
+import { poll, targetName, type ChangeTask } from '../../changes/changeTask';
+import { buildCreateRequest, type TargetIds, NO_IDS } from '../../objects/createRequest';
+import { targetNodeFor } from '../../changes/targetNode';
+import { specLabels } from '../../objects/labels';
+import { foldersMountedBy } from '../../objects/folders/mounts';
 
 /** For an update that conflicts with another one. */
 const UPDATE_RETRIES = { attempts: 5, pauseMs: 250 };

@@ -2,7 +2,7 @@ import { defined } from '../../../../core/util/defined';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { textAt } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { differencesUnderName } from '../../restore/plan/expectedState';
+import { differencesUnderName } from '../../changes/expectedState';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -11,7 +11,7 @@ import {
   decideRename,
   type Decision,
   type Planning,
-} from '../../restore/model';
+} from '../../changes/model';
 
 /** The largest secret: one byte below the limit in swarmkit api/validation/secrets.go. */
 const MAX_SECRET_BYTES = 511_999;

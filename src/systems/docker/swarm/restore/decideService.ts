@@ -1,13 +1,13 @@
 import { listAt, objectAt, textAt, valueAt, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { mountMatchesVolume } from '../../data/volumes';
-import { missingServiceFolders } from '../../restore/folders/decideFolder';
-import { shortListText } from '../../restore/plan/decideNetwork';
+import { mountMatchesVolume } from '../../inventory/volumes';
+import { missingServiceFolders } from '../../changes/decideFolder';
+import { shortListText } from '../../changes/decideNetwork';
 import {
   differencesFromLive,
   expectedService,
   serviceOptions,
-} from '../../restore/plan/expectedState';
+} from '../../changes/expectedState';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -17,16 +17,16 @@ import {
   type KindRules,
   type ObjectBlocker,
   type Planning,
-} from '../../restore/model';
+} from '../../changes/model';
 import {
   hasNewName,
   serviceMounts,
   unnamedVolumesByService,
   type UnnamedVolume,
-} from '../../restore/volumes/unnamed';
-import type { TargetNode } from '../../restore/model';
-import { halfRestoredBlockers } from '../../restore/plan/halfRestored';
-import { modeText, isJob } from '../serviceMode';
+} from '../../changes/unnamed';
+import type { TargetNode } from '../../changes/model';
+import { halfRestoredBlockers } from '../../compose/projects/halfRestored';
+import { modeText, isJob } from '../../objects/serviceMode';
 
 /** Returns a blocker if a mount would not find its volume from the backup. @param source may be a template */
 function mountBlocker(source: string, planning: Planning): ObjectBlocker | undefined {

@@ -2,7 +2,7 @@ import { defined } from '../../../../core/util/defined';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import { objectAt, pickKeys, textAt, omitKeys, type JsonObject } from '../../../shared/jsonValues';
 import type { Definition } from '../../archive/layout';
-import { differingPaths, portable } from '../../archive/portable';
+import { differingPaths, portable } from '../../objects/portable';
 import {
   cannotRestore,
   BLOCKER_CODES,
@@ -11,17 +11,10 @@ import {
   type Decision,
   type Planning,
   type TargetNode,
-} from '../../restore/model';
-import { buildCreateRequest, type TargetIds } from '../../archive/createRequest';
+} from '../../changes/model';
+import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
+import { type Labels, specLabels } from '../../objects/labels';
 
-const notFound = (): undefined => undefined;
-/** Lookups for definitions that refer to no IDs. */
-export const NO_IDS: TargetIds = {
-  network: notFound,
-  secret: notFound,
-  config: notFound,
-  node: notFound,
-};
 
 /**
  * Builds the swarm spec that a restore writes. Autolock, the name and the certificate authority keep their values from
@@ -98,14 +91,7 @@ export function hasAutolock(spec: JsonObject): boolean {
   return objectAt(spec, 'EncryptionConfig').AutoLockManagers === true;
 }
 
-export type Labels = Readonly<Record<string, string>>;
 
-export function specLabels(spec: unknown): Labels {
-  const labels = Object.entries(objectAt(spec, 'Labels'));
-  return Object.fromEntries(
-    labels.flatMap(([key, value]) => (typeof value === 'string' ? [[key, value]] : [])),
-  );
-}
 
 /**
  * Decides how to restore a node's labels and availability. The role never changes, because one manager fewer can lose

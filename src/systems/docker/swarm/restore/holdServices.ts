@@ -7,14 +7,14 @@ import type { Definition } from '../../archive/layout';
 import { callEngine } from '../../engine/callEngine';
 import type { DockerEngine } from '../../engine/engine';
 import type { NodeEngine, ReachedEngines } from '../../cluster/engines';
-import type { ServiceState } from '../../data/places/heldState';
-import { containerSchema, nodesSchema } from '../../cluster/apiSchemas';
-import { isHelperContainer, removeEngineObject } from '../../cluster/helperContainers';
+import type { ServiceState } from '../../inventory/heldState';
+import { containerSchema, nodesSchema } from '../../engine/apiSchemas';
+import { isHelperContainer, removeEngineObject } from '../../helperContainers/helperContainers';
 import { isStatus, unlessNotFound } from '../../engine/errors';
-import { listTasks } from '../../data/volumes';
-import { poll } from '../../restore/apply/changeTask';
+import { listTasks } from '../../inventory/volumes';
+import { poll } from '../../changes/changeTask';
 import { restartService, stopService } from '../../cluster/stoppedServices';
-import { swarmErrors } from '../../cluster/errors';
+import { swarmErrors } from '../../errors';
 
 /** The owner in the label of a held service. It names no run, because a later restore may release the service. */
 const HOLDER = 'restore';

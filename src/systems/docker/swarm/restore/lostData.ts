@@ -1,7 +1,7 @@
 import type { PlannedChange, RestorePlanItem } from '../../../../core/plan';
 import { info, warning } from '../../../../core/planLines';
 import { isActiveChange } from '../../../../core/restoreChoices';
-import type { LiveVolume, RestoreTarget } from '../../restore/model';
+import type { LiveVolume, RestoreTarget } from '../../changes/model';
 
 /** Services whose containers a restore replaces: those that it stops, and those that it updates. */
 function replacedServices(changes: readonly PlannedChange[]): string[] {

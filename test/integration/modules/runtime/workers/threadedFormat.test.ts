@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { toErrorInfo } from '../../../../../src/core/errors';
 import type { SnapshotChecker } from '../../../../../src/core/ports';
 import { consulFormat } from '../../../../../src/systems/consul/snapshotFormat';
-import { swarmFormat } from '../../../../../src/systems/docker/archive/snapshotFormat';
+import { swarmFormat } from '../../../../../src/systems/docker/snapshotFormat';
 import { threadedFormat } from '../../../../../src/runtime/workers/threadedFormat';
 import { fixture } from '../../../../support/snapshots/fixtures';
 import { swarmArchive, tarWith } from '../../../../support/snapshots/swarm';

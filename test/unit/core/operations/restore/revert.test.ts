@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { revertOf } from '../../../../../src/core/operations/restore/revert';
 import type { PlannedChange, RestorePlan } from '../../../../../src/core/plan';
 import { consulCapabilities } from '../../../../../src/systems/consul/capabilities';
-import { swarmCapabilities } from '../../../../../src/systems/docker/swarm/capabilities';
+import { swarmCapabilities } from '../../../../../src/systems/docker/swarmCapabilities';
 import { change, itemisedPlan } from '../../../../support/pages/samplePlans';
 
 const safetyBackup = 'S';

@@ -12,7 +12,7 @@ import type { StoredSource } from '../../../../../src/core/operations/storedSour
 import type { PlanLine, RestorePlan } from '../../../../../src/core/plan';
 import type { SystemDefinition, WholeAdapter, WholeRestorePlan, WholeRestoreRequest, ClusterDependencies } from '../../../../../src/core/ports';
 import { consul } from '../../../../../src/systems/consul/definition';
-import { swarm } from '../../../../../src/systems/docker/swarm/definition';
+import { swarm } from '../../../../../src/systems/docker/swarmDefinition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../../mocks';

@@ -12,7 +12,7 @@ import {
   gzipPiece,
 } from '../../../../../src/systems/docker/archive/gzipPiece';
 import { PIECE_BYTES } from '../../../../../src/systems/docker/archive/layout';
-import { swarmFormat } from '../../../../../src/systems/docker/archive/snapshotFormat';
+import { swarmFormat } from '../../../../../src/systems/docker/snapshotFormat';
 import { walkSwarmArchive } from '../../../../../src/systems/docker/archive/walkArchive';
 import { Readable } from 'node:stream';
 import { repositoryRoot } from '../../../../programs/folders';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { DockerEngine } from '../../../../../src/systems/docker/engine/engine';
 import type { ReachedEngines } from '../../../../../src/systems/docker/cluster/engines';
-import type { ClusterDefinitions } from '../../../../../src/systems/docker/readDefinitions';
+import type { ClusterDefinitions } from '../../../../../src/systems/docker/inventory/readDefinitions';
 import { leftOutUnreachable } from '../../../../../src/systems/docker/backup/leftOut';
-import type { BackupSelection } from '../../../../../src/systems/docker/scope';
+import type { BackupSelection } from '../../../../../src/systems/docker/inventory/scope';
 
 const Mounts = [{ Type: 'volume', Source: 'data', Target: '/data' }];
 const service = {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { planBackup } from '../../../../../src/systems/docker/backup/backupPlan';
 import { waitFor } from '../../../../programs/wait';
 import { startMockEngine } from '../../../../mocks/dockerEngine';
-import { DockerConnections } from '../../../../../src/systems/docker/connections';
+import { DockerConnections } from '../../../../../src/systems/docker/cluster/connections';
 
 describe('Docker Swarm: the plan of a consistent backup', () => {
   /** Returns the requests that an engine gets for a swarm with that many services, in any order. */

@@ -1,9 +1,9 @@
 import { mapLimited } from '../../../../../backupFolder/fs/files';
 import type { Manifest } from '../../../../../core/model';
 import type { RunContext } from '../../../../../core/ports';
-import { isWithin, machinePathOf } from '../folder';
-import { normalizedPath } from '../mounts';
-import { isSkippedPath, matchesPatterns } from '../pathRules';
+import { isWithin, machinePathOf } from '../../../objects/folders/folder';
+import { normalizedPath } from '../../../objects/folders/mounts';
+import { isSkippedPath, matchesPatterns } from '../../../objects/folders/pathRules';
 import type { MountedPath } from './findMounts';
 import { folderSourceOf, measureFolder, type FolderMachine, type FolderSize } from './folderSource';
 

@@ -1,14 +1,14 @@
 import * as z from 'zod';
-import { containerSchema } from '../../../cluster/apiSchemas';
+import { containerSchema } from '../../../engine/apiSchemas';
 import { callEngine } from '../../../engine/callEngine';
 import type { DockerEngine } from '../../../engine/engine';
 import { compareCodeUnits, textAt } from '../../../../shared/jsonValues';
 import type { Definition } from '../../../archive/layout';
-import { isContainerRunning } from '../../../containers/createRequest';
-import { containerLabels } from '../../../containers/order';
-import { mountMatchesVolume } from '../../volumes';
-import { isWithin } from '../folder';
-import { idleMountsOf, normalizedPath, pathMountsOf } from '../mounts';
+import { isContainerRunning } from '../../../objects/containers/createRequest';
+import { containerLabels } from '../../../objects/containers/order';
+import { mountMatchesVolume } from '../../../inventory/volumes';
+import { isWithin } from '../../../objects/folders/folder';
+import { idleMountsOf, normalizedPath, pathMountsOf } from '../../../objects/folders/mounts';
 
 const WORKING_DIR_LABEL = 'com.docker.compose.project.working_dir';
 const SERVICE_ID_LABEL = 'com.docker.swarm.service.id';

@@ -2,11 +2,11 @@ import { posix } from 'node:path';
 import { shellWord } from '../../../../../text/escape';
 import { truncatedListText } from '../../../../../text/figures';
 import type { Definition } from '../../../archive/layout';
-import { containerLabels, isTransient } from '../../../containers/order';
-import { composeCallOf } from '../../../compose/files/composeModel';
+import { containerLabels, isTransient } from '../../../objects/containers/order';
 import type { PathReader } from '../pathReader';
-import { matchesPatterns } from '../pathRules';
+import { matchesPatterns } from '../../../objects/folders/pathRules';
 import type { DecidedPath } from './decideFolders';
+import { composeCallOf } from '../../../objects/containers/composeCall';
 
 /** Names the projects whose Compose files or own folders the configuration excludes. */
 export function exclusionNotes(

@@ -1,6 +1,6 @@
 import { mapLimited } from '../../../../../backupFolder/fs/files';
 import { truncatedListText } from '../../../../../text/figures';
-import { isPlainPath } from '../../../compose/files/mountedFiles';
+import { isPlainPath } from '../../../objects/mountedFiles';
 import { examine, PATH_CONCURRENCY, type DecidedPath, type FolderDecisions } from './decideFolders';
 import type { MountedPath } from './findMounts';
 import type { FolderMachine } from './folderSource';

@@ -1,12 +1,12 @@
 import type { BackupRequest, RunContext } from '../../../../../core/ports';
 import type { ReachedEngines } from '../../../cluster/engines';
-import { RunHelpers } from '../../../cluster/helperContainers';
+import { RunHelpers } from '../../../helperContainers/helperContainers';
 import type { Definition } from '../../../archive/layout';
-import type { DockerConnections } from '../../../connections';
-import { engineNodeName, type ClusterDefinitions } from '../../../readDefinitions';
-import { listTasks } from '../../volumes';
+import type { DockerConnections } from '../../../cluster/connections';
+import { engineNodeName, type ClusterDefinitions } from '../../../inventory/readDefinitions';
+import { listTasks } from '../../../inventory/volumes';
 import { findMachinePaths } from '../machine';
-import { pathMountsOf } from '../mounts';
+import { pathMountsOf } from '../../../objects/folders/mounts';
 import { PathReader } from '../pathReader';
 import type { FolderDecisions } from './decideFolders';
 import { findServiceUses, mountedPathsOf, type MountedPath } from './findMounts';

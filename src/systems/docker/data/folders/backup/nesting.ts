@@ -1,4 +1,4 @@
-import { isWithin } from '../folder';
+import { isWithin } from '../../../objects/folders/folder';
 import type { DecidedPath } from './decideFolders';
 import { projectOf } from './findMounts';
 

@@ -4,7 +4,7 @@ import type { BackupRequest, RunContext } from '../../../../../core/ports';
 import { defined } from '../../../../../core/util/defined';
 import { shellWord } from '../../../../../text/escape';
 import { truncatedListText } from '../../../../../text/figures';
-import { swarmErrors } from '../../../cluster/errors';
+import { swarmErrors } from '../../../errors';
 import {
   definitionId,
   PROJECT_LABEL,
@@ -13,10 +13,10 @@ import {
   type LeftOut,
   type LeftOutObject,
 } from '../../../archive/layout';
-import { engineNodeName } from '../../../readDefinitions';
-import type { BackupSelection } from '../../../scope';
-import { isWithin, machinePathOf, type MountedFolder } from '../folder';
-import { namedPath } from '../namedPath';
+import { engineNodeName } from '../../../inventory/readDefinitions';
+import type { BackupSelection } from '../../../inventory/scope';
+import { isWithin, machinePathOf, type MountedFolder } from '../../../objects/folders/folder';
+import { namedPath } from '../../../objects/folders/namedPath';
 import { decideFolders, examine, type DecidedPath } from './decideFolders';
 import { projectOf, userNamesOf, type MountedPath } from './findMounts';
 import { exclusionNotes, linkNote } from './folderNotes';

@@ -3,7 +3,7 @@ import { DATA_ROOT } from '../../../../../core/ports';
 import { excludePatterns, literalPattern } from '../../../../../restic/patterns';
 import type { Definition } from '../../../archive/layout';
 import { isPlannedFolder } from '../../folders/backup/planFolders';
-import { machinePathOf } from '../../folders/folder';
+import { machinePathOf } from '../../../objects/folders/folder';
 
 /** Each mounted folder has a root of its own, because one may lie inside another that leaves it out. */
 function folderRootOf({ name }: Definition): string {

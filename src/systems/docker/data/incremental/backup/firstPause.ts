@@ -2,7 +2,7 @@ import { parentOf } from '../../../../../core/incremental/parent';
 import type { PlanLine } from '../../../../../core/plan';
 import { info, warning } from '../../../../../core/planLines';
 import { counted, listText } from '../../../../../text/figures';
-import { contentsText } from '../../../backup/contents';
+import { contentsText } from '../../contents';
 import type { ContentSizes } from '../../pause/pauseLimit';
 import type { VolumeGroup } from '../../pause/volumeGroups';
 import type { IncrementalPlan } from './incrementalPlan';

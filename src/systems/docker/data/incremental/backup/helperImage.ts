@@ -2,7 +2,7 @@ import { messageOf, throwIfCancelled } from '../../../../../core/errors';
 import { incrementalSettingsOf } from '../../../../../core/incremental/settings';
 import type { RunContext } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
-import type { DockerConnections } from '../../../connections';
+import type { DockerConnections } from '../../../cluster/connections';
 import { askRegistry, inspectImage, isPodman, pullImage } from '../../../images/engineImages';
 import type { HelperHost } from './resticHelper';
 

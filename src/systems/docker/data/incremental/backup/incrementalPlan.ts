@@ -1,8 +1,8 @@
 import { incrementalSettingsOf } from '../../../../../core/incremental/settings';
 import type { IncrementalSettings } from '../../../../../core/incremental/settings';
 import type { BackupRequest, Repositories } from '../../../../../core/ports';
-import type { DockerConnections } from '../../../connections';
-import { requestedParts } from '../../../scope';
+import type { DockerConnections } from '../../../cluster/connections';
+import { requestedParts } from '../../../inventory/scope';
 import { PAUSE_ANSWER, pauseLimitOf } from './pauseEstimate';
 
 export interface IncrementalPlan extends IncrementalSettings {

@@ -12,8 +12,8 @@ import type {
 import { counted, listText } from '../../../../../text/figures';
 import { EngineStatusError } from '../../../engine/errors';
 import type { Definition } from '../../../archive/layout';
-import { contentsText } from '../../../backup/contents';
-import { isVolumeFailure } from '../../../backup/retries';
+import { contentsText } from '../../contents';
+import { isVolumeFailure } from '../../../cluster/volumeRetries';
 import type { PausingReader } from '../../pause/pausingReader';
 import type { VolumeGroup } from '../../pause/volumeGroups';
 import { dataPathOf, exclusionsOf } from './dataPaths';

@@ -1,7 +1,7 @@
 import { coreErrors } from '../../../../../core/errors';
 import type { DataContent } from '../../../../../core/incremental/incrementalData';
 import type { BackupRequest } from '../../../../../core/ports';
-import type { DockerConnections } from '../../../connections';
+import type { DockerConnections } from '../../../cluster/connections';
 
 /** The answer that sets the limit of one backup's pauses, in seconds. */
 export const PAUSE_ANSWER = 'pause';

@@ -4,13 +4,13 @@ import { messageOf } from '../../../../../core/errors';
 import type { HelperShell } from '../../../../../core/ports';
 import { resticErrors } from '../../../../../restic/errors';
 import { versionProblem } from '../../../../../restic/output';
-import type { HelperContainers, HelperMount } from '../../../cluster/helperContainers';
+import type { HelperContainers, HelperMount } from '../../../helperContainers/helperContainers';
 import { callEngine } from '../../../engine/callEngine';
 import { Demultiplexer } from '../../../engine/demultiplex';
 import type { DockerEngine } from '../../../engine/engine';
 import { runInContainer } from '../../../engine/exec';
 import type { Definition } from '../../../archive/layout';
-import { machinePathOf } from '../../folders/folder';
+import { machinePathOf } from '../../../objects/folders/folder';
 import { dataPathOf } from './dataPaths';
 
 /** Where restic's helper containers run. */

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import { normalizeEntryPath } from '../../../../shared/tar/entryStates';
 import { TarReader } from '../../../../shared/tar/tarReader';
-import type { ListedEntry } from '../../../restore/preparation';
+import type { ListedEntry } from '../../../cluster/preparation';
 import type { SavedBackup } from './walkBackup';
 
 export function plainName(raw: string): string {

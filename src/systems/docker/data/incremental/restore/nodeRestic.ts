@@ -6,10 +6,10 @@ import type { HelperShell, RunContext, Survey, UnpackRequest } from '../../../..
 import { succeeds } from '../../../../../core/util/catchErrors';
 import { runScript } from '../../../../../restic/read/inPlace/helperFiles';
 import type { NodeEngine } from '../../../cluster/engines';
-import type { HelperMount, RunHelpers } from '../../../cluster/helperContainers';
-import type { DockerConnections } from '../../../connections';
+import type { HelperMount, RunHelpers } from '../../../helperContainers/helperContainers';
+import type { DockerConnections } from '../../../cluster/connections';
 import { isPodman } from '../../../images/engineImages';
-import { mayBeLocal } from '../../../restore/space/localDisk';
+import { mayBeLocal } from './localDisk';
 import { ensureHelperImage } from '../backup/helperImage';
 import { withResticOn, type HelperHost } from '../backup/resticHelper';
 import type { RepositoryContent, RepositoryContents } from './repositoryContent';

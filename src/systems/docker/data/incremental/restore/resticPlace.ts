@@ -1,7 +1,7 @@
 import type { PlacedEntry, UnpackRequest } from '../../../../../core/ports';
 import { isHardwareDevice } from '../../../../shared/tar/entryChecker';
-import type { Store } from '../../../restore/folders/deleteEntries';
-import type { TargetFolder } from '../../../restore/folders/targetFolder';
+import type { Store } from '../../folders/write/deleteEntries';
+import type { TargetFolder } from '../../folders/write/targetFolder';
 import { rawNameOf } from './dataItem';
 
 /** A volume or folder of the target, and what a restore leaves alone there. */

@@ -1,12 +1,9 @@
 import assert from 'node:assert/strict';
-import { pathMountsOf } from '../../../../../../src/systems/docker/data/folders/mounts';
-import {
-  composeCallOf,
-  readComposeModel,
-  type ComposeCall,
-} from '../../../../../../src/systems/docker/compose/files/composeModel';
+import { pathMountsOf } from '../../../../../../src/systems/docker/objects/folders/mounts';
+import { readComposeModel } from '../../../../../../src/systems/docker/compose/files/composeModel';
 import { wantedFilesOf } from '../../../../../../src/systems/docker/compose/files/wantedFiles';
 import { container } from '../../../../../support/swarm/containers';
+import { type ComposeCall, composeCallOf } from '../../../../../../src/systems/docker/objects/containers/composeCall';
 
 const CALL: ComposeCall = {
   project: 'shop',

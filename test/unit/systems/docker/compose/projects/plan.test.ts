@@ -2,14 +2,13 @@ import assert from 'node:assert/strict';
 import { collectSelectors } from '../../../../../../src/cli/options/restoreChoices';
 import type { RestoreChoices } from '../../../../../../src/core/model';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
-import { possiblyEmptyVolumes } from '../../../../../../src/systems/docker/containers/emptyVolumes';
-import { sortByDependencies } from '../../../../../../src/systems/docker/containers/order';
+import { possiblyEmptyVolumes } from '../../../../../../src/systems/docker/compose/containers/emptyVolumes';
+import { sortByDependencies } from '../../../../../../src/systems/docker/objects/containers/order';
 import { healthSeconds } from '../../../../../../src/systems/docker/compose/projects/dependsOn';
 import { projectNotices } from '../../../../../../src/systems/docker/compose/projects/notices';
 import { emptyPlanning } from '../../../../../../src/systems/docker/restore/plan/planner';
-import { withFixedSubnets } from '../../../../../../src/systems/docker/compose/projects/subnets';
+import { withFixedSubnets } from '../../../../../../src/systems/docker/changes/subnets';
 import { moveNotices } from '../../../../../../src/systems/docker/restore/folders/moveFolders';
-import { subnetsOf } from '../../../../../../src/systems/docker/restore/plan/decideNetwork';
 import {
   bridge,
   container,
@@ -19,6 +18,7 @@ import {
   type ContainerShape,
 } from '../../../../../support/swarm/containers';
 import { planOf } from '../../../../../support/swarm/restoring';
+import { subnetsOf } from '../../../../../../src/systems/docker/objects/networks';
 
 const bind = (Source: string, Destination = '/data', RW = true) => ({
   Type: 'bind',

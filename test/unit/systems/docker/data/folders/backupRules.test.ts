@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { gitignoreTest } from '../../../../../../src/core/util/gitignore';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
-import { liveScopeOf } from '../../../../../../src/systems/docker/coversPath';
+import { liveScopeOf } from '../../../../../../src/systems/docker/browse/coversPath';
 import { decisionFor } from '../../../../../../src/systems/docker/data/folders/backup/decideFolders';
 import { mountedPathsOf } from '../../../../../../src/systems/docker/data/folders/backup/findMounts';
 import { outsideOfContainer } from '../../../../../../src/systems/docker/data/folders/machine';
@@ -9,7 +9,7 @@ import {
   isSkippedPath,
   literalPathOf,
   patternFor,
-} from '../../../../../../src/systems/docker/data/folders/pathRules';
+} from '../../../../../../src/systems/docker/objects/folders/pathRules';
 
 function container(folder: string, ...sources: string[]): Definition {
   const Labels = { 'com.docker.compose.project.working_dir': folder };

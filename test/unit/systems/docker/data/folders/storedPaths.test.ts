@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
-import { neededToRun } from '../../../../../../src/systems/docker/containers/scope';
+import { neededToRun } from '../../../../../../src/systems/docker/inventory/containerScope';
 import type { DecidedPath } from '../../../../../../src/systems/docker/data/folders/backup/decideFolders';
 import {
   mountedPathsOf,

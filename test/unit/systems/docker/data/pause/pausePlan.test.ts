@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';
 import { needsBackupPlan } from '../../../../../../src/core/backupQuestions';
 import type { PlanLine } from '../../../../../../src/core/plan';
-import { DockerConnections } from '../../../../../../src/systems/docker/connections';
-import { swarm } from '../../../../../../src/systems/docker/swarm/definition';
+import { DockerConnections } from '../../../../../../src/systems/docker/cluster/connections';
+import { swarm } from '../../../../../../src/systems/docker/swarmDefinition';
 import { planBackupNotices } from '../../../../../../src/systems/docker/backup/planNotices';
 import { startMockEngine } from '../../../../../mocks/dockerEngine';
 

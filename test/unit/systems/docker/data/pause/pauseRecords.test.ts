@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import type { NodeEngine } from '../../../../../../src/systems/docker/cluster/engines';
-import { RUN_LABEL } from '../../../../../../src/systems/docker/cluster/helperContainers';
+import { RUN_LABEL } from '../../../../../../src/systems/docker/helperContainers/helperContainers';
 import {
   findAbandonedPauses,
   pauseRecordLabel,

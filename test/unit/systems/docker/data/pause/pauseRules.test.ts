@@ -4,7 +4,7 @@ import {
   findPauseExclusion,
   findMountPort,
 } from '../../../../../../src/systems/docker/data/pause/pauseRules';
-import { findOwnContainerIds } from '../../../../../../src/systems/docker/data/pause/ownContainer';
+import { findOwnContainerIds } from '../../../../../../src/systems/docker/cluster/ownContainer';
 
 const OWN = 'ab'.repeat(32);
 const container = (more: Partial<RunningContainer> = {}): RunningContainer => ({

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { pack, type Header } from 'tar-stream';
-import { readEntries } from '../../../../../../src/systems/docker/restore/folders/deleteEntries';
+import { readEntries } from '../../../../../../src/systems/docker/data/folders/write/deleteEntries';
 import { FolderSink } from '../../../../../../src/systems/docker/restore/folders/folderSink';
 import type { ContentSummary } from '../../../../../../src/systems/docker/archive/layout';
 

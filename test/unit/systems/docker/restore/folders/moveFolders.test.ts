@@ -4,7 +4,7 @@ import {
   moveBlockers,
   moveFolders,
 } from '../../../../../../src/systems/docker/restore/folders/moveFolders';
-import type { RestoreSource } from '../../../../../../src/systems/docker/restore/model';
+import type { RestoreSource } from '../../../../../../src/systems/docker/changes/model';
 
 function definitionsAt(shop: string): Definition[] {
   const mounts = [`${shop}/data`, '/srv/shop2'].map((Source) => ({ Type: 'bind', Source }));

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import type { SwarmNode } from '../../../../../../src/systems/docker/cluster/apiSchemas';
+import type { SwarmNode } from '../../../../../../src/systems/docker/engine/apiSchemas';
 import { planRecovery } from '../../../../../../src/systems/docker/swarm/recovery/steps';
 import {
   hasQuorum,

@@ -1,0 +1,133 @@
+import { hasCode, throwIfCancelled } from '../../../core/errors';
+import type { IncrementalData } from '../../../core/incremental/incrementalData';
+import type {
+  NodeRepository,
+  Progress,
+  ProgressUpdate,
+  RunContext,
+} from '../../../core/ports';
+import { asError } from '../../../core/util/catchErrors';
+import { afterAll } from '../../../core/util/afterAll';
+import type { HelperContainers } from '../helperContainers/helperContainers';
+import type { DockerEngine } from '../engine/engine';
+import type { BackupPlan } from './backupPlan';
+import { isDataInUse } from './stoppedData';
+import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
+import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
+import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
+
+interface DataBackup {
+  plan: BackupPlan;
+  incremental: IncrementalPlan;
+  helpers: (engine: DockerEngine) => HelperContainers;
+  pausing: Pausing | undefined;
+  /** Stops the programs for a safety backup. */
+  stopPrograms: (() => Promise<void>) | undefined;
+}
+
+type RepositoryOf = (node: string) => Promise<NodeRepository>;
+
+/**
+ * Stores a backup's volumes, mounted folders and dumps in the repositories of their nodes.
+ *
+ * @throws if a repository can't be written, or restic could store nothing
+ */
+export async function saveData(
+  backup: DataBackup,
+  context: RunContext,
+): Promise<Pick<SavedData, 'failed' | 'live'> & { stored: IncrementalData }> {
+  const { repositories, bucket } = backup.incremental;
+  const data: SavedData = { contents: new Map(), failed: new Map(), live: [], added: 0 };
+  const opened = new Map<string, NodeRepository>();
+  const repositoryOf: RepositoryOf = async (node) => {
+    const repository = opened.get(node) ?? (await repositories.open(node, bucket, context));
+    opened.set(node, repository);
+    return repository;
+  };
+  const steps = [
+    () => saveNodes(backup, repositoryOf, data, context),
+    () => saveDumps(backup.plan, repositoryOf, data, context),
+  ];
+  // A stopped program makes no dump.
+  for (const step of backup.stopPrograms ? steps.toReversed() : steps) await step();
+  const { failed, live, added } = data;
+  const contents = [...data.contents.values()];
+  const failure = [...failed.values()].find((error) => hasCode(error, /^restic\./));
+  if (contents.length === 0 && failure !== undefined) throw failure;
+  const used = [...opened.values()]
+    .map(({ ref }) => ref)
+    .filter(({ name }) => contents.some(({ repository }) => repository === name));
+  return { failed, live, stored: { repositories: used, contents, added } };
+}
+
+/** All nodes work at once. An error that concerns the whole backup stops the others. */
+async function saveNodes(
+  { plan, incremental: { image, bucket }, helpers, pausing, stopPrograms }: DataBackup,
+  repositoryOf: RepositoryOf,
+  data: SavedData,
+  context: RunContext,
+): Promise<void> {
+  const stop = new AbortController();
+  const signal = AbortSignal.any([context.signal, stop.signal]);
+  const progressOf = jointProgress(context.progress);
+  const nodes = [...plan.engines].flatMap(([node, engine]) => {
+    const groups = plan.groups.filter(({ volumes: [one] }) => one && plan.engineOf(one) === engine);
+    return groups.length === 0 ? [] : { node, engine, groups };
+  });
+  const jointStop = stopPrograms && {
+    readsAhead: await isDataInUse(plan, signal),
+    begin: afterAll(nodes.length, stopPrograms),
+  };
+  const saveNode = async ({ node, engine, groups }: (typeof nodes)[number]) => {
+    const host = {
+      node,
+      engine,
+      helpers: helpers(engine),
+      image,
+      needsNetwork: bucket !== undefined,
+    };
+    const own = { ...context, signal, progress: progressOf(node) };
+    const backup = new NodeBackup(host, await repositoryOf(node), data, own);
+    await (jointStop ? backup.runWithStop(groups, jointStop) : backup.run(groups, pausing));
+  };
+  await Promise.all(nodes.map((one) => saveNode(one).catch((error: unknown) => stop.abort(error))));
+  throwIfCancelled(context.signal);
+  if (stop.signal.aborted) throw asError(stop.signal.reason);
+}
+
+/** Adds up the bytes of several nodes, whose own figures would take turns. */
+function jointProgress(progress: Progress): (node: string) => Progress {
+  const latest = new Map<string, ProgressUpdate>();
+  const sum = (field: 'done' | 'total') =>
+    [...latest.values()].reduce((bytes, update) => bytes + (update[field] ?? 0), 0);
+  return (node) => (update) => {
+    if (update.unit === 'bytes') latest.set(node, update);
+    const phase = `Reading the data on ${latest.size} nodes`;
+    progress(
+      latest.size < 2 ? update : { phase, done: sum('done'), total: sum('total'), unit: 'bytes' },
+    );
+  };
+}
+
+/** Only the engine has a command's output, so dumps pass through this machine. */
+async function saveDumps(
+  { serviceParts: { dumps, tasks }, engines }: BackupPlan,
+  repositoryOf: RepositoryOf,
+  data: SavedData,
+  context: RunContext,
+): Promise<void> {
+  for (const dump of dumps) {
+    try {
+      const task = dumpTaskOf(dump, tasks);
+      const [node = ''] = [...engines].find(([, engine]) => engine === task.engine) ?? [];
+      const repository = await repositoryOf(node);
+      const output = dumpOutput(dump, task, context);
+      const { contents, added } = await repository.saveStream(dump.id, output, context.signal);
+      for (const content of contents) data.contents.set(content.id, content);
+      data.added += added;
+    } catch (error) {
+      throwIfCancelled(context.signal);
+      data.failed.set(dump.id, asError(error));
+    }
+  }
+}

@@ -1,0 +1,186 @@
+import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
+import { pathName } from '../../../core/contents/pathName';
+import { textValue } from '../../../core/contents/storedValue';
+import type {
+  CoverageRule,
+  FileVisitor,
+  ObjectVisitor,
+  ObjectWalker,
+  WalkedObject,
+  WalkSummary,
+} from '../../../core/ports';
+import { MASK, maskSharePasswords } from '../../../core/util/redact';
+import { TarFileWalker } from '../../shared/tar/fileWalker';
+import { folderCoverageOf } from '../objects/folders/coverage';
+import { isSingleFile } from '../objects/folders/folder';
+import { walkedDataOf } from './walkedData';
+import { SwarmState } from '../restore/undo/swarmState';
+import { ArchiveReader } from '../archive/archiveReader';
+import { omitKeys, textAt, toJson } from '../../shared/jsonValues';
+import type { Json } from '../../shared/jsonValues';
+import { definitionId, isPlainContent, PER_NODE_KINDS } from '../archive/layout';
+import type { Definition, SwarmManifest, SwarmSummary } from '../archive/layout';
+import { portable, portableText, readableText } from '../objects/portable';
+import type { NameMap } from '../objects/portable';
+
+/** Matches `NAME=value` in a definition's JSON if the name suggests a secret. */
+const SECRET_VARIABLE =
+  /"([^"=\s]*(?:pass|secret|token|key|credential)[^"=\s]*)=(?:[^"\\]|\\.)+"/gi;
+
+type ContentWalker = Pick<TarFileWalker, 'push' | 'finish'>;
+
+/** Walks a swarm backup: its definitions in portable form, the files of its volumes and folders, and its dumps. */
+export class SwarmWalker implements ObjectWalker {
+  readonly #definitions: Definition[] = [];
+  readonly #reader = new ArchiveReader(
+    {
+      definition: (definition) => void this.#definitions.push(definition),
+      contentBegin: (folder) => {
+        this.#content = this.#contentWalker(folder);
+      },
+      content: (slice, _settled, piece) =>
+        this.#content?.push(slice, piece === undefined ? this.#positionOf(slice) : 0, piece),
+      contentEnd: () => this.#content?.finish(),
+    },
+    'believed',
+  );
+  #content: ContentWalker | undefined;
+  /** The current chunk, and its position in the archive. */
+  #chunk: Buffer = Buffer.alloc(0);
+  #chunkAt = 0;
+
+  constructor(private readonly visitor: ObjectVisitor) {}
+
+  push(chunk: Buffer): void {
+    this.#chunkAt += this.#chunk.length;
+    this.#chunk = chunk;
+    this.#reader.push(chunk);
+  }
+
+  /** The definitions come last, because they refer to each other by name. */
+  finish(): WalkSummary {
+    const { manifest, summary, head } = this.#reader;
+    const state = new SwarmState(this.#definitions, manifest);
+    for (const definition of state.definitions) {
+      // A mounted folder consists of its files.
+      if (definition.kind === 'folder') continue;
+      const value = head.secrets.get(definition.id);
+      this.visitor.object(definitionObject(definition, state.names, value));
+    }
+    if (manifest === undefined) return { model: state };
+    const coverage = coverageOf(manifest, summary, this.#definitions);
+    const data =
+      summary?.incremental && walkedDataOf(manifest, summary.incremental, this.#definitions);
+    return { coverage, data, model: state };
+  }
+
+  #contentWalker(folder: string): ContentWalker | undefined {
+    const { volumes = [], folders = [], dumps = [] } = this.#reader.manifest ?? {};
+    const id = [...volumes, ...folders, ...dumps].find((content) => content.folder === folder)?.id;
+    // The Raft state is encrypted, and has nothing to browse.
+    if (id === undefined) return undefined;
+    const isFile = this.#definitions.some((one) => one.id === id && isSingleFile(one));
+    const path = pathName(Buffer.from(isFile ? posix.dirname(id) : id));
+    return isPlainContent(folder)
+      ? dumpWalker(this.visitor, path)
+      : new TarFileWalker(this.visitor, `The tar of ${folder}`, `${path}/`);
+  }
+
+  /** Returns undefined for the zeros of a hole, which do not come from the chunk. */
+  #positionOf(slice: Buffer): number | undefined {
+    const chunk = this.#chunk;
+    if (slice.buffer !== chunk.buffer) return undefined;
+    return this.#chunkAt + slice.byteOffset - chunk.byteOffset;
+  }
+}
+
+/** A dump is a single file. */
+function dumpWalker(visitor: FileVisitor, path: string): ContentWalker {
+  const hash = createHash('sha256');
+  let size = 0;
+  return {
+    push(bytes, at, piece) {
+      hash.update(bytes);
+      size += bytes.length;
+      visitor.fileBytes(bytes, at, piece);
+    },
+    finish: () => visitor.file({ path, kind: 'file', size, checksum: hash.digest('base64') }),
+  };
+}
+
+/** @param secret the value of a secret, if the backup has it */
+function definitionObject(definition: Definition, names: NameMap, secret?: Buffer): WalkedObject {
+  const named = { path: pathName(Buffer.from(definition.id)), kind: definition.kind };
+  const form = portable(definition, names);
+  const data = configData(definition);
+  if (data !== undefined) {
+    const settings = Object.entries(omitKeys(form.body, 'Data', 'Name'));
+    const attributes = Object.fromEntries(settings.map(([name, one]) => [name, oneLine(one)]));
+    return { ...named, value: Buffer.from(data), attributes };
+  }
+  const described = portableText(form);
+  const text = `${secret === undefined ? described : withValue(described, textOrBase64(secret))}\n`;
+  const shown = secret === undefined ? text : `${withValue(described, MASK)}\n`;
+  const masked = maskSharePasswords(shown.replace(SECRET_VARIABLE, `"$1=${MASK}"`));
+  const base = definition.kind === 'secret' ? Buffer.from(`${described}\n`) : undefined;
+  return { ...named, ...textValue(text, masked), base };
+}
+
+function oneLine(value: Json): string {
+  return toJson(value).replace(/\n\s*/g, ' ');
+}
+
+/** A backup can be limited to some objects, or lack volumes, dumps and whole nodes. */
+function coverageOf(
+  manifest: SwarmManifest,
+  summary: SwarmSummary | undefined,
+  definitions: readonly Definition[],
+): CoverageRule[] {
+  const { only, parts, volumes, dumps = [], left } = manifest;
+  const folderOf = (id: string) => `${pathName(Buffer.from(id))}/`;
+  const incomplete = new Set(summary?.incomplete?.map(({ folder }) => folder));
+  const complete = volumes
+    .filter(({ folder }) => !incomplete.has(folder))
+    .map(({ id }) => folderOf(id));
+  const lacking = [
+    ...volumes.filter(({ folder }) => incomplete.has(folder)).map(({ id }) => folderOf(id)),
+    ...left
+      .filter(({ kind }) => kind === 'volume')
+      .map(({ name, node }) => folderOf(definitionId('volume', name, node))),
+  ];
+  // A volume's own definition has three parts, and its files have more.
+  const files = (prefix: string, isCovered: boolean) => ({ prefix, depth: 4, isCovered });
+  const lost = [
+    ...dumps.filter(({ folder }) => incomplete.has(folder)).map(({ id }) => id),
+    ...left.flatMap(({ kind, name }) =>
+      kind === 'node' ? [...PER_NODE_KINDS].map((one) => `${one}/${name}/`) : [],
+    ),
+  ];
+  return [
+    ...complete.map((folder) => files(folder, true)),
+    ...lacking.map((folder) => files(folder, false)),
+    ...lost.map((id) => ({ prefix: pathName(Buffer.from(id)), depth: 0, isCovered: false })),
+    ...folderCoverageOf(manifest, summary, definitions),
+    { prefix: 'dump/', depth: 0, isCovered: only === undefined && parts.includes('dumps') },
+    files('volume/', only === undefined && parts.includes('volumes')),
+    { prefix: '', depth: 0, isCovered: only === undefined && parts.includes('definitions') },
+  ];
+}
+
+/** Adds a secret's value to its description. */
+function withValue(described: string, value: string): string {
+  return toJson({ ...(JSON.parse(described) as object), Value: value });
+}
+
+/** Returns a value as text, or as base64 if it is binary. */
+function textOrBase64(value: Buffer): string {
+  const base64 = value.toString('base64');
+  return readableText(base64) ?? base64;
+}
+
+/** Returns a config's data as text, which is more useful to read than its definition. */
+function configData({ kind, value }: Definition): string | undefined {
+  const data = kind === 'config' ? textAt(value, 'Spec', 'Data') : undefined;
+  return data === undefined ? undefined : readableText(data);
+}

@@ -1,0 +1,168 @@
+import { conflictPolicyOf } from '../../../core/restoreChoices';
+import { defined } from '../../../core/util/defined';
+import { INCOMPLETE_CODE, refusalText } from '../archive/refusals';
+import type { Definition } from '../archive/layout';
+import { WITHOUT_CONTAINERS } from './rehearsal';
+import { isWithin, machinePathOf } from '../objects/folders/folder';
+import { isLeftOutOf } from '../objects/folders/pathRules';
+import {
+  acceptsBlocker,
+  answeredYes,
+  BLOCKER_CODES,
+  cannotRestore,
+  decideMissingNode,
+  decideOverwrite,
+  type Decision,
+  type FolderFacts,
+  type ObjectBlocker,
+  type Planning,
+} from './model';
+import { shortListText } from './decideNetwork';
+import { bindDeviceOf, projectFolderOf } from '../data/folders/write/pathsInUse';
+import { savedFolderOf } from './savedFolder';
+import { foldersMountedBy } from '../objects/folders/mounts';
+
+const CONTENT = ['content'];
+
+/** Decides how to restore a mounted folder or file. Before its place has been looked at, it counts as equal. */
+export function decideFolder(definition: Definition, planning: Planning): Decision {
+  const { id } = definition;
+  const { source, choices } = planning;
+  const node = planning.nodeFor(definition.node ?? '');
+  if (node?.reached !== true) return decideMissingNode(definition, node);
+  const content = source.contents.get(id);
+  if (content === undefined || content.refused?.code === INCOMPLETE_CODE)
+    return cannotRestore(
+      BLOCKER_CODES.noContent,
+      'The backup lacks its content. Restore it from another backup, or leave it out.',
+    );
+  const facts = planning.facts.folders?.get(id) ?? { state: 'same' };
+  const saved = savedFolderOf(definition, source);
+  const refusal = content.refused ? refusalText(content.refused) : facts.refusal;
+  if (refusal !== undefined || saved === undefined)
+    return cannotRestore(BLOCKER_CODES.unsafeContent, refusal ?? 'Its definition is not valid.');
+  const twin = source.definitions.find(
+    (one) =>
+      one.kind === 'folder' &&
+      one.name === definition.name &&
+      planning.nodeFor(one.node ?? '') === node,
+  );
+  if (twin !== undefined && twin.id !== id && choices.except?.includes(twin.id) !== true) {
+    const reason = `${twin.id} is restored to the same path. Leave one of them out.`;
+    return cannotRestore(BLOCKER_CODES.nameTaken, reason);
+  }
+  const place = placeText(saved.path, node.name, facts);
+  const replaces = conflictPolicyOf(choices, id) === 'replace';
+  const isFile = saved.folder.Type === 'file';
+  return { ...defined({ bytes: content.bytes }), ...decideContent(facts, place, isFile, replaces) };
+}
+
+function placeText(path: string, node: string, { realPath = path }: FolderFacts): string {
+  return realPath === path ? `${path} on ${node}` : `${path} (a link to ${realPath}) on ${node}`;
+}
+
+const DIFFERENCE_TEXTS: Partial<Record<FolderFacts['state'], string>> = {
+  unknown: 'exists, and was not compared, because it is large or can’t be read',
+  restored: 'was restored earlier. It has changed since, or was not compared',
+};
+
+function decideContent(
+  facts: FolderFacts,
+  place: string,
+  isFile: boolean,
+  replaces: boolean,
+): Decision {
+  const { state, otherKind } = facts;
+  if (state === 'same') return { action: 'leave' };
+  if (state === 'missing') return { action: 'create', reason: `It is written to ${place}.` };
+  if (state === 'empty') {
+    const reason = `${place} is an empty folder, and ${isFile ? 'is replaced by the file' : 'gets its content'}.`;
+    return { action: 'update', differences: CONTENT, reason };
+  }
+  const differences = otherKind === undefined ? CONTENT : ['type'];
+  if (!replaces) {
+    const found = otherKind === undefined ? DIFFERENCE_TEXTS[state] : `is a ${otherKind}`;
+    const reason = `${place} ${found ?? 'has other content'}. It stays as it is, unless you choose "replace".`;
+    return { action: 'conflict', code: BLOCKER_CODES.differs, differences, reason };
+  }
+  if (facts.isExcluded === true) {
+    const reason = `${place} is excluded, so it is not replaced. Remove its pattern from \`folders.exclude\`.`;
+    return cannotRestore(BLOCKER_CODES.differs, reason, { differences });
+  }
+  return decideOverwrite(differences, replacementText(facts, place, isFile));
+}
+
+function replacementText({ otherKind }: FolderFacts, place: string, isFile: boolean) {
+  if (otherKind !== undefined) return `The ${otherKind} ${place} is deleted and replaced.`;
+  if (isFile) return `The file ${place} is overwritten.`;
+  return `The files in ${place} are overwritten, and newer files are deleted. Secrets and excluded files stay. In a file system that is mounted inside it, files are overwritten, but not deleted.`;
+}
+
+/** Whether a volume with `o: bind` has its folder inside the folder of a Compose project. Never in a rehearsal. */
+export function isBoundInProject(volume: Definition, { source, choices }: Planning): boolean {
+  if (answeredYes(choices, WITHOUT_CONTAINERS)) return false;
+  const device = bindDeviceOf(volume);
+  return source.definitions.some((one) => {
+    const folder = one.node === volume.node ? projectFolderOf(one) : undefined;
+    return device !== undefined && folder !== undefined && isWithin(device, folder);
+  });
+}
+
+/** Corrects the decision on a volume with `o: bind`, whose folder neither appears nor disappears with the volume. */
+export function withBoundFolder(
+  decision: Decision,
+  volume: Definition,
+  planning: Planning,
+): Decision {
+  const { choices } = planning;
+  const { action, differences = [] } = decision;
+  const facts = planning.facts.folders?.get(volume.id);
+  const device = bindDeviceOf(volume);
+  if (facts === undefined || device === undefined) return decision;
+  if (action === 'leave' || action === 'cannot') return decision;
+  if (facts.refusal !== undefined) return cannotRestore(BLOCKER_CODES.unsafeContent, facts.refusal);
+  if (decision.code === BLOCKER_CODES.volumeInUse) return decision;
+  const place = placeText(device, planning.nodeFor(volume.node ?? '')?.name ?? '', facts);
+  const isChosen = conflictPolicyOf(choices, volume.id) === 'replace';
+  const replaces = isChosen || acceptsBlocker(choices, BLOCKER_CODES.mountedElsewhere);
+  const content = decideContent(facts, place, false, action === 'create' ? replaces : isChosen);
+  const isOnlyContent = differences.every((path) => path === 'content');
+  if (content.action === 'cannot') return content;
+  if (content.action === 'leave') {
+    if (action !== 'create' && isOnlyContent) return content;
+    const { bytes: _, ...withoutContent } = decision;
+    return { ...withoutContent, reason: `Its data in ${place} is the same, and is kept.` };
+  }
+  if (content.action === 'conflict') {
+    if (action !== 'create') return { ...decision, ...content, differences };
+    const reason = `Its data is stored in ${place}, which has other files. They would be deleted.`;
+    return cannotRestore(BLOCKER_CODES.mountedElsewhere, reason, { acceptable: true });
+  }
+  if (action === 'conflict' && !isOnlyContent) return decision;
+  const { code: _, ...rest } = decision;
+  return { ...rest, ...content, action: action === 'create' ? action : 'update' };
+}
+
+/** Whether a path that a container mounts comes back with a folder. */
+export function isInRestoredFolder(path: string, user: Definition, planning: Planning): boolean {
+  return foldersMountedBy(user, planning.source.definitions).some((one) => {
+    const saved = savedFolderOf(one, planning.source);
+    if (saved === undefined || !isWithin(path, saved.path)) return false;
+    const pathInBackup = `/${saved.folder.Name}${path.slice(saved.path.length)}`;
+    return isRestored(one, planning) && !isLeftOutOf(saved.folder)(pathInBackup, true);
+  });
+}
+
+/** Finds the backup's folders that a service mounts, and that neither exist nor are restored. */
+export function missingServiceFolders(service: Definition, planning: Planning): ObjectBlocker[] {
+  const paths = foldersMountedBy(service, planning.source.definitions)
+    .filter((one) => planning.facts.folders?.get(one.id)?.state === 'missing')
+    .flatMap((one) => (isRestored(one, planning) ? [] : machinePathOf(one)));
+  if (paths.length === 0) return [];
+  const reason = `It mounts ${shortListText(paths)}, not found and not restored: its tasks would not start.`;
+  return [{ code: BLOCKER_CODES.pathMissing, acceptable: true, reason }];
+}
+
+function isRestored({ name, node }: Definition, planning: Planning): boolean {
+  return planning.targetNameOf('folder', name, node) !== undefined;
+}

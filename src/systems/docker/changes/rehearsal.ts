@@ -1,0 +1,24 @@
+import type { RestoreChoices } from '../../../core/model';
+import type { Definition } from '../archive/layout';
+import { answeredYes, cannotRestore, BLOCKER_CODES, type Decision } from './model';
+
+/**
+ * The answer that makes a restore skip containers, their networks and their mounted files. Rehearsals set it, because
+ * their containers could reach what the real ones use, and the files would be written on this machine.
+ */
+export const WITHOUT_CONTAINERS = 'withoutContainers';
+
+/** Returns the decision for an object that a rehearsal skips, or undefined if it is not skipped. */
+export function skippedInRehearsal(
+  { kind, node }: Definition,
+  choices: RestoreChoices,
+): Decision | undefined {
+  if (node === undefined || kind === 'volume' || !answeredYes(choices, WITHOUT_CONTAINERS)) {
+    return undefined;
+  }
+  const reason =
+    kind === 'folder'
+      ? 'Rehearsals do not write to the folders of a machine.'
+      : 'Rehearsals do not start containers.';
+  return cannotRestore(BLOCKER_CODES.dependencyMissing, reason);
+}

@@ -1,0 +1,73 @@
+import { refusalsOf } from '../archive/refusals';
+import { defined } from '../../../core/util/defined';
+import { coreErrors } from '../../../core/errors';
+import type { SnapshotReport } from '../../../core/ports';
+import type { SwarmHead } from '../archive/headReader';
+import type { ContentSummary } from '../archive/layout';
+import { nameMapOf } from '../objects/portable';
+import type { RestoreSource, SourceContent } from './model';
+import { isInMemoryVolume } from '../objects/volumeStorage';
+
+/**
+ * Builds the restore source from the archive's head and its verification report.
+ *
+ * @throws `core.planChanged` if the backup is not the one that was verified
+ */
+export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): RestoreSource {
+  if (head.sha256 !== facts['headSha256']) {
+    throw coreErrors.planChanged({
+      message: 'The backup has changed since it was verified.',
+    });
+  }
+  const { manifest, definitions } = head;
+  const checksums = new Map(factLines(facts['contents']).map(parseChecksumLine));
+  const refused = refusalsOf(facts);
+  const refusedOf = (folder: string) => refused.find((one) => one.folder === folder);
+  const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
+  // Content written to an in-memory volume is lost before a container sees it.
+  const inMemory = new Set(definitions.flatMap((one) => (isInMemoryVolume(one) ? one.id : [])));
+  const kept = manifest.volumes.filter(({ id }) => !inMemory.has(id));
+  const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
+    const { sha256, bytes } = checksums.get(folder) ?? {};
+    const remarks = defined({ lostTimes: lostTimes.get(folder), refused: refusedOf(folder) });
+    return [id, { folder, sha256, bytes, ...remarks }];
+  };
+  const contents = new Map([...kept, ...(manifest.folders ?? [])].map(contentOf));
+  const secrets = Object.fromEntries(
+    [...head.secrets].map(([id, value]) => [id, value.toString('base64')]),
+  );
+  const dumps = new Map(manifest.dumps?.map(contentOf));
+  return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };
+}
+
+/**
+ * Throws if a volume's content is not the one that was verified.
+ *
+ * @throws `core.planChanged`
+ */
+export function assertContentUnchanged(
+  volume: string,
+  { sha256 }: ContentSummary,
+  checked: SourceContent | undefined,
+): void {
+  if (sha256 === checked?.sha256) return;
+  throw coreErrors.planChanged({
+    message: `The content of ${volume} has changed since it was verified.`,
+  });
+}
+
+function factLines(fact: SnapshotReport['facts'][string] | undefined): string[] {
+  return Array.isArray(fact) ? fact : [];
+}
+
+/** Parses `<count> <folder>` from the verification report. */
+function parseCountLine(line: string): [string, number] {
+  const [count = '', ...folder] = line.split(' ');
+  return [folder.join(' '), Number(count)];
+}
+
+/** Parses `<sha256> <bytes> <folder>` from the verification report. */
+function parseChecksumLine(line: string): [string, { sha256: string; bytes: number }] {
+  const [sha256 = '', bytes = '', ...folder] = line.split(' ');
+  return [folder.join(' '), { sha256, bytes: Number(bytes) }];
+}

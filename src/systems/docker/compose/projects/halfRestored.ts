@@ -1,0 +1,109 @@
+import type { PlannedChange } from '../../../../core/plan';
+import { conflictPolicyOf } from '../../../../core/restoreChoices';
+import { defined } from '../../../../core/util/defined';
+import { markedPlaces } from '../../../../core/restoreRecord';
+import { listAt, valueAt } from '../../../shared/jsonValues';
+import type { Definition } from '../../archive/layout';
+import { contentToWrite } from '../files/decideFile';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { localChanges } from './stops';
+import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
+import {
+  BLOCKER_CODES,
+  type Decision,
+  type ObjectBlocker,
+  type Planning,
+  decideOverwrite,
+} from '../../changes/model';
+import { shortListText } from '../../changes/decideNetwork';
+
+/* The rules of a plan that keep programs from running on a mix of two states. */
+
+const CONTENT = ['content'];
+
+/** A mark ends only when its place is written, so a marked place is never left because it looks equal. */
+export function withMark(decision: Decision, definition: Definition, planning: Planning): Decision {
+  const { id } = definition;
+  const { choices, source } = planning;
+  const target = choices.rename?.[id] ?? decision.target;
+  const marked = markedPlaces(planning.target.records ?? []);
+  if (marked.size === 0 || !marked.has(placeIdOf(definition, target, planning))) return decision;
+  const reason = 'An earlier restore of it did not finish.';
+  if (decision.action === 'conflict')
+    return { ...decision, reason: `${reason} Its files stay, unless you choose "replace".` };
+  const content = source.contents.get(id);
+  const isOwnCopy =
+    decision.code === BLOCKER_CODES.nameTaken &&
+    target !== undefined &&
+    conflictPolicyOf(choices, id) === 'replace';
+  if (decision.action !== 'leave' && !isOwnCopy) return decision;
+  if ((content ?? contentToWrite(definition, planning)) === undefined) return decision;
+  return {
+    ...decideOverwrite(CONTENT, `${reason} It is written again.`),
+    ...defined({ target, bytes: content?.bytes }),
+  };
+}
+
+/** Blocks a container or a service that would start on a half-restored place, unless this plan writes that place. */
+export function halfRestoredBlockers(user: Definition, planning: Planning): ObjectBlocker[] {
+  const { records = [] } = planning.target;
+  const marked = markedPlaces(records);
+  if (marked.size === 0) return [];
+  const changes = planning.source.definitions.flatMap(({ id }) => planning.changeOf(id) ?? []);
+  for (const { change, definition } of localChanges(changes, planning))
+    marked.delete(placeIdOf(definition, change.target, planning));
+  const places = placesNeededBy(user, marked, changes, planning);
+  if (places.length === 0) return [];
+  const reason = `It would run on half-restored data: ${shortListText(places)}. Finish that restore or go back first.`;
+  return [{ code: BLOCKER_CODES.halfRestored, reason }];
+}
+
+/**
+ * A program can write until it has stopped. So if one of its places is replaced, those that match the backup now may
+ * no longer do so then. Returns the decisions that restore them too, by ID.
+ */
+export function replacedTogether(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+): Map<string, Decision> {
+  const { source, target, choices, facts } = planning;
+  const replaced = localChanges(changes, planning)
+    .filter(
+      ({ change }) =>
+        change.destructive && change.code === undefined && source.contents.has(change.id),
+    )
+    .map(({ change, definition }) => placeIdOf(definition, change.target, planning));
+  const writers = target.definitions
+    .filter(({ kind, value }) => kind === 'service' || isContainerRunning(value))
+    .filter((user) => placesUsedBy(user, replaced, target.definitions).length > 0)
+    .map(withWritableMounts);
+  const decisions = new Map<string, Decision>();
+  for (const definition of source.definitions) {
+    const { id } = definition;
+    const change = planning.changeOf(id);
+    const bytes = source.contents.get(id)?.bytes;
+    if (
+      !change?.chosen ||
+      change.action !== 'leave' ||
+      change.target !== undefined ||
+      bytes === undefined
+    )
+      continue;
+    if (conflictPolicyOf(choices, id) !== 'replace' || facts.folders?.get(id)?.isExcluded) continue;
+    const place = [placeIdOf(definition, undefined, planning)];
+    const writer = writers.find((user) => placesUsedBy(user, place, target.definitions).length > 0);
+    if (writer === undefined) continue;
+    const reason = `It matches the backup now, but ${writer.name} can change it until it has stopped.`;
+    decisions.set(id, { ...decideOverwrite(CONTENT, reason), bytes });
+  }
+  return decisions;
+}
+
+function withWritableMounts(user: Definition): Definition {
+  const writable = (...path: string[]) =>
+    listAt(user.value, ...path, 'Mounts').filter(
+      (mount) => valueAt(mount, 'RW') !== false && valueAt(mount, 'ReadOnly') !== true,
+    );
+  const ContainerSpec = { Mounts: writable('Spec', 'TaskTemplate', 'ContainerSpec') };
+  return { ...user, value: { Mounts: writable(), Spec: { TaskTemplate: { ContainerSpec } } } };
+}

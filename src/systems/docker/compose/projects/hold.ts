@@ -1,0 +1,98 @@
+import type { RunContext } from '../../../../core/ports';
+import type { User } from '../../../../core/restoreRecord';
+import { coreErrors, messageOf } from '../../../../core/errors';
+import { objectAt, textAt } from '../../../shared/jsonValues';
+import { type ContainerState, containerStateOf } from '../../inventory/heldState';
+import type { Definition } from '../../archive/layout';
+import { type NodeEngine, type ReachedEngines, engineId } from '../../cluster/engines';
+import { StartConditions } from './conditions';
+import { liveMembers } from './members';
+import { readTarget } from '../../changes/target';
+import { inspectContainer, startContainer, stopContainer } from '../containers/replace';
+import { isContainerRunning } from '../../objects/containers/createRequest';
+import { isOneOff, sortByDependencies } from '../../objects/containers/order';
+import { setRestartPolicy } from '../containers/restartPolicy';
+
+/** Describes a container so that it can be returned to its present state. */
+export function containerUser(
+  { id, name, value }: Definition,
+  on: NodeEngine,
+  places: string[],
+): User {
+  const policy = objectAt(value, 'HostConfig', 'RestartPolicy');
+  const state: ContainerState = {
+    engine: engineId(on),
+    container: textAt(value, 'Id') ?? '',
+    name,
+    running: isContainerRunning(value) && !isOneOff(value),
+    policy: textAt(policy, 'Name') ?? '',
+    retries: Number(policy.MaximumRetryCount ?? 0),
+  };
+  return { id, name: `container ${name}`, places, state };
+}
+
+const isPolicy = (name = '') => name !== '' && name !== 'no';
+
+/** Whether the engine may start a container by itself. */
+export function hasRestartPolicy(container: unknown): boolean {
+  return isPolicy(textAt(container, 'HostConfig', 'RestartPolicy', 'Name'));
+}
+
+export async function holdContainer(
+  reached: ReachedEngines,
+  state: ContainerState,
+  { signal, progress }: RunContext,
+): Promise<void> {
+  const on = engineOf(reached, state);
+  signal.throwIfAborted();
+  progress({ phase: `Stopping ${state.name}` });
+  if (hasRestartPolicy(await inspectContainer(on.engine, state.container)))
+    await setRestartPolicy(on, { ...state, policy: 'no', retries: 0 });
+  await stopContainer(on.engine, state.container, state.name);
+}
+
+/** Starts each container after those that it needs. @returns as `DataSite.release` */
+export async function releaseContainers(
+  reached: ReachedEngines,
+  users: readonly User[],
+  context: RunContext,
+): Promise<Map<string, string>> {
+  const states = new Map<string, ContainerState>();
+  for (const user of users) {
+    const state = containerStateOf(user);
+    if (state !== undefined) states.set(user.id, state);
+  }
+  const live = states.size > 1 ? await readTarget(reached, context) : undefined;
+  const existing = live ? liveMembers(live, live.target.names.container) : [];
+  const members = sortByDependencies(existing.filter(({ id }) => states.get(id)?.running));
+  const conditions = new StartConditions(members, context);
+  const rank = (id: string) => members.findIndex((one) => one.id === id);
+  const problems = new Map<string, string>();
+  for (const [id, state] of [...states].sort(([a], [b]) => rank(a) - rank(b))) {
+    const member = members[rank(id)];
+    try {
+      const obstacle = member && (await conditions.obstacleOf(member));
+      if (obstacle !== undefined) throw new Error(`${obstacle}.`);
+      await releaseContainer(engineOf(reached, state), state);
+    } catch (error) {
+      if (member !== undefined) conditions.markUnstarted(member);
+      problems.set(id, `Container ${state.name} can't be started now: ${messageOf(error)}`);
+    }
+  }
+  return problems;
+}
+
+async function releaseContainer(on: NodeEngine, state: ContainerState): Promise<void> {
+  const now = await inspectContainer(on.engine, state.container);
+  if (now === undefined) return;
+  // Whoever has set a policy meanwhile keeps it.
+  if (isPolicy(state.policy) && !hasRestartPolicy(now)) await setRestartPolicy(on, state);
+  if (state.running && !isContainerRunning(now))
+    await startContainer(on.engine, state.container, state.name);
+}
+
+function engineOf({ all }: ReachedEngines, { engine, name }: ContainerState): NodeEngine {
+  const on = all.find((one) => engineId(one) === engine);
+  if (on !== undefined) return on;
+  throw coreErrors.planChanged({ message: `The engine of ${name} is not connected.` });
+}

@@ -1,0 +1,77 @@
+import * as z from 'zod';
+import { incrementalField } from '../../../core/incremental/settings';
+import { foldersField } from './folderFields';
+import { dockerConnectionSchema, enginesField } from '../engine/connectionFields';
+import { dumpsField } from './dumpsField';
+
+const seconds = z.number().positive().max(86_400);
+
+/** The fields of a cluster of the type Docker in cluster-backup.jsonc. */
+export const dockerSchema = z.object({
+  ...dockerConnectionSchema.omit({ clientBundle: true }).shape,
+  excludeVolumes: z
+    .array(z.string().min(1))
+    .max(1000)
+    .optional()
+    .describe(
+      'Names of volumes that are not backed up; `*` stands for any text. Such a backup is complete, and lists what ' +
+        'was left out. `--only volume:NAME` backs up such a volume anyway.',
+    ),
+  folders: foldersField,
+  incremental: incrementalField,
+  projectSecrets: z
+    .boolean()
+    .optional()
+    .describe(
+      'Whether backups contain the secrets, `.env` and `env_file`s of Compose projects. Default: only if the backups are encrypted.',
+    ),
+  neverPause: z
+    .array(z.string().min(1))
+    .max(1000)
+    .optional()
+    .describe(
+      'Containers or services that a backup in mode "consistent" never pauses, by name; `*` stands for any text. Their ' +
+        'volumes are read while they run.',
+    ),
+  dumps: dumpsField,
+  timeouts: dockerConnectionSchema.shape.timeouts
+    .unwrap()
+    .extend({
+      pause: seconds
+        .default(10)
+        .describe(
+          'Mode "consistent": how long containers may be paused while their volumes are read, in seconds. Volumes that take longer are read while they run.',
+        ),
+      drain: seconds
+        .default(120)
+        .describe(
+          'How long a restore waits for the services that it has to stop, in seconds. Allow more if they have a long `stop_grace_period`. Backups stop no service.',
+        ),
+    })
+    .prefault({})
+    .describe('Time limits.'),
+});
+
+/** The fields of a swarm in cluster-backup.jsonc: those of Docker, and what several nodes need. */
+export const swarmConnectionSchema = z.object({
+  ...dockerConnectionSchema.shape,
+  engines: enginesField(
+    "The node's",
+    "Engines of the other nodes. A volume is stored on its node, and only that node's engine can read it.",
+  ),
+  ...dockerSchema.shape,
+  excludeVolumes: dockerSchema.shape.excludeVolumes.describe(
+    'Volumes that are not backed up: `name` on every node, or `node/name`; `*` stands for any text. Such a ' +
+      'backup is complete, and lists what was left out. `--only volume:NAME` backs up such a volume anyway.',
+  ),
+  swarmFolder: z
+    .string()
+    .min(1)
+    .optional()
+    .describe(
+      "The folder `swarm` in the data root of this machine's engine, usually /var/lib/docker/swarm: needed to copy " +
+        'the Raft state while the engine is stopped.',
+    ),
+});
+
+export type SwarmConnection = z.infer<typeof swarmConnectionSchema>;

@@ -1,0 +1,112 @@
+/**
+ * Deletes files through a container that is never started. The engine has no request for that. But before it extracts
+ * an entry, it removes what is at the entry's path (moby pkg/archive, Unpack). A hard link to a missing file then
+ * fails, and leaves nothing. As every such request fails, only reading shows the result.
+ */
+import { Readable } from 'node:stream';
+import type { RunContext } from '../../../../../core/ports';
+import { truncatedListText } from '../../../../../text/figures';
+import { HELPER_MOUNT, type HelperContainers } from '../../../helperContainers/helperContainers';
+import { EngineStatusError } from '../../../engine/errors';
+import { tarOfEmptyEntries } from '../../../../shared/tar/emptyEntries';
+import { normalizeEntryPath } from '../../../../shared/tar/entryStates';
+import type { TarEntry } from '../../../../shared/tar/tarHeaders';
+import { TarReader } from '../../../../shared/tar/tarReader';
+import { isWithin, parentFolders } from '../../../objects/folders/folder';
+import { entryNameOf } from './createParents';
+
+/** The time that an engine gets to delete a folder with all its files. */
+const DELETE_TIMEOUT_SECONDS = 3600;
+
+/** A volume, or an existing folder of the engine's machine. */
+export type Store = { volume: string } | { folder: string };
+
+type Context = Pick<RunContext, 'signal' | 'progress'>;
+
+/**
+ * Deletes everything in a volume or folder. File systems that are mounted below a folder stay.
+ *
+ * @param kept relative paths that stay, with everything below them
+ * @throws if a file could not be deleted
+ */
+export async function emptyInPlace(
+  helpers: HelperContainers,
+  store: Store,
+  kept: readonly string[],
+  context: Context,
+): Promise<void> {
+  const keptNames = kept.map(entryNameOf);
+  const above = new Set(keptNames.flatMap((name) => ['', ...parentFolders(name)]));
+  const paths = kept.length === 0 ? [''] : [];
+  if (kept.length > 0) {
+    const mount = 'folder' in store ? { ...store, isIsolated: true } : store;
+    await helpers.use(mount, context.signal, async (container) =>
+      readEntries(await helpers.read(container, context.signal), (path) => {
+        const isKept = above.has(path) || keptNames.some((name) => isWithin(path, name));
+        if (!isKept && above.has(parentOf(path))) paths.push(path);
+      }),
+    );
+  }
+  await deleteEntries(helpers, store, paths, context);
+}
+
+/**
+ * Deletes files, and folders with their content. Mount points of the machine stay, and so do the folders above them.
+ *
+ * @param paths relative, with one character for each byte, and not through a symbolic link; `''` empties the store
+ * @throws if a file could not be deleted
+ */
+export async function deleteEntries(
+  helpers: HelperContainers,
+  store: Store,
+  paths: readonly string[],
+  { signal, progress }: Context,
+): Promise<void> {
+  if (paths.length === 0) return;
+  const name = 'folder' in store ? store.folder : `the volume ${store.volume}`;
+  const mount = 'folder' in store ? { ...store, isIsolated: true } : store;
+  const stayed: string[] = [];
+  await helpers.use({ ...mount, writable: true }, signal, async (container) => {
+    for (const [done, path] of paths.entries()) {
+      progress({ phase: `Deleting files in ${name}`, done, total: paths.length, unit: 'records' });
+      const tar = tarOfEmptyEntries([{ path: `${HELPER_MOUNT}/${path}`, link: 'missing' }]);
+      await helpers
+        .write(container, Readable.from([tar]), { timeout: DELETE_TIMEOUT_SECONDS, signal })
+        .catch((error: unknown) => {
+          if (!(error instanceof EngineStatusError)) throw error;
+        });
+      const rest = await helpers.readEntry(container, path, signal);
+      if (rest !== undefined && (await containsData(rest))) stayed.push(path);
+    }
+  });
+  if (stayed.length === 0) return;
+  const names = stayed.map((path) => Buffer.from(path, 'latin1').toString() || 'its files');
+  throw new Error(
+    `In ${name}, the engine did not delete ${truncatedListText(names, 3)}. Delete this by hand, and restore again.`,
+  );
+}
+
+/** Reports the entries of an engine's tar with their normalized paths. */
+export async function readEntries(
+  body: Readable,
+  onEntry: (path: string, entry: TarEntry) => void,
+): Promise<void> {
+  const reader = new TarReader(
+    { entry: (entry) => onEntry(normalizeEntryPath(entry.rawPath), entry) },
+    { what: 'The engine’s tar', allowTrailingZeros: true },
+  );
+  for await (const chunk of body as AsyncIterable<Buffer>) reader.push(chunk);
+  reader.finish();
+}
+
+/** Returns `a` for `a/b`, and `''` for `a`. */
+export function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf('/')));
+}
+
+/** Whether a tar has more than the folders and empty files that mount points are. */
+async function containsData(body: Readable): Promise<boolean> {
+  let bytes = 0;
+  await readEntries(body, (_, { size, rawLink }) => (bytes += size + rawLink.length));
+  return bytes > 0;
+}

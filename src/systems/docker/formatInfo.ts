@@ -1,0 +1,27 @@
+import type { FormatInfo } from '../../core/ports';
+import { nameField } from '../shared/tar/tarHeaders';
+import { DOCKER_EXTENSION } from './typeNames';
+import { MANIFEST_MEMBER, SWARM_EXTENSION } from './archive/layout';
+
+/** The file format of both cluster types. See layout.ts. */
+export const archiveFiles: FormatInfo = {
+  id: 'swarm',
+  ending: DOCKER_EXTENSION,
+  otherEndings: [SWARM_EXTENSION],
+  packing: 'tar',
+  fallbackFor: [],
+  editors: ['clusterBackup.swarmArchive'],
+  identify(head) {
+    const isOurs =
+      nameField(head) === MANIFEST_MEMBER &&
+      /^\s*\{\s*"format":\s*"cluster-backup\/swarm"/.test(head.toString('utf8', 512, 1024));
+    if (!isOurs) return undefined;
+    const hasSwarm = /"swarm":\s*\{/.test(head.toString('utf8', 512, 2048));
+    return { id: 'swarm', title: hasSwarm ? 'Swarm backup' : 'Docker backup' };
+  },
+  mayBeDamaged: (head) =>
+    /cluster-backup\/swarm|^manifest\.json\0([^]{0,1024}$|[^]*"definitions")/.test(
+      head.toString('latin1', 0, 8192),
+    ),
+  load: async () => (await import('./snapshotFormat')).swarmFormat,
+};

@@ -1,0 +1,409 @@
+import { posix } from 'node:path';
+import type { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { pack } from 'tar-stream';
+import * as z from 'zod';
+import { isClusterBackupError } from '../../../core/errors';
+import type { Log } from '../../../core/ports';
+import { retry } from '../../../core/util/retry';
+import { callEngine } from '../engine/callEngine';
+import type { ObjectKind } from '../engine/dockerode';
+import type { DockerEngine } from '../engine/engine';
+import { isStatus, unlessNotFound } from '../engine/errors';
+import { readFirstTarFile } from '../engine/readFirstFile';
+import { swarmErrors } from '../errors';
+import { mountsOf, TARGET, type HelperMount } from './helperMounts';
+import type { Journal } from '../../shared/journal';
+import { beginRunJournal, type RunKind, type StoppedService } from './runJournal';
+import { containerSchema, createdSchema, labelledSchema } from '../engine/apiSchemas';
+
+export { HELPER_MOUNT, type HelperMount } from './helperMounts';
+
+/** The label of objects that a backup or a restore creates on an engine. Its value is the run ID. */
+export const RUN_LABEL = 'cluster-backup.run';
+/** The label of a container that records which containers are paused. It is removed only after they are unpaused. */
+export const PAUSED_LABEL = 'cluster-backup.paused';
+/** The label of a helper container whose volume is removed with it. */
+const OWN_VOLUME_LABEL = 'cluster-backup.own-volume';
+const REPOSITORY = 'cluster-backup-empty';
+/** The timeout of requests that must finish even after a cancellation. */
+const UNCANCELLABLE_TIMEOUT_MS = 30_000;
+
+/**
+ * Creates containers that are never started, to read and write volumes through the engine without running anything.
+ * Their empty image is created on demand and removed at the end.
+ */
+export class HelperContainers {
+  #image: Promise<string> | undefined;
+  #isUsed = false;
+  readonly #withOwnVolume = new Set<string>();
+
+  constructor(
+    private readonly engine: DockerEngine,
+    private readonly run: string,
+  ) {}
+
+  /**
+   * Creates a helper container. `remove` or `close` removes it.
+   *
+   * @throws `swarm.volumeLost` if the volume does not exist, because a container would create it
+   */
+  create(mount: HelperMount, signal: AbortSignal): Promise<string> {
+    return this.#createWithMounts([mount], signal);
+  }
+
+  /** As `create`, for a container with an image of its own, which the caller starts. */
+  createRunnable(
+    mounts: readonly HelperMount[],
+    settings: RunnableSettings,
+    signal: AbortSignal,
+  ): Promise<string> {
+    return this.#createWithMounts(mounts, signal, settings);
+  }
+
+  /** Creates a container that only carries labels for other runs to read. `remove` or `close` removes it. */
+  createLabelContainer(
+    labels: Readonly<Record<string, string>>,
+    signal: AbortSignal,
+  ): Promise<string> {
+    return this.#createContainer(labels, [], 'make a container that keeps a note', signal);
+  }
+
+  /** Returns the content as a tar whose names start with `./`. The stream fails if the engine aborts it. */
+  async read(container: string, signal: AbortSignal): Promise<Readable> {
+    const path = `/containers/${container}/archive`;
+    const query = { path: `${TARGET}/.` };
+    const request = { query, purpose: 'read what it holds', signal };
+    return (await this.engine.stream(path, request)).body;
+  }
+
+  /**
+   * Extracts a tar whose names start with `v/`, and keeps its owners.
+   *
+   * @param timeout seconds that the engine may take after the stream has ended
+   * @param keepsKinds fails instead of replacing a folder with a file, or a file with a folder
+   */
+  async write(
+    container: string,
+    body: Readable,
+    { timeout, signal, keepsKinds }: { timeout: number; signal: AbortSignal; keepsKinds?: boolean },
+  ): Promise<void> {
+    const path = `/containers/${container}/archive`;
+    // With `copyUIDGID` owners would become the container's user.
+    const query = { path: '/', noOverwriteDirNonDir: keepsKinds === true ? '1' : undefined };
+    const request = { query, purpose: 'write files', signal, timeout };
+    await this.engine.send(path, body, request);
+  }
+
+  /**
+   * Returns one file as a tar with a single entry. @throws the engine's error, with status 404 if the file does not
+   * exist
+   */
+  async readFile(container: string, name: string, signal: AbortSignal): Promise<Readable> {
+    const path = `/containers/${container}/archive`;
+    const request = { query: { path: `${TARGET}/${name}` }, purpose: `read ${name}`, signal };
+    return (await this.engine.stream(path, request)).body;
+  }
+
+  /**
+   * Returns the tar of a file or folder, or undefined if it does not exist.
+   *
+   * @param name has one character for each byte, because not every name is UTF-8
+   */
+  async readEntry(container: string, name: string, signal: AbortSignal) {
+    const escaped = posix
+      .join(TARGET, name)
+      .replace(/[^\w./-]/g, (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`);
+    const path = `/containers/${container}/archive?path=${escaped}`;
+    const request = { purpose: 'look at files', signal };
+    return (await unlessNotFound(this.engine.stream(path, request)))?.body;
+  }
+
+  /** Runs work with a helper container, and removes the container afterwards. */
+  async use<T>(mount: HelperMount, signal: AbortSignal, work: (id: string) => Promise<T>) {
+    const container = await this.create(mount, signal);
+    try {
+      return await work(container);
+    } finally {
+      await this.remove(container);
+    }
+  }
+
+  /** Reads a small file on the engine's machine. @throws like `readFile` */
+  readSmallFile(path: string, maxBytes: number, signal: AbortSignal) {
+    return this.use({ folder: posix.dirname(path) }, signal, async (container) =>
+      readFirstTarFile(await this.readFile(container, posix.basename(path), signal), maxBytes),
+    );
+  }
+
+  /** Checks that the engine can mount the volume, which not all drivers can. @throws the engine's error */
+  async probe(container: string, signal: AbortSignal): Promise<void> {
+    // Uses GET, because the response to HEAD has no error message.
+    (await this.read(container, signal)).destroy();
+  }
+
+  async remove(container: string): Promise<void> {
+    const v = this.#withOwnVolume.delete(container);
+    await removeEngineObject(this.engine, 'container', container, { force: true, v });
+  }
+
+  /** Removes everything that this run created on the engine. */
+  async close(log: Log): Promise<void> {
+    if (!this.#isUsed) return;
+    await this.#image?.catch(() => undefined);
+    await removeLeftovers(this.engine, this.run, log);
+  }
+
+  async #createWithMounts(
+    mounts: readonly HelperMount[],
+    signal: AbortSignal,
+    settings?: RunnableSettings,
+  ): Promise<string> {
+    for (const mount of mounts) {
+      if ((await this.#readVolumeLabels(mount, signal)) === undefined)
+        throw volumeLostError(this.engine, nameOf(mount));
+    }
+    const hasOwnVolume = mounts.some((one) => 'folder' in one && one.isIsolated === true);
+    const Id = await this.#createContainer(
+      hasOwnVolume ? { [OWN_VOLUME_LABEL]: 'true' } : {},
+      mounts.flatMap((mount) => mountsOf(mount, { [RUN_LABEL]: this.run })),
+      'make a container to reach a volume through',
+      signal,
+      settings,
+    );
+    if (hasOwnVolume) this.#withOwnVolume.add(Id);
+    const lost: string[] = [];
+    try {
+      for (const mount of mounts) {
+        // If the volume was deleted in the meantime, the mount has recreated it empty, with this run's label.
+        if ((await this.#readVolumeLabels(mount, signal))?.[RUN_LABEL] === this.run)
+          lost.push(nameOf(mount));
+      }
+    } catch (error) {
+      // The caller never gets this ID, and the container would block removing the volume.
+      await this.remove(Id);
+      throw error;
+    }
+    if (lost[0] === undefined) return Id;
+    await this.remove(Id);
+    for (const name of lost) await removeEngineObject(this.engine, 'volume', name);
+    throw volumeLostError(this.engine, lost[0]);
+  }
+
+  #emptyImage(): Promise<string> {
+    return (this.#image ??= this.#importEmptyImage().catch((error: unknown) => {
+      // Do not cache the failure: the next attempt may succeed.
+      this.#image = undefined;
+      throw error;
+    }));
+  }
+
+  async #createContainer(
+    labels: Readonly<Record<string, string>>,
+    mounts: readonly object[],
+    purpose: string,
+    signal: AbortSignal,
+    settings?: RunnableSettings,
+  ): Promise<string> {
+    this.#isUsed = true;
+    const program = settings ?? { Image: await this.#emptyImage(), Cmd: ['/nothing'] };
+    signal.throwIfAborted();
+    const body: object = {
+      ...program,
+      Labels: { [RUN_LABEL]: this.run, ...labels },
+      HostConfig: { Mounts: mounts, NetworkMode: 'none', ...settings?.HostConfig },
+    };
+    // Not cancellable, because the ID of the new container would be lost.
+    const request = { purpose, signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS) };
+    return (
+      await callEngine(
+        this.engine,
+        (docker) => docker.createContainer(body),
+        request,
+        createdSchema,
+      )
+    ).Id;
+  }
+
+  async #importEmptyImage(): Promise<string> {
+    const tar = pack();
+    tar.entry({ name: '.', type: 'directory', mode: 0o755 });
+    tar.finalize();
+    // Sent as one buffer: a server may reject it without waiting for the rest, and its response would be lost.
+    const responseText = await this.engine.send('/images/create', await buffer(tar), {
+      method: 'POST',
+      query: {
+        fromSrc: '-',
+        repo: REPOSITORY,
+        tag: this.run,
+        changes: `LABEL ${RUN_LABEL}=${this.run}`,
+      },
+      headers: { 'Content-Type': 'application/x-tar' },
+      purpose: 'make an empty image',
+      signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
+    });
+    const problem = /"error"\s*:\s*"([^"]*)"/.exec(responseText)?.[1];
+    if (problem !== undefined) throw new Error(`The engine can't import an image: ${problem}`);
+    return `${REPOSITORY}:${this.run}`;
+  }
+
+  /** Returns the labels of the volume, or undefined if it does not exist. Folders are checked by the engine instead. */
+  async #readVolumeLabels(
+    mount: HelperMount,
+    signal: AbortSignal,
+  ): Promise<VolumeLabels | undefined> {
+    if (!('volume' in mount)) return {};
+    const request = { purpose: `look at volume ${mount.volume}`, signal };
+    const volume = await unlessNotFound(
+      callEngine(
+        this.engine,
+        (docker) => docker.getVolume(mount.volume).inspect(),
+        request,
+        labelledSchema,
+      ),
+    );
+    return volume && (volume.Labels ?? {});
+  }
+}
+
+/** Fields of the engine's request to create a container. */
+interface RunnableSettings {
+  Image: string;
+  HostConfig: object;
+}
+
+type VolumeLabels = Readonly<Record<string, string>>;
+
+function nameOf(mount: HelperMount): string {
+  return 'volume' in mount ? mount.volume : mount.folder;
+}
+
+/** Whether a container is a helper of a backup or a restore, and so does not count as a user of its volume. */
+export function isHelperContainer(
+  labels: Readonly<Record<string, string>> | null | undefined,
+): boolean {
+  return labels?.[RUN_LABEL] !== undefined;
+}
+
+function volumeLostError(engine: DockerEngine, volume: string) {
+  return swarmErrors.volumeLost({
+    message: `The volume ${volume} on ${engine.where} was deleted in the meantime.`,
+  });
+}
+
+/** Removes the helper containers of any run from a volume, because they block its removal. */
+export async function removeHelpersAt(
+  engine: DockerEngine,
+  volume: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const filters = { label: [RUN_LABEL], volume: [volume] };
+  const request = { purpose: 'look for what was left', signal };
+  const helpers = await callEngine(
+    engine,
+    (docker) => docker.listContainers({ all: true, filters }),
+    request,
+    z.array(containerSchema),
+  );
+  for (const { Id, Mounts } of helpers) {
+    // An engine that does not support the filter returns all helpers.
+    if (Mounts?.some(({ Name }) => Name === volume) !== true) continue;
+    await removeEngineObject(engine, 'container', Id, { force: true, v: false });
+  }
+}
+
+/** Removes the containers and the image that a run created, and returns how many there were. */
+export async function removeLeftovers(
+  engine: DockerEngine,
+  run: string,
+  log: Log,
+): Promise<{ containers: number; images: number }> {
+  const filters = { label: [`${RUN_LABEL}=${run}`] };
+  const request = () => ({
+    purpose: 'look for what was left',
+    signal: AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS),
+  });
+  const done = { containers: 0, images: 0 };
+  try {
+    const containers = z.array(containerSchema);
+    for (const { Id, Labels } of await callEngine(
+      engine,
+      (docker) => docker.listContainers({ all: true, filters }),
+      request(),
+      containers,
+    )) {
+      if (Labels?.[PAUSED_LABEL] !== undefined) continue;
+      const v = Labels?.[OWN_VOLUME_LABEL] !== undefined;
+      await removeEngineObject(engine, 'container', Id, { force: true, v });
+      done.containers++;
+    }
+    for (const { Id } of await callEngine(
+      engine,
+      (docker) => docker.listImages({ all: true, filters }),
+      request(),
+      z.array(createdSchema),
+    )) {
+      await removeEngineObject(engine, 'image', Id, { force: true });
+      done.images++;
+    }
+  } catch (error) {
+    if (!isClusterBackupError(error)) throw error;
+    log.warn(`Temporary objects on ${engine.where} could not be removed: ${error.message}`);
+    throw error;
+  }
+  return done;
+}
+
+/** Deletes an object, even after a cancellation. An object that is already gone is not an error. */
+export async function removeEngineObject(
+  engine: DockerEngine,
+  kind: ObjectKind,
+  name: string,
+  query: Record<string, boolean> = {},
+): Promise<void> {
+  const signal = AbortSignal.timeout(UNCANCELLABLE_TIMEOUT_MS);
+  await retry(
+    () =>
+      unlessNotFound(
+        callEngine(engine, (docker) => docker.getObject(kind, name).remove(query), {
+          purpose: 'clean up',
+          signal,
+        }),
+      ),
+    // A container may be removing itself.
+    (error) =>
+      isStatus(error, 409) && error.engineMessage.includes('already in progress') ? 100 : undefined,
+  );
+}
+
+/**
+ * Manages the helper containers of one run on all engines. The journal is written before the first container is
+ * created, so that the next run can clean up if this process is killed. A run without helpers writes no journal.
+ */
+export class RunHelpers {
+  readonly #helpers = new Map<DockerEngine, HelperContainers>();
+  #journal: Promise<Journal<StoppedService>> | undefined;
+
+  /** @param journals folder of the cluster's journals */
+  constructor(
+    private readonly journals: string,
+    private readonly kind: RunKind,
+    private readonly log: Log,
+  ) {}
+
+  async on(engine: DockerEngine): Promise<HelperContainers> {
+    const { run } = await (this.#journal ??= beginRunJournal(this.journals, this.kind, this.log));
+    const helpers = this.#helpers.get(engine) ?? new HelperContainers(engine, run);
+    this.#helpers.set(engine, helpers);
+    return helpers;
+  }
+
+  /** Removes everything that was created. The next run cleans up what can't be removed now. */
+  async close(): Promise<void> {
+    const journal = await this.#journal?.catch(() => undefined);
+    const closed = [...this.#helpers.values()].map((helpers) => helpers.close(this.log));
+    const clean = (await Promise.allSettled(closed)).every(({ status }) => status === 'fulfilled');
+    if (clean) await journal?.clear();
+    else journal?.leaveForCleanup();
+  }
+}

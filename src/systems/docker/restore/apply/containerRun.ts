@@ -1,0 +1,272 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isCancellation, messageOf } from '../../../../core/errors';
+import type { PlannedChange } from '../../../../core/plan';
+import type { User } from '../../../../core/restoreRecord';
+import { defined } from '../../../../core/util/defined';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { objectAt } from '../../../shared/jsonValues';
+import { takenAddressText } from '../../objects/containers/addresses';
+import { applyContainer, type NodeChangeTask } from '../../compose/containers/apply';
+import { referencedContainers, containerVolumes } from '../../objects/containers/references';
+import {
+  beginReplaceJournal,
+  inspectContainer,
+  startContainer,
+  type ReplaceJournal,
+} from '../../compose/containers/replace';
+import { neededToRun } from '../../inventory/containerScope';
+import type { RunState } from './runState';
+import { containerStateOf } from '../../inventory/heldState';
+import { containerUser } from '../../compose/projects/hold';
+import { isTransient, sortByDependencies } from '../../objects/containers/order';
+import { policyToStayStopped } from '../../compose/containers/restartPolicy';
+import { removeEngineObject } from '../../helperContainers/helperContainers';
+import { usersToHold } from '../places/plannedData';
+import {
+  changesOnlyState,
+  DATA_NOT_RESTORED,
+  displacesContainer,
+  isHeldBack,
+  SECOND_WRITER,
+  NOT_IN_BACKUP,
+} from '../../compose/projects/changeKinds';
+import { StartConditions, type Member } from '../../compose/projects/conditions';
+import { isAwaitedBy, keepsRunning } from '../../compose/projects/dependsOn';
+import { liveMembers } from '../../compose/projects/members';
+import { plannedMembers, type PlannedMember } from './plannedMembers';
+import { knownContainerNames } from '../../compose/projects/users';
+
+/** Most containers that can't start have exited after this time. */
+const START_CHECK_DELAY_MS = 500;
+
+/** The part of a restore that concerns containers that belong to no service. */
+export class ContainerRun {
+  /** The containers before the restore. */
+  private before: Member[] = [];
+  /** The IDs of those that ran, and are held. */
+  private readonly stopped = new Set<string>();
+  private members: PlannedMember[] = [];
+  /** The containers that have a new ID. */
+  private readonly displaced: PlannedMember[] = [];
+  private readonly started: PlannedMember[] = [];
+  private replacing: Promise<ReplaceJournal> | undefined;
+
+  constructor(private readonly run: RunState) {}
+
+  /** Call it before anything is changed. */
+  begin(): void {
+    const { run } = this;
+    this.members = plannedMembers(run);
+    this.before = sortByDependencies(liveMembers(run.live, knownContainerNames(run.planning)));
+    this.noteStopped(
+      usersToHold(
+        run.active.filter(({ kind }) => kind !== 'container'),
+        run.planning,
+        run.live,
+      ),
+    );
+  }
+
+  /** The plan replaces the containers of a volume that is created again. */
+  async removeUsersOf(volume: PlannedChange): Promise<void> {
+    const node = this.run.nodeOf(this.run.definition(volume.id));
+    for (const { name, value, on, node: from } of this.before.toReversed()) {
+      if (from !== node || !containerVolumes(value).includes(volume.name)) continue;
+      await removeEngineObject(on.engine, 'container', name, { force: true, v: false });
+    }
+  }
+
+  /** Restores the chosen containers and starts the stopped ones, each after those that it needs. */
+  async restore(): Promise<void> {
+    const { run } = this;
+    await this.makeWay();
+    const conditions = new StartConditions(this.members, run.context);
+    for (const member of this.members) {
+      try {
+        await this.bringBack(member, conditions);
+      } catch (error) {
+        if (run.context.signal.aborted || isCancellation(error)) throw error;
+        conditions.markUnstarted(member);
+        await this.giveUp(member, messageOf(error));
+      }
+    }
+    // Reported last, so that the containers that need these are created too.
+    for (const { id, code, reason = '' } of run.active) {
+      if (code === DATA_NOT_RESTORED && run.results.isDone(id))
+        run.results.failed(id, `Created. ${reason}`);
+    }
+    await this.reportEarlyExits();
+  }
+
+  /** Stops what is in the way of the containers that are replaced, and those that the backup lacks. */
+  private async makeWay(): Promise<void> {
+    const { run } = this;
+    const changes = run.active.filter(
+      ({ id, kind }) => kind === 'container' && !run.results.has(id),
+    );
+    const users = usersToHold(changes, run.planning, run.live);
+    await run.request.replacement.hold(users);
+    this.noteStopped(users);
+    const surplus = run.request.changes.filter((one) => one.code === NOT_IN_BACKUP);
+    for (const change of surplus.filter(isActiveChange)) {
+      const found = this.existing(change.id);
+      // Going back must find it as it was.
+      if (found && run.waitsForData(found, undefined))
+        run.results.notReached(change.id, 'Its data is half restored.');
+      await run.applyChange(change, async () => {
+        await this.keepStopped(change.id, policyToStayStopped(found?.value));
+        return 'Stopped, because it is not in the backup.';
+      });
+    }
+  }
+
+  private noteStopped(users: readonly User[]): void {
+    for (const user of users) if (containerStateOf(user)?.running) this.stopped.add(user.id);
+  }
+
+  private existing(id: string): Member | undefined {
+    return this.before.find((one) => one.id === id);
+  }
+
+  /** Stops a container, so that its release does not start it. @param policy default: its own restart policy */
+  private async keepStopped(id: string, policy?: string): Promise<void> {
+    const found = this.existing(id);
+    if (found === undefined) return;
+    const user = containerUser(found, found.on, []);
+    const state = { ...user.state, running: false, ...defined({ policy }) };
+    await this.run.request.replacement.hold([{ ...user, state }]);
+    this.stopped.delete(id);
+  }
+
+  /** Reports a container that does not start, as a failure of its change or of one that stopped it. */
+  private async giveUp({ id, name, change }: PlannedMember, reason: string): Promise<void> {
+    const { results, active, context } = this.run;
+    context.log.error(`${name} was not started: ${reason}`);
+    if (change !== undefined && !results.has(change.id)) {
+      results.failed(change.id, `It was not started: ${reason}`);
+      // The existing one may be a newer version, which does not fit the restored data.
+      if (this.stopped.has(id)) await this.keepStopped(id);
+      return;
+    }
+    const cause = active.find(
+      (one) => one.stopsContainers?.includes(name) && results.isDone(one.id),
+    );
+    if (cause !== undefined)
+      results.failed(cause.id, `It was restored, but ${name} did not start again: ${reason}`);
+  }
+
+  /** @throws if the container should run, and does not */
+  private async bringBack(member: PlannedMember, conditions: StartConditions): Promise<void> {
+    const { run } = this;
+    const { id, on, change } = member;
+    const failed = change && this.failedDependency(change);
+    if (change && failed !== undefined) run.results.notReached(change.id, failed);
+    const isPending = change !== undefined && !run.results.has(change.id);
+    const starts = isPending ? keepsRunning(member) && !isHeldBack(change) : this.stopped.has(id);
+    if (run.waitsForData(member, change)) {
+      conditions.markUnstarted(member);
+      return;
+    }
+    const obstacle = starts ? await conditions.obstacleOf(member) : undefined;
+    if (obstacle !== undefined) throw new Error(`${obstacle}. See its log, then restore again.`);
+    const taken = starts
+      ? await takenAddressText(member, on.engine, run.context.signal)
+      : undefined;
+    if (taken !== undefined) {
+      // The advice needs a container to start.
+      if (isPending && change.action === 'create') await this.apply(member, change, false);
+      throw new Error(taken);
+    }
+    if (isPending) {
+      await run.applyChange(change, () => this.apply(member, change, starts));
+      if (run.results.isDone(change.id)) return;
+    }
+    if (this.isDetached(member)) await this.attachAgain(member);
+    else if (this.stopped.has(id)) {
+      const problem = (await run.request.replacement.release([id])).get(id);
+      if (problem !== undefined) throw new Error(problem);
+    } else if (change?.action === 'create') conditions.markUnstarted(member);
+  }
+
+  /** Only failed changes count: the plan has found that the container works without what can't be restored. */
+  private failedDependency(change: PlannedChange): string | undefined {
+    const { results, active, source } = this.run;
+    const failed = neededToRun(this.run.definition(change.id), source.definitions).find(
+      ({ id }) => results.failure(id) !== undefined && active.some((one) => one.id === id),
+    );
+    return failed && `It needs ${failed.id}, which failed.`;
+  }
+
+  private async apply(member: PlannedMember, change: PlannedChange, starts: boolean) {
+    let message = 'Started.';
+    if (changesOnlyState(change)) await startContainer(member.on.engine, member.name, member.name);
+    else message = await applyContainer(this.nodeTask(change), starts);
+    if (displacesContainer(change, this.run.request)) this.displaced.push(member);
+    if (starts) this.started.push(member);
+    if (starts || change.action === 'update') return message;
+    if (change.code === SECOND_WRITER) return 'Created, and not started: its data is in use.';
+    return isAwaitedBy(member, this.members)
+      ? message
+      : 'Created, and not started: it was stopped.';
+  }
+
+  /** Whether an existing container refers to one that was replaced. The engine has stored that one's ID. */
+  private isDetached({ id, node, value }: PlannedMember): boolean {
+    const references = referencedContainers(value, new Map());
+    const found = this.existing(id);
+    return (
+      found !== undefined &&
+      !isTransient(found.value) &&
+      this.displaced.some((one) => one.node === node && references.includes(one.name))
+    );
+  }
+
+  /** Creates an existing container again, with its own settings. */
+  private async attachAgain(member: PlannedMember): Promise<void> {
+    const definition = this.existing(member.id);
+    if (definition === undefined) return;
+    const { id, kind, name } = definition;
+    const change = { id, kind, name, action: 'update', chosen: true } as const;
+    const task = { ...this.taskBase(), change, definition, on: member.on };
+    await applyContainer({ ...task, changes: [], choices: {} }, this.stopped.has(id));
+    this.displaced.push(member);
+  }
+
+  private async reportEarlyExits(): Promise<void> {
+    if (this.started.length === 0) return;
+    await sleep(START_CHECK_DELAY_MS, undefined, { signal: this.run.context.signal });
+    for (const { on, name, change } of this.started) {
+      const state = objectAt(await inspectContainer(on.engine, name), 'State');
+      if (change === undefined || (state.Running === true && state.Restarting !== true)) continue;
+      const note = `It ended with exit code ${Number(state.ExitCode)}: see its log.`;
+      this.run.results.appendMessage(change.id, note);
+    }
+  }
+
+  /** Containers that could not be put back stay in the journal for the next run. */
+  async close(): Promise<void> {
+    const journal = await this.replacing?.catch(() => undefined);
+    if (journal === undefined) return;
+    if (journal.entries.length === 0) await journal.clear();
+    else journal.leaveForCleanup();
+  }
+
+  nodeTask(change: PlannedChange): NodeChangeTask {
+    const definition = this.run.definition(change.id);
+    return { ...this.taskBase(), change, definition, on: this.run.engineOf(definition) };
+  }
+
+  private taskBase(): Omit<NodeChangeTask, 'change' | 'definition' | 'on'> {
+    const { source, live, helpers, context, request, swarm } = this.run;
+    const journal = () => (this.replacing ??= beginReplaceJournal(swarm.journals, context.log));
+    return {
+      source,
+      live,
+      helpers,
+      context,
+      changes: request.changes,
+      choices: request.choices,
+      journal,
+    };
+  }
+}

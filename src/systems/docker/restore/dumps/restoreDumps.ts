@@ -1,0 +1,316 @@
+import { tmpdir } from 'node:os';
+import { PassThrough } from 'node:stream';
+import { defined } from '../../../../core/util/defined';
+import { isCancellation, toErrorInfo } from '../../../../core/errors';
+import type { ChangeResult, ItemSelector, RestoreChoices } from '../../../../core/model';
+import type { PlannedChange } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
+import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core/ports';
+import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
+import { swarmErrors } from '../../errors';
+import { runInContainer } from '../../engine/exec';
+import { untilWritable } from '../../../shared/untilWritable';
+import { INCOMPLETE_CODE, refusalText, type Refusal } from '../../archive/refusals';
+import { findDefinition, type Definition, type SwarmManifest } from '../../archive/layout';
+import type { ContentSink } from '../../archive/walkArchive';
+import type { DockerConnections } from '../../cluster/connections';
+import { walkBackup } from '../../data/incremental/restore/walkBackup';
+import { assertContentUnchanged, buildRestoreSource } from '../../changes/source';
+import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
+import { readTarget } from '../../changes/target';
+import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
+import { containerTasks, listRunningTasks, type RunningTask } from '../../inventory/runningTasks';
+import { dumpOwners, ownerId, projectServiceOf } from '../../data/dumps/dumpOwners';
+
+const DUMP_KIND = 'dump';
+
+type Dump = NonNullable<SwarmManifest['dumps']>[number];
+type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
+
+/**
+ * The key of the plan's answer that overrides the load command. The command in the backup may be missing or outdated.
+ */
+function loadAnswerKey({ service, name }: Dump): string {
+  return `load:${service}/${name}`;
+}
+
+/** Returns the dump with the load command that the user chose. */
+function withLoadCommand(dump: Dump, { answers }: RestoreChoices): Dump {
+  const load = answers?.[loadAnswerKey(dump)] || dump.load;
+  return load === undefined ? dump : { ...dump, load };
+}
+
+/** Whether only dumps are selected. @throws `swarm.unknownItem` for dumps together with other objects */
+export function selectsOnlyDumps(only: readonly ItemSelector[] | undefined): boolean {
+  const dumps = (only ?? []).filter(({ kind }) => kind === DUMP_KIND);
+  if (dumps.length === 0) return false;
+  if (dumps.length === only?.length) return true;
+  throw swarmErrors.unknownItem({
+    message: 'Dumps and other objects can’t be restored together.',
+    next: 'Restore the other objects first, then the dumps.',
+  });
+}
+
+/** Whether these are the changes of `planDumps`. */
+export function areDumpChanges(changes: readonly PlannedChange[]): boolean {
+  return changes.some(({ kind }) => kind === DUMP_KIND);
+}
+
+/** Plans loading dumps into running services. Changes nothing. */
+export async function planDumps(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices }: Request,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const folder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
+  const tasks = await (folder === undefined ? readLiveTasks(swarm, context) : undefined);
+  const selectedDumps = (source.manifest.dumps ?? [])
+    .filter((dump) => isChosen({ only: choices.only }, selectorOf(dump)))
+    .map((dump) => withLoadCommand(dump, choices));
+  const changes = await Promise.all(
+    selectedDumps.map(async (dump): Promise<PlannedChange> => {
+      const { bytes, refused } = source.dumps.get(dump.id) ?? {};
+      const common = {
+        ...selectorOf(dump),
+        chosen: choices.except?.includes(dump.id) !== true,
+        ...defined({ bytes }),
+      };
+      if (folder !== undefined) {
+        const file = dumpFile(folder, dump.service, dump.name);
+        const reason =
+          bytes === undefined
+            ? 'The dump failed, and nothing of it was stored.'
+            : await findSaveProblem(folder, file);
+        const isCut = refused === undefined ? '' : ' The dump is not complete.';
+        if (reason === undefined) {
+          return { ...common, action: 'create', reason: `To ${file}.${isCut}` };
+        }
+        return { ...common, action: 'cannot', code: 'notSaved', reason };
+      }
+      const problem = findLoadProblem(dump, refused, tasks?.of(dump.service, source));
+      if (problem !== undefined) return { ...common, action: 'cannot', ...problem };
+      return {
+        ...common,
+        action: 'update',
+        destructive: true,
+        reason: `A task of service ${dump.service} runs "${dump.load ?? ''}", which reads the dump.`,
+      };
+    }),
+  );
+  const owners = new Set(
+    selectedDumps
+      .filter(({ id }) => changes.some((change) => change.id === id && isActiveChange(change)))
+      .flatMap(({ service }) => tasks?.of(service, source)?.owner ?? []),
+  );
+  // A dump is not compared with existing data, so there are no conflicts.
+  const common = { changes, conflictPolicies: [] };
+  if (folder !== undefined) return { ...common, items: [], safety: { parts: ['definitions'] } };
+  return {
+    ...common,
+    items: [
+      info(
+        'swarm.dumpLoad',
+        'The command decides what happens to existing data',
+        'For example, psql adds to a database, and fails for tables that exist.',
+        {
+          questions: [
+            {
+              answer: DUMP_FOLDER_ANSWER,
+              title: 'Write to this folder, and load nothing',
+              value: tmpdir(),
+              action: 'Write to Folder',
+            },
+            ...selectedDumps.map((dump) => ({
+              answer: loadAnswerKey(dump),
+              title: `Command that reads the dump ${dump.service}/${dump.name} from its standard input`,
+              ...defined({ value: dump.load }),
+              action: 'Use This Command',
+            })),
+          ],
+        },
+      ),
+    ],
+    safety: {
+      // If the volume is excluded, only a dump saves the service's current data.
+      parts: ['definitions', 'volumes', ...(swarm.connection.excludeVolumes ? ['dumps'] : [])],
+      only: [...owners].map(({ kind, name }) => ({ kind, name })),
+    },
+  };
+}
+
+/** Loads dumps into running services, one after the other, while the backup is streamed. */
+export async function applyDumps(
+  swarm: DockerConnections,
+  { changes, choices, content, stream, data }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  const targetFolder = choices.answers?.[DUMP_FOLDER_ANSWER] || undefined;
+  const tasks = targetFolder === undefined ? await readLiveTasks(swarm, context) : undefined;
+  const results = new Map<string, ChangeResult>();
+  let source: RestoreSource | undefined;
+  try {
+    await walkBackup({ stream, content, data }, context, {
+      head: (head) => void (source = buildRestoreSource(head, content)),
+      content(folder) {
+        const dump = source?.manifest.dumps?.find((one) => one.folder === folder);
+        const change = changes.find(({ id }) => id === dump?.id);
+        if (source === undefined || dump === undefined || change === undefined) return undefined;
+        if (!isActiveChange(change)) return undefined;
+        const expected = source.dumps.get(dump.id);
+        const reportResult = (result: ChangeResult) => void results.set(dump.id, result);
+        if (tasks === undefined) {
+          context.progress({ phase: `Writing ${dump.id}` });
+          return saveDump(
+            dump.id,
+            dumpFile(targetFolder ?? '', dump.service, dump.name),
+            expected,
+            reportResult,
+          );
+        }
+        context.progress({ phase: `Loading ${dump.id}` });
+        const task = tasks.of(dump.service, source);
+        return loadDump(withLoadCommand(dump, choices), task, expected, context, reportResult);
+      },
+    });
+  } catch (error) {
+    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+  }
+  return changes.filter(isActiveChange).map(
+    ({ id }) =>
+      results.get(id) ?? {
+        id,
+        result: 'notReached',
+        message: 'The backup could not be read to this dump.',
+      },
+  );
+}
+
+function selectorOf({ id, service, name }: Dump) {
+  return { id, kind: DUMP_KIND, name: `${service}/${name}` };
+}
+
+/** Returns why a dump can't be loaded. @param refused see `SourceContent` */
+function findLoadProblem(
+  dump: Dump,
+  refused: Refusal | undefined,
+  task: RunningTask | undefined,
+): Pick<PlannedChange, 'code' | 'reason'> | undefined {
+  if (refused !== undefined) {
+    return {
+      code: BLOCKER_CODES.noContent,
+      reason: `${refused.code === INCOMPLETE_CODE ? refused.message : refusalText(refused)} An incomplete dump can only be written to a folder.`,
+    };
+  }
+  if (dump.load === undefined) {
+    return {
+      code: 'noLoadCommand',
+      reason: `No command reads it: service ${dump.service} had no label cluster-backup.load. Enter a command, or write the dump to a folder.`,
+    };
+  }
+  if (task !== undefined) return undefined;
+  return {
+    code: 'notRunning',
+    reason: `No task of service ${dump.service} runs on an engine that is reached. Restore or start the service first.`,
+  };
+}
+
+/** A running task, and the service or container that it belongs to. */
+type LiveTask = RunningTask & { owner: Definition };
+
+interface LiveTasks {
+  /** Finds a running task of the service or container with this name, or of the same Compose service. */
+  of(service: string, source: RestoreSource): LiveTask | undefined;
+}
+
+async function readLiveTasks(swarm: DockerConnections, context: RunContext): Promise<LiveTasks> {
+  const reached = await swarm.reach(context.signal, context.log);
+  const live = await readTarget(reached, context);
+  const { target } = live;
+  const byNode = new Map([...live.engines].map(([node, { engine }]) => [node, engine]));
+  const tasks = containerTasks(target.definitions, byNode);
+  tasks.push(...(await listRunningTasks(reached, context.signal)));
+  const owners = dumpOwners(target.definitions);
+  const taskOf = (name: string | undefined) =>
+    owners.flatMap(({ definition: owner, names }) => {
+      if (name === undefined || !names.includes(name)) return [];
+      const task = tasks.find((one) => one.engine !== undefined && one.service === ownerId(owner));
+      return task === undefined ? [] : { ...task, owner };
+    })[0];
+  return {
+    of(service, { definitions }) {
+      const container = findDefinition(definitions, 'container', service);
+      return taskOf(service) ?? taskOf(container && projectServiceOf(container));
+    },
+  };
+}
+
+async function loadDump(
+  dump: Dump,
+  task: RunningTask | undefined,
+  expected: Parameters<typeof assertContentUnchanged>[2],
+  { signal, log }: RunContext,
+  reportResult: (result: ChangeResult) => void,
+): Promise<ContentSink | undefined> {
+  const { id, service, load = '' } = dump;
+  const fail = (error: unknown) => {
+    log.error(`${id}: ${toErrorInfo(error).message}`);
+    reportResult({ id, result: 'failed', message: toErrorInfo(error).message });
+  };
+  if (task?.engine === undefined) {
+    fail(new Error(`No task of service ${service} is running any more.`));
+    return undefined;
+  }
+  const input = new PassThrough({ highWaterMark: 1 << 20 });
+  input.on('error', () => undefined);
+  try {
+    const running = await runInContainer(task.engine, task.container, {
+      command: ['sh', '-c', load],
+      purpose: `load the dump of ${service}`,
+      signal,
+      input,
+    });
+    // The output must be read, or the command would block.
+    const printed = running.output.resume();
+    const outputEnded = new Promise<void>((resolve, reject) => {
+      printed.once('end', resolve);
+      printed.once('error', reject);
+    });
+    outputEnded.catch(() => undefined);
+    return {
+      async write(chunk) {
+        if (input.destroyed || input.write(Buffer.from(chunk))) return;
+        await untilWritable(input);
+      },
+      async end(summary) {
+        try {
+          assertContentUnchanged(id, summary, expected);
+          input.end();
+          await outputEnded;
+          const { code, errors } = await running.end();
+          if (code !== 0) {
+            throw new Error(`"${load}" ended with exit code ${code}. ${errors}`.trim());
+          }
+          // Some programs continue after an error, and exit with 0.
+          const stderrText = errors === '' ? '' : ` The command reported: ${errors}`;
+          reportResult({
+            id,
+            result: 'done',
+            message: `Loaded into service ${service}.${stderrText}`,
+          });
+        } catch (error) {
+          fail(error);
+        }
+      },
+      abort(error) {
+        input.destroy(error);
+        fail(error);
+        return Promise.resolve();
+      },
+    };
+  } catch (error) {
+    if (signal.aborted) throw error;
+    fail(error);
+    return undefined;
+  }
+}

@@ -1,0 +1,86 @@
+import type { PlannedChange, RestorePlanItem } from '../../../../core/plan';
+import { isActiveChange, selectorOf } from '../../../../core/restoreChoices';
+import { listText } from '../../../../text/figures';
+import { serviceSchema } from '../../engine/apiSchemas';
+import type { Definition } from '../../archive/layout';
+import { containerVolumes } from '../../objects/containers/references';
+import type { RestoreSource } from '../../changes/model';
+import { unnamedVolumesByService } from '../../changes/unnamed';
+import { mountedVolumes, mountMatchesVolume } from '../../inventory/volumes';
+import { isInMemoryVolume, externalStorageOf } from '../../objects/volumeStorage';
+
+/**
+ * Suggests the dumps of services that get no data from this restore, because one of their volumes is not in the backup
+ * or can't be restored. A database needs a moment before it accepts a dump, so dumps are loaded by a separate restore.
+ */
+export function suggestDumps(
+  source: RestoreSource,
+  changes: readonly PlannedChange[],
+): RestorePlanItem[] {
+  const found = (source.manifest.dumps ?? []).flatMap((dump) => {
+    const content = source.dumps.get(dump.id);
+    const isComplete = content?.sha256 !== undefined && content.refused === undefined;
+    const workload = source.definitions.find(
+      ({ kind, name }) => (kind === 'service' || kind === 'container') && name === dump.service,
+    );
+    const change = changes.find(({ id }) => id === workload?.id);
+    if (!isComplete || workload === undefined || change?.chosen !== true) return [];
+    const lost = volumesWithoutData(workload, source, changes);
+    return lost === undefined ? [] : [{ dump, lost, isActive: isActiveChange(change) }];
+  });
+  if (found.length === 0) return [];
+  const noun = found.length === 1 ? 'dump' : 'dumps';
+  const services = [...new Set(found.map(({ dump }) => dump.service))];
+  const reasons = found.map(({ dump: { id, service }, lost }) =>
+    lost.length === 0
+      ? `The backup contains no volume of ${service}, but ${id}.`
+      : `The data of ${lost.length === 1 ? 'volume' : 'volumes'} ${listText(lost)} can't be restored, but the backup contains ${id}.`,
+  );
+  return [
+    {
+      severity: found.some(({ isActive }) => isActive) ? 'warning' : 'info',
+      code: 'swarm.dumpInstead',
+      title: `To restore the data of ${listText(services)}, load the ${noun} afterwards`,
+      detail: `${reasons.join(' ')} This restore does not load dumps. Load the ${noun} when the service runs.`,
+      afterwards: {
+        action: found.length === 1 ? 'Load Dump…' : 'Load Dumps…',
+        only: found.map(({ dump: { id, service, name } }) =>
+          selectorOf({ id, kind: 'dump', name: `${service}/${name}` }),
+        ),
+      },
+    },
+  ];
+}
+
+/** Returns the volumes of a service that are restored without their data, or undefined if no data is missing. */
+function volumesWithoutData(
+  workload: Definition,
+  source: RestoreSource,
+  changes: readonly PlannedChange[],
+): string[] | undefined {
+  const mounts =
+    workload.kind === 'container'
+      ? containerVolumes(workload.value)
+      : mountedVolumes(serviceSchema.parse(workload.value));
+  if (mounts.length === 0)
+    return unnamedVolumesByService(source).has(workload.name) ? undefined : [];
+  const volumes = source.definitions.filter(
+    ({ kind, node }) =>
+      kind === 'volume' && (workload.kind === 'service' || node === workload.node),
+  );
+  const isRestored = (volume: Definition) => {
+    const content = source.contents.get(volume.id);
+    const isStored = content !== undefined && content.refused === undefined;
+    // External storage is available as soon as the volume exists, and tmpfs always starts empty.
+    const needsNoData = isInMemoryVolume(volume) || externalStorageOf(volume) !== undefined;
+    if (!isStored) return needsNoData;
+    return !changes.some(
+      ({ id, chosen, action }) => id === volume.id && chosen && action === 'cannot',
+    );
+  };
+  const lost = mounts.filter((mount) => {
+    const matching = volumes.filter(({ name }) => mountMatchesVolume(mount, name));
+    return matching.length === 0 || !matching.every(isRestored);
+  });
+  return lost.length === 0 ? undefined : lost;
+}

@@ -1,0 +1,127 @@
+import type { Place, PlannedData } from '../../../../core/ports';
+import type { PlannedChange } from '../../../../core/plan';
+import { type User, markedPlaces } from '../../../../core/restoreRecord';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { type Definition, definitionId } from '../../archive/layout';
+import type { LiveTarget } from '../../changes/target';
+import { type LocalChange, localChanges } from '../../compose/projects/stops';
+import type { Planning } from '../../changes/model';
+import { bindDeviceOf } from '../../data/folders/write/pathsInUse';
+import { containerUser, hasRestartPolicy } from '../../compose/projects/hold';
+import { isMountedFile } from '../../objects/mountedFiles';
+import { knownContainerNames, usersOf } from '../../compose/projects/users';
+import { liveMembers } from '../../compose/projects/members';
+import { savedFolderOf } from '../../changes/savedFolder';
+import { serviceUser } from '../../swarm/restore/holdServices';
+import { sortByDependencies } from '../../objects/containers/order';
+import { placeIdOf, placesNeededBy, placesUsedBy } from '../../changes/placeIds';
+
+/** Describes for the core what these changes write, and what must not run meanwhile. */
+export function plannedData(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+  live: LiveTarget,
+): PlannedData {
+  const places = localChanges(changes, planning)
+    .filter((local) => writesPlace(local, planning))
+    .map((local) => placeOf(local, planning));
+  const ids = places.map(({ id }) => id);
+  for (const user of planning.source.definitions) {
+    if (user.kind !== 'service' && user.kind !== 'container') continue;
+    const needed = placesNeededBy(user, ids, changes, planning);
+    const name = user.kind === 'container' ? (user.stack ?? user.id) : user.id;
+    for (const place of places)
+      if (needed.includes(place.id)) (place.applications ??= []).push(name);
+  }
+  // What is only in the way of a new container is stopped later, when the data is written.
+  const first = changes.filter(({ kind }) => kind !== 'container');
+  return { places, users: usersToHold(first, planning, live), records: live.target.records ?? [] };
+}
+
+export function writesPlace(
+  { change, definition }: Omit<LocalChange, 'node'>,
+  { source }: Pick<Planning, 'source'>,
+): boolean {
+  // A new file that nothing running mounts replaces nothing, and is written in one request.
+  if (isMountedFile(definition))
+    return change.action === 'update' || (change.stops ?? change.stopsContainers) !== undefined;
+  const keepsFolder = savedFolderOf(definition, source) !== undefined && change.bytes === undefined;
+  return source.contents.has(change.id) && !keepsFolder;
+}
+
+function placeOf(local: LocalChange, planning: Planning): Place {
+  const { change, definition } = local;
+  return {
+    id: placeIdOf(definition, change.target, planning),
+    change: change.id,
+    isReplaced: change.destructive === true,
+    savedAs: savedIdOf(local, planning),
+  };
+}
+
+/** Returns the ID under which a safety backup has what a change overwrites. Undefined if nothing exists there. */
+export function savedIdOf(
+  { change, definition, node }: LocalChange,
+  planning: Planning,
+): string | undefined {
+  const id = placeIdOf(definition, change.target, planning);
+  const path = savedFolderOf(definition, planning.source)?.path;
+  if (path === undefined) return change.action === 'update' ? id : undefined;
+  const facts = planning.facts.folders?.get(change.id);
+  if (facts?.state === 'missing') return undefined;
+  const volume = planning.target.definitions.find((one) => one.id === id);
+  if (volume !== undefined && bindDeviceOf(volume) === path) return id;
+  // An empty folder is saved too, so that going back empties it again.
+  const isSaved =
+    change.destructive === true || (facts?.state === 'empty' && facts.isExcluded !== true);
+  return isSaved ? definitionId('folder', path.slice(1), node) : undefined;
+}
+
+/** Lists the services and containers to stop for these changes, each container before those that it needs. */
+export function usersToHold(
+  changes: readonly PlannedChange[],
+  planning: Planning,
+  live: LiveTarget,
+): User[] {
+  const { definitions, records = [], unnamedVolumes } = live.target;
+  const stoppedFor = new Map<string, string[]>();
+  for (const { kind, action, name, target = name, stops } of changes.filter(isActiveChange)) {
+    if (kind !== 'service' || action !== 'update') continue;
+    // Its update deletes its unnamed volumes, so the safety backup needs their last writes.
+    if (stops !== undefined || unnamedVolumes?.has(target))
+      stoppedFor.set(definitionId('service', target), []);
+  }
+  for (const local of localChanges(changes, planning)) {
+    const { change, definition } = local;
+    const own = writesPlace(local, planning)
+      ? [placeIdOf(definition, change.target, planning)]
+      : [];
+    for (const id of heldFor(local, planning))
+      stoppedFor.set(id, [...(stoppedFor.get(id) ?? []), ...own]);
+  }
+  const placesOf = (user: Definition) => [
+    ...(stoppedFor.get(user.id) ?? []),
+    ...placesUsedBy(user, markedPlaces(records), definitions),
+  ];
+  const services = definitions.filter(({ id, kind }) => kind === 'service' && stoppedFor.has(id));
+  const containers = sortByDependencies(liveMembers(live, knownContainerNames(planning)))
+    .filter(({ id }) => stoppedFor.has(id))
+    .reverse();
+  return [
+    ...services.map((one) => serviceUser(one, placesOf(one))),
+    ...containers.map((one) => containerUser(one, one.on, placesOf(one))),
+  ];
+}
+
+/** The plan names what runs. But a restart of the engine can also start a stopped container. */
+function heldFor({ change, definition, node }: LocalChange, planning: Planning): string[] {
+  const { stops = [], stopsContainers = [] } = change;
+  const restarting = usersOf(change, definition, planning).containers.filter(({ value }) =>
+    hasRestartPolicy(value),
+  );
+  return [
+    ...stops.map((name) => definitionId('service', name)),
+    ...stopsContainers.map((name) => definitionId('container', name, node)),
+    ...restarting.map(({ id }) => id),
+  ];
+}

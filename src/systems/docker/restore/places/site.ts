@@ -1,0 +1,35 @@
+import type { DataSite } from '../../../../core/ports';
+import { messageOf } from '../../../../core/errors';
+import { localRuns } from '../../../shared/localRuns';
+import type { DockerConnections } from '../../cluster/connections';
+import { holdContainer, releaseContainers } from '../../compose/projects/hold';
+import { holdServices, releaseService } from '../../swarm/restore/holdServices';
+import { containerStateOf, serviceStateOf } from '../../inventory/heldState';
+import { recordVolumes } from '../../inventory/recordVolumes';
+
+/** Lets the core hold and release containers and services. */
+export function dockerSite(docker: DockerConnections): DataSite {
+  return {
+    records: recordVolumes(docker),
+    runs: localRuns(docker.journals),
+    async hold(users, context) {
+      const reached = await docker.reach(context.signal, context.log);
+      const services = users.flatMap((one) => serviceStateOf(one) ?? []);
+      await holdServices(reached, services, docker.connection.timeouts.drain, context);
+      for (const state of users.flatMap((one) => containerStateOf(one) ?? []))
+        await holdContainer(reached, state, context);
+    },
+    async release(users, context) {
+      const reached = await docker.reach(context.signal, context.log);
+      const problems = await releaseContainers(reached, users, context);
+      for (const user of users) {
+        const state = serviceStateOf(user);
+        if (state === undefined) continue;
+        await releaseService(reached, state, context).catch((error: unknown) =>
+          problems.set(user.id, `Service ${state.name} can't be started now: ${messageOf(error)}`),
+        );
+      }
+      return problems;
+    },
+  };
+}

@@ -1,0 +1,39 @@
+import type { PlannedChange } from '../../../../core/plan';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import type { RestoreSource } from '../../changes/model';
+import type { RepositoryContent } from '../../data/incremental/restore/repositoryContent';
+import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
+
+/** Lists the contents in repositories that these changes restore as a whole. */
+function neededBy(changes: readonly PlannedChange[], backup: SavedBackup): RepositoryContent[] {
+  const ids = new Set(changes.filter(isActiveChange).map(({ id }) => id));
+  return [...backup.inRepositories.values()].filter(({ stored }) => ids.has(stored.id));
+}
+
+/** @throws `restic.*` if restic, a repository or a snapshot is missing for these changes */
+export async function assertDataPresent(
+  changes: readonly PlannedChange[],
+  backup: SavedBackup,
+): Promise<void> {
+  for (const content of neededBy(changes, backup)) await content.assertPresent();
+}
+
+/** Marks the needed volumes that contain hardware devices, as verification does for a backup in one file. */
+export async function withRefusedDevices(
+  source: RestoreSource,
+  changes: readonly PlannedChange[],
+  backup: SavedBackup,
+): Promise<RestoreSource> {
+  const contents = new Map(source.contents);
+  for (const needed of neededBy(changes, backup)) {
+    const content = contents.get(needed.stored.id);
+    const device = await needed.findHardwareDevice();
+    if (content === undefined || device === undefined) continue;
+    const message = `${content.folder} contains the device ${JSON.stringify(device)}.`;
+    contents.set(needed.stored.id, {
+      ...content,
+      refused: { code: 'snapshot.deviceNode', message },
+    });
+  }
+  return { ...source, contents };
+}

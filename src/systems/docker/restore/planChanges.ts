@@ -1,0 +1,260 @@
+import type { BackupScope } from '../../../core/model';
+import type { PlannedChange } from '../../../core/plan';
+import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../core/ports';
+import { isActiveChange, selectorOfId } from '../../../core/restoreChoices';
+import { RunHelpers } from '../helperContainers/helperContainers';
+import { advertisableAddresses } from '../cluster/nodes';
+import type { DockerConnections } from '../cluster/connections';
+import { checkBindSources } from '../compose/containers/bindSources';
+import { compareMountedFiles } from '../compose/files/compareFiles';
+import { isMountedFileId } from '../objects/mountedFiles';
+import { secretFilesOf } from '../compose/files/secretPaths';
+import { selectsOnlyDumps, planDumps } from './dumps/restoreDumps';
+import { definitionId } from '../archive/layout';
+import { localChanges } from '../compose/projects/stops';
+import { plannedData, savedIdOf } from './places/plannedData';
+import { compareFolders } from './folders/compareFolders';
+import { moveBlockers, moveFolders, moveNotices } from './folders/moveFolders';
+import { TargetFolders } from './folders/targetFolders';
+import { serviceImage } from '../swarm/restore/decideService';
+import { selectsVolumeFiles, planFiles } from './singleFiles/restoreFiles';
+import { restorePlanNotices } from './plan/notices';
+import { lostTimeNotices } from './volumes/lostTimes';
+import { lostVolumes } from '../swarm/restore/lostData';
+import {
+  acceptsBlocker,
+  BLOCKER_CODES,
+  type TargetFacts,
+  type PlanInput,
+  type RestoreSource,
+} from '../changes/model';
+import { nameUnnamedVolumes, servicesToName } from './volumes/nameVolumes';
+import { emptyPlanning, planObjects } from './plan/planner';
+import { buildRestoreSource } from '../changes/source';
+import { readTarget, type LiveTarget, ownPortsOf } from '../changes/target';
+import { unnamedVolumesByService } from '../changes/unnamed';
+import { VolumeRecords, compareVolumes } from './volumes/volumeState';
+import { findImages } from '../changes/images/findImages';
+import { locateImages } from '../changes/images/locateImage';
+import { assertDataPresent, withRefusedDevices } from './plan/neededData';
+import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
+import { NodeRestic } from '../data/incremental/restore/nodeRestic';
+import { Disks } from './space/disks';
+import { measurePlaces } from './space/placeSpace';
+import { changesOnlyState } from '../compose/projects/changeKinds';
+import { projectNotices } from '../compose/projects/notices';
+import { withProjectNeeds } from '../compose/projects/selection';
+import { targetNodeFor } from '../changes/targetNode';
+
+type Request = Parameters<ItemisedAdapter['planChanges']>[0];
+type OpenRequest = Request & { backup: SavedBackup };
+
+/**
+ * Plans a restore, object by object. It changes nothing, except for temporary containers that look at volumes and
+ * folders, and their images.
+ *
+ * @throws `core.planChanged` if the backup is not the one that was verified; `docker.*`, `restic.*`
+ */
+export async function planChanges(
+  swarm: DockerConnections,
+  request: Request,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const backup = await openSavedBackup(request, context);
+  const plan = await planSelection(swarm, { ...request, backup }, context);
+  await assertDataPresent(plan.changes, backup);
+  return plan;
+}
+
+async function planSelection(
+  swarm: DockerConnections,
+  request: OpenRequest,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const saved = buildRestoreSource(request.backup.head, request.content);
+  const source = moveFolders(saved, request.choices);
+  if (selectsOnlyDumps(request.choices.only)) return planDumps(swarm, source, request, context);
+  if (selectsVolumeFiles(request.choices.only, source)) {
+    const plan = await planFiles(swarm, source, request, context);
+    return { ...plan, items: [...moveBlockers(saved, request.choices), ...plan.items] };
+  }
+  context.progress({ phase: 'Reading the cluster' });
+  const reached = await swarm.reach(context.signal, context.log);
+  const live = await readTarget(reached, context);
+  const helpers = new RunHelpers(swarm.journals, 'plan', context.log);
+  const choices = withProjectNeeds(request.choices, source);
+  const ownPorts = await ownPortsOf(swarm, reached);
+  const planned = buildPlan(
+    swarm,
+    source,
+    live,
+    { ...request, choices, ownPorts },
+    helpers,
+    context,
+  );
+  const { changes, input, cachedReads, data, blockers } = await planned.finally(() =>
+    helpers.close(),
+  );
+  const items = [
+    ...blockers,
+    ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
+    ...projectNotices(changes, emptyPlanning(input)),
+    ...lostTimeNotices(changes, source.contents),
+    ...moveBlockers(saved, request.choices),
+    ...moveNotices(saved, choices, changes),
+  ];
+  return { items, changes, data, safety: safetyBackupScope(changes, input), cachedReads };
+}
+
+/** Plans in two steps, so that only images and volumes that affect the plan are inspected. */
+async function buildPlan(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  live: LiveTarget,
+  {
+    choices,
+    payloads,
+    backup,
+    content,
+    cachedReads: previousReads,
+    safetyBackup,
+    ownPorts,
+  }: OpenRequest & Required<Pick<TargetFacts, 'ownPorts'>>,
+  helpers: RunHelpers,
+  context: RunContext,
+) {
+  let input: PlanInput = {
+    source,
+    target: live.target,
+    facts: { images: new Map(), contents: new Map() },
+    choices,
+    payloads,
+  };
+  const first = withNamedVolumes(input, assumeUnnamedVolumesUnchanged(input));
+  const records = new VolumeRecords(swarm.state);
+  const restic = new NodeRestic(swarm, helpers, backup.inRepositories, context);
+  const comparison = {
+    restic,
+    source,
+    backup,
+    live,
+    choices,
+    records,
+    helpers,
+    cachedReads: previousReads,
+  };
+  const unread = planObjects(first);
+  const { states: contents, ...volumes } = await compareVolumes(unread, comparison, context);
+  const targets = new TargetFolders(input, live, { swarm, helpers, signal: context.signal });
+  const { folders, ...paths } = await compareFolders(unread, { ...comparison, targets }, context);
+  const cachedReads = { ...volumes.cachedReads, ...paths.cachedReads };
+  input = { ...input, facts: { ...input.facts, folders } };
+  input = withNamedVolumes(input, contents);
+  const second = planObjects({ ...input, facts: { ...input.facts, contents } });
+  const definitions = new Map(source.definitions.map((one) => [one.id, one]));
+  const images = second.filter(isActiveChange).flatMap(({ id, kind }) => {
+    const definition = definitions.get(id);
+    if (definition === undefined) return [];
+    return (kind === 'service' ? serviceImage(definition, input) : undefined) ?? [];
+  });
+  const stored = new Set(source.manifest.images?.flatMap(({ name, id }) => (id ? [] : name)));
+  const found = await findImages(images, live.reached, context);
+  const loaded = images.filter((name) => found.get(name) === 'missing' && stored.has(name));
+  const facts = {
+    images: new Map([...found, ...loaded.map((name) => [name, 'stored'] as const)]),
+    containerImages: await locateContainerImages(second, input, live, context),
+    contents,
+    folders,
+    ownPorts,
+    paths: await checkBindSources(second, input, live, helpers, context),
+    files: await compareMountedFiles(
+      input,
+      { connections: swarm, live, helpers, safetyBackup },
+      context,
+    ),
+  };
+  const finalInput = {
+    ...input,
+    source: await withRefusedDevices(input.source, second, backup),
+    facts,
+  };
+  const changes = planObjects(finalInput);
+  const planning = emptyPlanning(finalInput);
+  const data = plannedData(changes, planning, live);
+  const blockers = await measurePlaces(data.places, localChanges(changes, planning), {
+    ...comparison,
+    source: finalInput.source,
+    files: content.counts['File'] ?? Infinity,
+    targets,
+    disks: new Disks(swarm, restic, context.signal),
+    signal: context.signal,
+  });
+  return { changes, input: finalInput, cachedReads, data, blockers };
+}
+
+/** Looks for the images of the containers that may be created. */
+function locateContainerImages(
+  changes: readonly PlannedChange[],
+  input: PlanInput,
+  { engines }: LiveTarget,
+  context: RunContext,
+) {
+  // If another image is accepted, an existing container differs only while its recorded image can be had.
+  const mayDiffer = acceptsBlocker(input.choices, BLOCKER_CODES.imageMissing);
+  const ids = new Set(
+    changes.flatMap((one) => (isActiveChange(one) || (mayDiffer && one.chosen) ? one.id : [])),
+  );
+  const containers = input.source.definitions.filter(
+    ({ id, kind }) => kind === 'container' && ids.has(id),
+  );
+  const engineOf = ({ node = '' }) => engines.get(targetNodeFor(node, input)?.name ?? '');
+  return locateImages(containers, engineOf, input, context);
+}
+
+/** Returns the input with names for the unnamed volumes that need one, given these content states. */
+function withNamedVolumes(input: PlanInput, contents: TargetFacts['contents']): PlanInput {
+  if (unnamedVolumesByService(input.source).size === 0) return input;
+  const changes = planObjects({ ...input, facts: { ...input.facts, contents } });
+  return { ...input, source: nameUnnamedVolumes(input, servicesToName(input, changes)) };
+}
+
+/** Unnamed volumes that still exist count as unchanged until they have been compared. */
+function assumeUnnamedVolumesUnchanged({ source, target }: PlanInput): TargetFacts['contents'] {
+  const ids = [...unnamedVolumesByService(source).values()].flat().map(({ id }) => id);
+  return new Map(
+    ids.flatMap((id) => (target.definitions.some((one) => one.id === id) ? [[id, 'same']] : [])),
+  );
+}
+
+/**
+ * Returns the scope of the safety backup: everything that the restore changes. Definitions are small, and always
+ * included.
+ */
+export function safetyBackupScope(
+  changes: readonly PlannedChange[],
+  input: PlanInput,
+): BackupScope {
+  const planning = emptyPlanning(input);
+  const ofData = ({ id, kind }: PlannedChange) =>
+    kind === 'volume' || kind === 'folder' || isMountedFileId(id);
+  const saved = [
+    ...localChanges(changes.filter(ofData), planning).flatMap(
+      (one) => savedIdOf(one, planning) ?? [],
+    ),
+    ...lostVolumes(changes, input.target).map(({ node, name }) =>
+      definitionId('volume', name, node),
+    ),
+  ].map(selectorOfId);
+  if (saved.length === 0) return { parts: ['definitions'] };
+  const objects = changes
+    .filter(
+      (one) => one.chosen && one.action === 'update' && !ofData(one) && !changesOnlyState(one),
+    )
+    .map(({ kind, name, target }) => ({ kind, name: target ?? name }));
+  const has = (wanted: string) => saved.some(({ kind }) => kind === wanted);
+  return {
+    parts: has('volume') || has('folder') ? ['definitions', 'volumes'] : ['definitions'],
+    only: [...saved, ...objects],
+    ...(has('folder') && { secretFiles: secretFilesOf(input) }),
+  };
+}

@@ -1,0 +1,316 @@
+import { coreErrors, isCancellation, messageOf } from '../../../core/errors';
+import type { PlannedChange } from '../../../core/plan';
+import type { ChangeResult } from '../../../core/model';
+import type { RunContext, ItemisedAdapter } from '../../../core/ports';
+import type { SwarmHead } from '../archive/headReader';
+import type { ContentSink } from '../archive/walkArchive';
+import type { DockerConnections } from '../cluster/connections';
+import { applyLocalNetwork } from '../compose/containers/apply';
+import { FileRun } from './apply/fileRun';
+import { isMountedFileId } from '../objects/mountedFiles';
+import { ContainerRun } from './apply/containerRun';
+import { waitUntilUnused } from '../swarm/restore/holdServices';
+import { RunState } from './apply/runState';
+import { ImageRun } from './apply/imageRun';
+import { NodeRestic } from '../data/incremental/restore/nodeRestic';
+import { repositoryContents } from '../data/incremental/restore/repositoryContent';
+import { BLOCKER_CODES } from '../changes/model';
+import { walkBackup } from '../data/incremental/restore/walkBackup';
+import { applyDumps, areDumpChanges } from './dumps/restoreDumps';
+import { moveFolders } from './folders/moveFolders';
+import { openFolderSink, writesFolder } from './apply/openFolderSink';
+import { applyNetwork } from '../swarm/restore/applyNetwork';
+import {
+  applySecretOrConfig,
+  applyNode,
+  applyService,
+  createSwarm,
+  serviceDependencies,
+  targetIds,
+  TargetNames,
+  updateSwarm,
+} from '../swarm/restore/applyObjects';
+import { isRefilled } from '../changes/decideVolume';
+import { applyFiles, areVolumeFileChanges } from './singleFiles/restoreFiles';
+import { namedServices, nameUnnamedVolumes } from './volumes/nameVolumes';
+import { checkApplied, reportUnnamedMounts, reportRunningTasks } from './apply/results';
+import { buildRestoreSource } from '../changes/source';
+import { readTarget } from '../changes/target';
+import {
+  volumeRestoredMessage,
+  createTargetVolume,
+  VolumeSink,
+  type VolumeTask,
+  lookAtVolume,
+} from './volumes/volumeSink';
+import { VolumeRecords } from './volumes/volumeState';
+import type { ChangeTask } from '../changes/changeTask';
+import { definitionId } from '../archive/layout';
+import { hasChosenSubnet } from '../changes/subnets';
+import { isInMemoryVolume } from '../objects/volumeStorage';
+
+/** One run of a restore. */
+class RestoreRun extends RunState {
+  private readonly records = new VolumeRecords(this.swarm.state);
+  private readonly containers = new ContainerRun(this);
+  private readonly files = new FileRun(this);
+  private readonly images = new ImageRun(this);
+  private restic: NodeRestic | undefined;
+
+  async run(): Promise<ChangeResult[]> {
+    try {
+      await walkBackup(this.request, this.context, {
+        head: (head) => this.begin(head),
+        content: (folder) => this.openContentSink(folder),
+        end: async () => {
+          await this.files.restore();
+          await this.completeWrites();
+          await this.request.replacement.settle();
+          await this.readTargetAgain();
+          await this.restoreServices();
+          await this.releaseServices();
+          await this.containers.restore();
+        },
+      });
+      await this.verifyRestored();
+    } catch (error) {
+      await this.completeWrites();
+      this.handleAbort(error);
+    } finally {
+      await this.helpers.close();
+      await this.containers.close();
+    }
+    return this.results.all();
+  }
+
+  /** Handles an error that ended the run. It is reported for each remaining change, or thrown if nothing was done. */
+  private handleAbort(error: unknown): void {
+    if (this.context.signal.aborted || isCancellation(error)) {
+      const done = this.results.doneIds();
+      throw coreErrors.cancelled({
+        message:
+          done.length > 0
+            ? `The restore was cancelled. Done before: ${done.join(', ')}.`
+            : `The restore was cancelled${this.writes.size === 0 ? ' before anything was changed' : ''}.`,
+        next: 'Restored objects stay. To restore the rest, restore again.',
+        cause: error,
+      });
+    }
+    if (this.results.doneIds().length === 0 && this.writes.size === 0) throw error;
+    this.results.markRestNotReached(messageOf(error));
+  }
+
+  /** Restores the objects that do not need the archive's contents. */
+  private async begin(head: SwarmHead): Promise<void> {
+    const { request, context } = this;
+    this.source = moveFolders(buildRestoreSource(head, request.content), request.choices);
+    const contents = repositoryContents(head, request.content.incremental, request.data, context);
+    this.restic = new NodeRestic(this.swarm, this.helpers, contents, context);
+    let reached = await this.swarm.reach(context.signal, context.log);
+    const definition = this.source.definitions.find(({ kind }) => kind === 'swarm');
+    const address = request.choices.answers?.['initSwarm'] ?? '';
+    const create = async (): Promise<string> => {
+      context.progress({ phase: 'Creating a swarm' });
+      reached = await createSwarm(this.swarm, reached, definition, this.source, address, context);
+      return `A swarm was created on ${reached.main.node}; other nodes can join it.`;
+    };
+    const init = this.active.find(({ kind, action }) => kind === 'swarm' && action === 'create');
+    if (init !== undefined) {
+      await this.applyChange(init, create);
+      if (this.results.failure(init.id) !== undefined) {
+        const reason = 'The swarm was not created.';
+        for (const { id, kind } of this.active)
+          if (kind !== 'volume' && kind !== 'folder') this.results.notReached(id, reason);
+      }
+    } else if (address !== '' && definition === undefined && reached.manager === undefined) {
+      // A backup of selected objects does not contain the swarm's settings.
+      await create();
+    }
+    this.live = await readTarget(reached, context);
+    await this.images.pull();
+    const { target } = this.live;
+    const named = namedServices(this.source, request.changes);
+    this.source = nameUnnamedVolumes(
+      { source: this.source, target, choices: request.choices },
+      named,
+    );
+    await this.files.resolveLinks();
+    this.containers.begin();
+    // Otherwise the engine may choose a subnet that another network has to keep.
+    const choosesSubnet = ({ id, kind }: PlannedChange) =>
+      Number(kind === 'network' && hasChosenSubnet(this.definition(id), this.source.definitions));
+    for (const change of [...this.active].sort((a, b) => choosesSubnet(a) - choosesSubnet(b))) {
+      if (change.kind === 'swarm' && change.action === 'update')
+        await this.applyChange(change, () => updateSwarm(this.changeTask(change)));
+      const apply = APPLY_BEFORE_VOLUMES[change.kind];
+      if (change.kind === 'network' && this.definition(change.id).node !== undefined) {
+        await this.applyChange(change, () => applyLocalNetwork(this.containers.nodeTask(change)));
+      } else if (apply !== undefined && !isMountedFileId(change.id))
+        await this.applyChange(change, () => apply(this.changeTask(change)));
+    }
+    for (const change of this.active) {
+      if (change.kind !== 'volume' || this.source.contents.has(change.id)) continue;
+      await this.applyChange(change, async () => {
+        const work = this.volumeTask(change);
+        await createTargetVolume(work);
+        return isInMemoryVolume(work.definition)
+          ? 'Created. It is in memory, so it is empty.'
+          : 'Created without content: the backup has none.';
+      });
+    }
+  }
+
+  private async openContentSink(folder: string): Promise<ContentSink | undefined> {
+    const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
+    const change = this.active.find((one) => one.id === id);
+    const image = this.source.manifest.images?.find((one) => one.folder === folder);
+    if (image !== undefined) return this.images.openSink(folder, image.name);
+    if (change === undefined || this.results.has(change.id)) return undefined;
+    // Completing a place needs its engine, which may be lost during the next one.
+    await this.completeWrites();
+    let work: VolumeTask;
+    try {
+      work = this.volumeTask(change);
+      // restic would write into files that programs have open, while the engine replaces them.
+      if (change.code !== BLOCKER_CODES.volumeInUse)
+        work.restic = await this.restic?.find(work.on, folder);
+      if (!writesFolder(change, this)) await this.beginWriting(change, () => lookAtVolume(work));
+    } catch (error) {
+      this.fail(change.id, error);
+      return undefined;
+    }
+    if (writesFolder(change, this)) return openFolderSink(work, this);
+    const fill = new VolumeSink(work, (failure) => {
+      if (failure === undefined) this.results.done(change.id, volumeRestoredMessage(work));
+      else this.results.failed(change.id, messageOf(failure));
+    });
+    return fill.begin();
+  }
+
+  /** Services that were updated have started with their update. */
+  private async releaseServices(): Promise<void> {
+    const { replacement } = this.request;
+    const names = [...new Set(this.active.flatMap(({ stops = [] }) => stops))];
+    const problems = await replacement.release(names.map((name) => definitionId('service', name)));
+    for (const { id: change, kind, stops = [] } of this.active) {
+      for (const name of kind === 'volume' ? stops : []) {
+        const id = definitionId('service', name);
+        if (problems.has(id) || replacement.waitsFor({ id, places: [] }).length > 0) continue;
+        this.results.appendMessage(change, `The service ${name} was started again.`);
+      }
+    }
+  }
+
+  private volumeTask(change: PlannedChange): VolumeTask {
+    const definition = this.definition(change.id);
+    const { source, records, helpers, context } = this;
+    const on = this.engineOf(definition);
+    const content = source.contents.get(change.id);
+    const isInPlace =
+      change.action === 'update' &&
+      change.code === undefined &&
+      isRefilled(change.differences ?? []);
+    const { names } = source;
+    const removeUsers = async () => {
+      await this.containers.removeUsersOf(change);
+      const limit = { seconds: this.swarm.connection.timeouts.drain, signal: context.signal };
+      if (change.stops !== undefined)
+        await waitUntilUnused(on, change.target ?? change.name, limit);
+    };
+    const onUntouched = () => {
+      this.writes.get(change.id)?.revert();
+      this.writes.delete(change.id);
+    };
+    return {
+      change,
+      definition,
+      names,
+      on,
+      content,
+      records,
+      helpers,
+      context,
+      isInPlace,
+      removeUsers,
+      onUntouched,
+    };
+  }
+
+  /** Restores the services, which depend on everything else. Runs after the whole backup has been verified. */
+  private async restoreServices(): Promise<void> {
+    const { source, request } = this;
+    const services = this.active.filter(({ kind }) => kind === 'service');
+    if (services.length === 0) return;
+    const names = new TargetNames(request.changes);
+    const ids = targetIds(source, this.live, names, request.choices);
+    for (const change of services) {
+      const needed = serviceDependencies(this.definition(change.id), source);
+      // Only failed changes count: the plan has already found that the service works without objects that can't be
+      // restored.
+      const failed = needed.find(
+        (id) => this.active.some((one) => one.id === id) && this.results.failure(id) !== undefined,
+      );
+      if (failed !== undefined) {
+        this.results.notReached(
+          change.id,
+          `${failed} failed: ${this.results.failure(failed) ?? ''}`,
+        );
+      }
+      const id = definitionId('service', change.target ?? change.name);
+      if (this.waitsForData({ ...this.definition(change.id), id }, change)) continue;
+      await this.applyChange(change, () => applyService(this.changeTask(change), ids));
+    }
+  }
+
+  private async verifyRestored(): Promise<void> {
+    const { swarm, request, source, active, results, context } = this;
+    context.progress({ phase: 'Checking the restored objects' });
+    const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+    const { choices, payloads } = request;
+    checkApplied(
+      { source, target: { ...live.target, records: [] }, choices, payloads },
+      active,
+      results,
+    );
+    await reportRunningTasks(live.reached, active, results, context);
+    reportUnnamedMounts(source, active, results);
+  }
+
+  private changeTask(change: PlannedChange): ChangeTask {
+    const { source, live, context, request } = this;
+    const manager = live.reached.manager?.engine;
+    if (manager === undefined) {
+      throw coreErrors.planChanged({ message: 'No manager of the swarm is connected any more.' });
+    }
+    const { id, kind } = change;
+    const { choices, payloads } = request;
+    const payload = kind === 'secret' ? (payloads[id] ?? source.secrets[id]) : undefined;
+    const definition = this.definition(id);
+    return { change, definition, source, live, manager, choices, secretValue: payload, context };
+  }
+}
+
+const APPLY_BEFORE_VOLUMES: Readonly<Record<string, (work: ChangeTask) => Promise<string>>> = {
+  node: applyNode,
+  network: applyNetwork,
+  secret: applySecretOrConfig,
+  config: applySecretOrConfig,
+};
+
+/**
+ * Applies the chosen changes while the backup is streamed: first the swarm and objects without content, then volumes as
+ * they arrive, and services after the whole backup has been verified. Finally checks the result.
+ *
+ * @throws `core.cancelled`, or the error that ended the run before anything was done
+ */
+export async function applyChanges(
+  swarm: DockerConnections,
+  { replacement, ...given }: Parameters<ItemisedAdapter['applyChanges']>[0],
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  if (areDumpChanges(given.changes)) return applyDumps(swarm, given, context);
+  if (replacement === undefined) throw new Error('Data is written only through a replacement');
+  const request = { ...given, replacement };
+  if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();
+  return applyFiles(swarm, request, context);
+}

@@ -1,0 +1,139 @@
+import type { Place, PlaceAccess } from '../../../../core/ports';
+import type { PlanLine, PlannedChange } from '../../../../core/plan';
+import type { RestoreChoices } from '../../../../core/model';
+import { defined } from '../../../../core/util/defined';
+import { destructiveChanges, isActiveChange } from '../../../../core/restoreChoices';
+import { listText } from '../../../../text/figures';
+import { markedPlaces } from '../../../../core/restoreRecord';
+import { pathBytes } from '../../../../core/contents/pathName';
+import { warning } from '../../../../core/planLines';
+import { inBlocks } from '../../../../restic/read/inPlace/helperFiles';
+import { BLOCKER_CODES, type Planning, acceptsBlocker, decideOverwrite } from '../../changes/model';
+import type { Definition } from '../../archive/layout';
+import { type FileSelection, fileId } from './savedFiles';
+import type { VolumeFiles, LiveFiles } from './liveFiles';
+import { blockedByUsers, withStops } from '../../compose/projects/stops';
+import { parentOf } from '../../data/folders/write/deleteEntries';
+import { placeIdOf } from '../../changes/placeIds';
+
+/** The plan for the chosen files of one volume or folder. */
+export interface PlannedFiles {
+  changes: PlannedChange[];
+  /** Absent if nothing is written. */
+  place?: Place;
+  /** A change of the whole volume or folder, which names what is stopped. */
+  stopping?: PlannedChange;
+}
+
+export function replacesFiles(changes: readonly PlannedChange[]): boolean {
+  return destructiveChanges(changes).length > 0;
+}
+
+/** Bringing back missing files overwrites nothing, so programs keep running for that. */
+export function stopsUsers(changes: readonly PlannedChange[], choices: RestoreChoices): boolean {
+  return replacesFiles(changes) && !acceptsBlocker(choices, BLOCKER_CODES.volumeInUse);
+}
+
+/** @param definition the volume or folder in the backup */
+export function planFilesPlace(
+  decided: readonly PlannedChange[],
+  definition: Definition,
+  selection: FileSelection,
+  planning: Planning,
+): PlannedFiles {
+  const id = placeIdOf(definition, undefined, planning);
+  // A mark ends only when its files are written.
+  const isMarked = markedPlaces(planning.target.records ?? []).has(id);
+  const changes = decided.map((change) =>
+    isMarked && change.action === 'leave' && isFile(change)
+      ? { ...change, ...decideOverwrite(['content'], 'An earlier restore did not finish.') }
+      : change,
+  );
+  const active = changes.filter(isActiveChange);
+  if (active.length === 0) return { changes };
+  const isAll = changes.every(
+    (one) => isActiveChange(one) || (one.chosen && one.action === 'leave'),
+  );
+  const place: Place = {
+    id,
+    paths: isAll
+      ? [...selection.paths.keys()].map((path) => path && `/${path}`)
+      : active.filter(isFile).map((change) => change.id.slice(definition.id.length)),
+    isReplaced: replacesFiles(active),
+    savedAs: active.some(({ action }) => action === 'update') ? id : undefined,
+  };
+  if (!stopsUsers(active, planning.choices)) return { changes, place };
+
+  const { kind, name } = definition;
+  const whole: PlannedChange = {
+    id: definition.id,
+    kind,
+    name,
+    action: 'update',
+    chosen: true,
+    bytes: 0,
+  };
+  const blocked = blockedByUsers([whole], planning).get(whole.id);
+  if (blocked !== undefined)
+    return { changes: changes.map((one) => (isActiveChange(one) ? { ...one, ...blocked } : one)) };
+  const [stopping = whole] = withStops([whole], planning);
+  const stops = defined({ stops: stopping.stops, stopsContainers: stopping.stopsContainers });
+  const [first] = destructiveChanges(active);
+  return {
+    changes: changes.map((one) => (one === first ? { ...one, ...stops } : one)),
+    place,
+    stopping,
+  };
+}
+
+/** As `Space.growth`. The engine deletes each file before it writes it, but a file that a program has open keeps its space. */
+export function growthByFiles(
+  { changes, stopping }: PlannedFiles,
+  volume: string,
+  live: LiveFiles,
+): number {
+  const sizes = new Map(
+    [...live.files].map(([path, { size }]) => [fileId(volume, path, false), size]),
+  );
+  let growth = 0;
+  let most = 0;
+  for (const { id, bytes = 0 } of changes.filter(isActiveChange)) {
+    growth += inBlocks(bytes) - (stopping ? inBlocks(sizes.get(id) ?? 0) : 0);
+    most = Math.max(most, growth);
+  }
+  return most;
+}
+
+const isFile = ({ id }: PlannedChange) => !id.endsWith('/');
+
+export function stoppedForFilesLines(planned: readonly PlannedFiles[]): PlanLine[] {
+  const names = planned.flatMap(({ stopping }) => [
+    ...(stopping?.stops ?? []),
+    ...(stopping?.stopsContainers ?? []),
+  ]);
+  if (names.length === 0) return [];
+  return [
+    warning(
+      'swarm.stoppedForFiles',
+      `Stopped, and started again: ${listText([...new Set(names)])}`,
+      'They could write to the files that are replaced.',
+    ),
+  ];
+}
+
+/** As `PlaceAccess.look`, for changes that only create. What is below a new folder need not be asked for. */
+export async function lookAtNewFiles(
+  files: VolumeFiles,
+  volume: string,
+  changes: readonly PlannedChange[],
+): ReturnType<PlaceAccess['look']> {
+  const created = changes.filter(({ action }) => action === 'create');
+  const paths = new Set(
+    created.map(({ id }) =>
+      pathBytes(id.slice(volume.length + 1).replace(/\/$/, '')).toString('latin1'),
+    ),
+  );
+  for (const path of paths)
+    if (!paths.has(parentOf(path)) && (await files.exists(path))) return 'hasData';
+  return 'missing';
+}

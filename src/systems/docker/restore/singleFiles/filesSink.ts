@@ -1,0 +1,186 @@
+import { defined } from '../../../../core/util/defined';
+import { pathBytes } from '../../../../core/contents/pathName';
+import { toErrorInfo } from '../../../../core/errors';
+import type { RestoreChoices, ChangeResult } from '../../../../core/model';
+import type { PlannedChange } from '../../../../core/plan';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
+import { EntryPicker } from '../../../shared/tar/entryPicker';
+import { EntryStateReader, normalizeEntryPath } from '../../../shared/tar/entryStates';
+import type { EntryNames } from '../../../shared/tar/renamedEntry';
+import type { TarEntry } from '../../../shared/tar/tarHeaders';
+import type { ContentSummary } from '../../archive/layout';
+import type { ContentSink } from '../../archive/walkArchive';
+import { stopsUsers } from './filesPlace';
+import { decideFiles } from './decideFiles';
+import { newerLogs } from './filesTogether';
+import type { VolumeFiles } from './liveFiles';
+import { BLOCKER_CODES, type SourceContent } from '../../changes/model';
+import { fileId, FileSelection, type SavedFiles } from './savedFiles';
+import { assertContentUnchanged } from '../../changes/source';
+import { FLUSH_TIMEOUT_SECONDS, TarUpload } from '../volumes/tarUpload';
+
+interface FilesTask {
+  /** The volume's ID. */
+  volume: string;
+  /** The chosen changes for this volume. */
+  changes: readonly PlannedChange[];
+  choices: RestoreChoices;
+  checked: SourceContent | undefined;
+  files: VolumeFiles;
+  /** Set if files are replaced. Only then does the safety backup have the volume. */
+  deleteFiles: ((paths: string[]) => Promise<void>) | undefined;
+}
+
+/**
+ * Receives a volume's content, and sends the entries to be restored to the engine with their original headers. Then
+ * reads them back: a file that differs counts as failed.
+ */
+export class FilesSink implements ContentSink {
+  private readonly picker: EntryPicker;
+  private readonly states: EntryStateReader;
+  private readonly saved: SavedFiles = { files: new Map(), origins: new Map() };
+  private readonly changes: ReadonlyMap<string, PlannedChange>;
+  /** Maps the ID of a file that is not restored to the hard link that gets its content. */
+  private readonly contentTargets: ReadonlyMap<string, string>;
+  /** The IDs of existing files that get new hard links. */
+  private readonly linked: ReadonlySet<string>;
+  private readonly upload: TarUpload;
+  private failure: unknown;
+
+  /** @param onResult receives the result of each active change */
+  constructor(
+    private readonly work: FilesTask,
+    private readonly onResult: (result: ChangeResult) => void,
+  ) {
+    const { volume, changes, files } = work;
+    const subject = `The content of ${volume}`;
+    this.changes = new Map(changes.map((change) => [change.id, change]));
+    this.contentTargets = new Map(
+      changes.flatMap(({ id, contentOf }) => (contentOf === undefined ? [] : [[contentOf, id]])),
+    );
+    this.linked = new Set(changes.flatMap(({ linkTo }) => linkTo ?? []));
+    this.picker = new EntryPicker((entry) => this.selectEntry(entry), subject);
+    this.states = new EntryStateReader(
+      (path, state) => {
+        const isChosen = this.changes.has(fileId(volume, path, state.type === 'directory'));
+        (isChosen ? this.saved.files : this.saved.origins).set(path, state);
+      },
+      {
+        what: subject,
+        isWanted: (path, { type }) => {
+          const id = fileId(volume, path, type === 'directory');
+          return this.changes.has(id) || this.contentTargets.has(id) || this.linked.has(id);
+        },
+      },
+    );
+    const replacesKinds = changes.some(
+      (one) => isActiveChange(one) && one.code === BLOCKER_CODES.otherKind,
+    );
+    this.upload = new TarUpload(subject, (body) =>
+      files.write(body, { replacesKinds, timeout: FLUSH_TIMEOUT_SECONDS }),
+    );
+  }
+
+  async write(chunk: Buffer): Promise<void> {
+    this.states.push(chunk);
+    await this.upload.write(this.picker.push(chunk));
+  }
+
+  async end(summary: ContentSummary): Promise<void> {
+    const { volume, checked } = this.work;
+    try {
+      assertContentUnchanged(volume, summary, checked);
+    } catch (error) {
+      await this.abort(error as Error);
+      return;
+    }
+    await this.upload.write(this.picker.end());
+    await this.upload.end().catch((error: unknown) => (this.failure = error));
+    await this.verifyRestored();
+  }
+
+  async abort(error: Error): Promise<void> {
+    await this.upload.abort(error);
+    for (const { id } of this.work.changes.filter(isActiveChange)) this.failed(id, error);
+  }
+
+  /**
+   * Selects the entries to send. Links point to the first restored name, and folders are included to keep their times.
+   */
+  private selectEntry({ rawPath, rawLink, type }: TarEntry): boolean | EntryNames {
+    const { volume } = this.work;
+    const path = normalizeEntryPath(rawPath);
+    const id = fileId(volume, path, type === 'directory');
+    const contentTarget = this.contentTargets.get(id);
+    if (contentTarget !== undefined) return { path: this.pathOf(contentTarget) };
+    const change = this.changes.get(id);
+    if (change === undefined || change.contentOf !== undefined) return false;
+    if (type === 'directory') return isActiveChange(change) || change.action === 'leave';
+    if (!isActiveChange(change)) return false;
+    const first =
+      type === 'hardlink'
+        ? this.contentTargets.get(fileId(volume, normalizeEntryPath(rawLink), false))
+        : undefined;
+    return first === undefined ? true : { link: this.pathOf(first) };
+  }
+
+  /** Returns the path as the engine writes it in a tar, with one character per byte. */
+  private pathOf(id: string): string {
+    return `./${pathBytes(id.slice(this.work.volume.length + 1)).toString('latin1')}`;
+  }
+
+  /** Plans again. Any change that is still needed means that its restore failed. */
+  private async verifyRestored(): Promise<void> {
+    const { volume, changes, choices, files, deleteFiles } = this.work;
+    const active = changes.filter(isActiveChange);
+    try {
+      const live = await files.readCurrent(
+        this.saved,
+        new FileSelection(volume, choices.only).withRelated,
+      );
+      const written = new Set(active.map(({ id }) => id));
+      const isOfWritten = (log: string) => written.has(fileId(volume, mainFileOf(log), false));
+      await deleteFiles?.(newerLogs(this.saved, live).filter(isOfWritten));
+      const remaining = new Map(
+        decideFiles(volume, this.saved, live, choices).map((change) => [change.id, change]),
+      );
+      // These matched the backup when the plan was made, but their program could write until it had stopped.
+      const left = stopsUsers(active, choices)
+        ? changes.filter(({ action }) => action === 'leave')
+        : [];
+      const changed = left.find(
+        ({ id }) => !id.endsWith('/') && remaining.get(id)?.action !== 'leave',
+      );
+      if (changed) throw new Error(`${changed.id} has changed since the plan was made.`);
+      for (const { id, reason } of active) {
+        const {
+          action = 'leave',
+          differences = [],
+          reason: remainingReason,
+        } = remaining.get(id) ?? {};
+        // A folder's time changes whenever a program works in it.
+        const isSame = id.endsWith('/') && differences.join() === 'time';
+        if (action === 'leave' || (action === 'update' && isSame)) {
+          this.onResult({ id, result: 'done', ...defined({ message: reason }) });
+          continue;
+        }
+        const found =
+          differences.length === 0
+            ? (remainingReason ?? 'it does not exist')
+            : differences.join(', ');
+        this.failed(
+          id,
+          this.failure ?? new Error(`After the restore, it differs from the backup: ${found}.`),
+        );
+      }
+    } catch (error) {
+      for (const { id } of active) this.failed(id, this.failure ?? error);
+    }
+  }
+
+  private failed(id: string, error: unknown): void {
+    const message = error instanceof Error ? error.message : toErrorInfo(error).message;
+    this.onResult({ id, result: 'failed', message });
+  }
+}

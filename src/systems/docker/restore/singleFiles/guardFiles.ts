@@ -1,0 +1,38 @@
+import type { PlannedChange } from '../../../../core/plan';
+import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
+import type { LiveFiles } from './liveFiles';
+import { fileId, type SavedFiles } from './savedFiles';
+import { parentOf } from '../../data/folders/write/deleteEntries';
+import type { TargetFolder } from '../../data/folders/write/targetFolder';
+
+/** Blocks the changes of single files that would write or delete what a restore of their whole folder would not. */
+export function guardFiles(
+  changes: readonly PlannedChange[],
+  {
+    id,
+    target,
+    saved,
+    live,
+  }: { id: string; target: TargetFolder; saved: SavedFiles; live: LiveFiles },
+): PlannedChange[] {
+  const reasons = new Map<string, string>();
+  for (const [name, state] of saved.files) {
+    const file = fileId(id, name, state.type === 'directory');
+    const now = live.files.get(name);
+    const isStray = parentOf(name) !== '' && saved.files.get(parentOf(name))?.type !== 'directory';
+    if (isStray || target.isForbidden(name, state)) {
+      reasons.set(file, 'A restore never writes to this path.');
+    } else if (now !== undefined && (target.isExcluded || target.isKept(name, now))) {
+      reasons.set(file, 'It is excluded, so it is not replaced. Move it away first.');
+    } else if ((live.inFolders.get(name)?.files ?? 0) > 0) {
+      // The folder may contain excluded files or other file systems.
+      reasons.set(file, 'A folder with files has this name. Move it away first.');
+    }
+  }
+  return changes.map((change) => {
+    const reason = change.action === 'leave' ? undefined : reasons.get(change.id);
+    if (reason === undefined) return change;
+    const { destructive: _, ...rest } = change;
+    return { ...rest, ...cannotRestore(BLOCKER_CODES.unsafeContent, reason) };
+  });
+}

@@ -1,0 +1,210 @@
+import type { Readable } from 'node:stream';
+import * as z from 'zod';
+import { pathBytes } from '../../../../core/contents/pathName';
+import { hasCode } from '../../../../core/errors';
+import { fixedPauses, retry } from '../../../../core/util/retry';
+import { mainFileOf } from '../../../../core/operations/replace/relatedFiles';
+import { HELPER_MOUNT } from '../../helperContainers/helperContainers';
+import type { DockerEngine } from '../../engine/engine';
+import type { HttpReply } from '../../../shared/http/reply';
+import { unlessNotFound } from '../../engine/errors';
+import { EntryStateReader, type EntryState } from '../../../shared/tar/entryStates';
+import type { SavedFiles } from './savedFiles';
+import { parentFolders } from '../../objects/folders/folder';
+
+/** The current state of a file. */
+export interface LiveFile extends EntryState {
+  /** The same for all hard links of a file that were read together. Undefined if unknown. */
+  inode: string | undefined;
+}
+
+/** The current state of the chosen paths of a volume. */
+export interface LiveFiles {
+  files: ReadonlyMap<string, LiveFile>;
+  /** The size of each folder at a path where the backup has a non-folder. */
+  inFolders: ReadonlyMap<string, { files: number; bytes: number }>;
+}
+
+const statSchema = z.looseObject({ mode: z.number(), size: z.number() });
+
+/** The maximum number of hard link targets to look up one by one. Beyond that, each link becomes a separate file. */
+const MAX_LINK_TARGETS = 1000;
+/** The maximum number of attempts to read a folder. The engine cuts off the tar if a file shrinks meanwhile. */
+const MAX_ATTEMPTS = 3;
+
+/** The files of one volume, reached through a container that is never started. */
+export class VolumeFiles {
+  private readonly files = new Map<string, LiveFile>();
+  private readonly inFolders = new Map<string, { files: number; bytes: number }>();
+
+  constructor(
+    private readonly engine: DockerEngine,
+    private readonly container: string,
+    private readonly signal: AbortSignal,
+  ) {}
+
+  /**
+   * Reads the existing files, and those that the chosen hard links point to.
+   *
+   * @param chosen the chosen paths, without a trailing slash
+   * @throws the engine's error
+   */
+  async readCurrent({ files, origins }: SavedFiles, chosen: Iterable<string>): Promise<LiveFiles> {
+    this.files.clear();
+    this.inFolders.clear();
+    const first = origins.size > MAX_LINK_TARGETS ? [] : [...origins];
+    const saved = new Map([...first, ...files]);
+    const wanted = [...chosen].map((path) => pathBytes(path).toString('latin1'));
+    const roots = [...new Set([...wanted, ...first.map(([path]) => path)])].sort();
+    const rootSet = new Set(roots);
+    const isCovered = (path: string) =>
+      (path !== '' && rootSet.has('')) || parentFolders(path).some((folder) => rootSet.has(folder));
+    for (const root of roots.filter((path) => !isCovered(path))) {
+      // Go from the top down: nothing exists below a non-folder.
+      let isReached = true;
+      for (const folder of parentFolders(root).reverse()) {
+        if (!isReached) break;
+        if (!this.files.has(folder)) await this.statFolder(folder);
+        isReached = this.files.get(folder)?.type === 'directory';
+      }
+      if (isReached) await this.readAll(root, saved);
+    }
+    return { files: this.files, inFolders: this.inFolders };
+  }
+
+  /**
+   * Extracts a tar whose names begin with `v/`.
+   *
+   * @param replacesKinds whether a file may replace a folder with all its contents, and a folder a file
+   * @param timeout seconds that the engine may take after the stream has ended
+   */
+  async write(
+    body: Readable,
+    { replacesKinds, timeout }: { replacesKinds: boolean; timeout: number },
+  ): Promise<void> {
+    const query = { path: '/', noOverwriteDirNonDir: replacesKinds ? undefined : '1' };
+    const request = { query, purpose: 'restore files', signal: this.signal, timeout };
+    await this.engine.send(`/containers/${this.container}/archive`, body, request);
+  }
+
+  async exists(path: string): Promise<boolean> {
+    const reply = await this.open(path);
+    reply?.body.destroy();
+    return reply !== undefined;
+  }
+
+  /** Reads the type of the entry at a folder's path, without its contents. */
+  private async statFolder(path: string): Promise<void> {
+    const reply = await this.open(path);
+    if (reply === undefined) return;
+    reply.body.destroy();
+    // Go's FileMode, in the JSON of a header (moby api/types/container, PathStat).
+    const stat = Buffer.from(reply.headers['x-docker-container-path-stat'] ?? '', 'base64');
+    const { mode, size } = statSchema.parse(JSON.parse(stat.toString()));
+    const hasBit = (bit: number) => Math.floor(mode / 2 ** bit) % 2 === 1;
+    const type = hasBit(31) ? 'directory' : hasBit(27) ? 'symlink' : 'file';
+    const rest = {
+      mode: 0,
+      uid: 0,
+      gid: 0,
+      sum: '',
+      time: 0,
+      link: '',
+      device: '',
+      attributes: '',
+    };
+    this.files.set(path, { type, size, ...rest, inode: undefined });
+  }
+
+  private async readAll(root: string, saved: ReadonlyMap<string, EntryState>): Promise<void> {
+    const read = async () => {
+      const unresolvedLinks = await this.read(root, saved);
+      // These links point to files outside the backup or the folder. Requested alone, each is returned as a file.
+      for (const path of unresolvedLinks) await this.read(path, saved);
+    };
+    const isCut = (error: unknown) => hasCode(error, 'snapshot.truncated');
+    await retry(read, fixedPauses(isCut, { attempts: MAX_ATTEMPTS, pauseMs: 0 }));
+  }
+
+  /**
+   * @param folder a parent folder to read instead of `root`
+   * @returns the hard links whose targets were not recorded
+   */
+  private async read(
+    root: string,
+    saved: ReadonlyMap<string, EntryState>,
+    folder?: string,
+  ): Promise<string[]> {
+    const reply = await this.open(folder === undefined ? root : `${folder}/.`);
+    if (reply === undefined) return [];
+    const { body } = reply;
+    const seen = { entries: 0 };
+    const links: [string, EntryState][] = [];
+    let blockingFolder: string | undefined;
+    const toVolumePath = (path: string) => {
+      if (folder !== undefined) return folder === '' ? path : `${folder}/${path}`;
+      // The engine prefixes all names with the last segment of the requested path.
+      const slash = path.indexOf('/');
+      const rest = slash < 0 ? '' : path.slice(slash + 1);
+      return root === '' || rest === '' ? root + rest : `${root}/${rest}`;
+    };
+    const states = new EntryStateReader(
+      (name, state) => {
+        const path = toVolumePath(name);
+        if (state.type === 'hardlink')
+          links.push([path, { ...state, link: toVolumePath(state.link) }]);
+        else this.files.set(path, { ...state, inode: `${root}\0${path}` });
+      },
+      {
+        what: `The folder /${root} of the volume`,
+        isWanted: (name, { type, size }) => {
+          const path = toVolumePath(name);
+          seen.entries++;
+          // A file outside `root` may be the target of a hard link.
+          if (path !== root && root !== '' && !path.startsWith(`${root}/`)) return type === 'file';
+          const before = saved.get(path);
+          if (blockingFolder !== undefined && path.startsWith(`${blockingFolder}/`)) {
+            const inside = this.inFolders.get(blockingFolder) ?? { files: 0, bytes: 0 };
+            const isFile = type !== 'directory';
+            const bytes = inside.bytes + size;
+            this.inFolders.set(blockingFolder, { files: inside.files + (isFile ? 1 : 0), bytes });
+          } else if (type === 'directory' && before && before.type !== 'directory') {
+            blockingFolder = path;
+            this.inFolders.set(path, { files: 0, bytes: 0 });
+          }
+          return before !== undefined || saved.has(mainFileOf(path));
+        },
+      },
+    );
+    try {
+      for await (const chunk of body as AsyncIterable<Buffer>) states.push(chunk);
+      states.finish();
+    } finally {
+      body.destroy();
+    }
+    // Engine 20.10 can't find names that are not UTF-8, and returns an empty tar.
+    if (seen.entries === 0 && folder === undefined) {
+      return this.read(root, saved, root.slice(0, Math.max(0, root.lastIndexOf('/'))));
+    }
+    const unresolvedLinks: string[] = [];
+    for (const [path, { link }] of links) {
+      const first = this.files.get(link);
+      if (first === undefined) unresolvedLinks.push(path);
+      else this.files.set(path, first);
+    }
+    return unresolvedLinks;
+  }
+
+  /** Requests a path's tar. Returns undefined if the path does not exist. */
+  private async open(path: string): Promise<HttpReply | undefined> {
+    const full = `/${HELPER_MOUNT}/${path}`.replace(/\/+/g, '/').replace(/\/$/, '');
+    // Escape byte by byte, because not every name is UTF-8.
+    const escaped = full.replace(
+      /[^\w./-]/g,
+      (byte) => `%${byte.charCodeAt(0).toString(16).padStart(2, '0')}`,
+    );
+    const request = { purpose: 'look at files of a volume', signal: this.signal };
+    const url = `/containers/${this.container}/archive?path=${escaped}`;
+    return unlessNotFound(this.engine.stream(url, request));
+  }
+}

@@ -1,0 +1,311 @@
+import { advise, cliOnly } from '../../../../core/advice';
+import { coreErrors, isCancellation, toErrorInfo, messageOf } from '../../../../core/errors';
+import type { ChangeResult, ItemSelector } from '../../../../core/model';
+import type { PlannedChange, PlanLine } from '../../../../core/plan';
+import { info } from '../../../../core/planLines';
+import type { ItemisedAdapter, ItemisedPlan, RunContext, PlaceWrite } from '../../../../core/ports';
+import { isActiveChange, selectorOfId } from '../../../../core/restoreChoices';
+import { databaseFolderLines } from '../../../../core/operations/replace/relatedFiles';
+import { pathBytes } from '../../../../core/contents/pathName';
+import { truncatedListText } from '../../../../text/figures';
+import { swarmErrors } from '../../errors';
+import { RunHelpers } from '../../helperContainers/helperContainers';
+import { walkBackup, type SavedBackup } from '../../data/incremental/restore/walkBackup';
+import type { DockerConnections } from '../../cluster/connections';
+import { secretFilesOf } from '../../compose/files/secretPaths';
+import {
+  type PlannedFiles,
+  growthByFiles,
+  lookAtNewFiles,
+  planFilesPlace,
+  replacesFiles,
+  stoppedForFilesLines,
+  stopsUsers,
+} from './filesPlace';
+import { placeIdOf } from '../../changes/placeIds';
+import { runningUsers } from '../places/runningUsers';
+import { usersToHold } from '../places/plannedData';
+import { NodeRestic } from '../../data/incremental/restore/nodeRestic';
+import { guardFiles } from './guardFiles';
+import { moveFolders } from '../folders/moveFolders';
+import type { TargetFolder } from '../../data/folders/write/targetFolder';
+import { TargetFolders } from '../folders/targetFolders';
+import { decideFiles, defaultPolicyOf } from './decideFiles';
+import type { ApplyRequest } from '../apply/runState';
+import { deleteEntries } from '../../data/folders/write/deleteEntries';
+import { withRelatedFiles } from './filesTogether';
+import { Disks } from '../space/disks';
+import { FilesSink } from './filesSink';
+import { VolumeFiles } from './liveFiles';
+import type { RestoreSource, TargetFacts } from '../../changes/model';
+import { emptyPlanning } from '../plan/planner';
+import { inactiveResult } from '../apply/results';
+import { fileId, FileSelection, FILE_RESTORE_LIMITS, readSavedFiles } from './savedFiles';
+import { buildRestoreSource } from '../../changes/source';
+import { readTarget, ownPortsOf } from '../../changes/target';
+import { targetNodeFor } from '../../changes/targetNode';
+
+type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | 'content'>;
+
+/** Whether the selection is of files inside volumes or mounted folders, whose paths extend their IDs. */
+export function selectsVolumeFiles(
+  only: readonly ItemSelector[] | undefined,
+  source: RestoreSource,
+): boolean {
+  const isFile = ({ kind, name }: ItemSelector) =>
+    !source.contents.has(`${kind}/${name}`) && contentIdOf(`${kind}/${name}`, source) !== '';
+  if (only?.some(isFile) !== true) return false;
+  const whole = only.filter((one) => !isFile(one)).map(({ kind, name }) => `${kind}/${name}`);
+  if (whole.length === 0) return true;
+  throw swarmErrors.unknownItem({
+    message: 'Files of volumes and whole objects can’t be restored together.',
+    next: `Restore ${truncatedListText(whole)} separately.`,
+  });
+}
+
+/** Plans the restore of single files and folders by comparing each with the existing one. */
+export async function planFiles(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices, content, backup }: Request & { backup: SavedBackup },
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  context.progress({ phase: 'Looking for the files in the backup' });
+  const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
+  const restic = new NodeRestic(swarm, volumes.helpers, backup.inRepositories, context);
+  const disks = new Disks(swarm, restic, context.signal);
+  const changes: PlannedChange[] = [];
+  const items: PlanLine[] = [];
+  const planned: PlannedFiles[] = [];
+  try {
+    for (const [id, saved] of await readSavedFiles(backup, content, choices.only)) {
+      if (saved.files.size === 0) continue;
+      context.progress({ phase: `Comparing the files of ${id}` });
+      try {
+        const selection = new FileSelection(id, choices.only);
+        const { files, target, definition, on, store } = await volumes.open(id);
+        const live = await files.readCurrent(saved, selection.withRelated);
+        const guard = (some: PlannedChange[]) =>
+          target ? guardFiles(some, { id, target, saved, live }) : some;
+        const decided = guard(decideFiles(id, saved, live, choices));
+        const together = withRelatedFiles(decided, { id, saved, live, choices, target });
+        const own = planFilesPlace(together, definition, selection, volumes.planning);
+        const exists = (path: string) =>
+          files.exists(pathBytes(path).toString('latin1')).catch(() => false);
+        if (own.place) {
+          items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
+          const disk = await disks.diskOf(on, store);
+          own.place.space =
+            'because' in disk ? disk : { ...disk, growth: growthByFiles(own, id, live) };
+        }
+        planned.push(own);
+        for (const change of own.changes) changes.push(change);
+        if (target !== undefined)
+          items.push(
+            info(
+              'swarm.folders',
+              `Files are restored to ${target.realPath} on ${target.machine.node}`,
+            ),
+          );
+      } catch (error) {
+        if (context.signal.aborted || isCancellation(error)) throw error;
+        const reason = toErrorInfo(error).message;
+        for (const [path, { type }] of saved.files) {
+          const file = fileId(id, path, type === 'directory');
+          const chosen = choices.except?.includes(file) !== true;
+          const [kind = ''] = id.split('/', 1);
+          const common = { id: file, kind, name: file.slice(kind.length + 1), chosen };
+          changes.push({ ...common, action: 'cannot', code: 'notReached', reason });
+        }
+      }
+    }
+  } finally {
+    await volumes.close();
+  }
+  const places = planned.flatMap(({ place }) => place ?? []);
+  const users = usersToHold(
+    planned.flatMap(({ stopping }) => stopping ?? []),
+    volumes.planning,
+    volumes.live,
+  );
+  const only = places.flatMap(({ savedAs }) => savedAs ?? []).map(selectorOfId);
+  const secrets = only.some(({ kind }) => kind === 'folder') && {
+    secretFiles: volumes.secretFiles,
+  };
+  const replaces = changes.some(({ id }) => defaultPolicyOf(id) === 'replace');
+  return {
+    changes,
+    conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
+    items: [
+      ...stoppedForFilesLines(planned),
+      info('swarm.rest', 'All other files stay as they are'),
+      ...items,
+    ],
+    data: { places, users, records: volumes.live.target.records ?? [] },
+    safety:
+      only.length === 0 ? { parts: ['definitions'] } : { parts: ['volumes'], only, ...secrets },
+  };
+}
+
+/** Whether these changes come from `planFiles`. A volume's own ID has only three segments, and a folder's name lacks its node. */
+export function areVolumeFileChanges(changes: readonly PlannedChange[]): boolean {
+  return changes.some(({ id, kind, name }) =>
+    kind === 'folder' ? id === `folder/${name}` : kind === 'volume' && id.split('/').length > 3,
+  );
+}
+
+/** Returns `volume/node1/data` for `volume/node1/data/etc/app.conf`. */
+function contentIdOf(file: string, source: RestoreSource | undefined): string {
+  const ids = [...(source?.contents.keys() ?? [])].filter((id) => file.startsWith(`${id}/`));
+  return ids.sort((a, b) => b.length - a.length)[0] ?? '';
+}
+
+/** Restores files while the backup is streamed, and reads them back to check the result. */
+export async function applyFiles(
+  swarm: DockerConnections,
+  { choices, changes, content, stream, data, replacement }: ApplyRequest,
+  context: RunContext,
+): Promise<ChangeResult[]> {
+  const results = new Map<string, ChangeResult>();
+  let source: RestoreSource | undefined;
+  let volumes: Awaited<ReturnType<typeof openVolumes>> | undefined;
+  const writes = new Map<PlaceWrite, PlannedChange[]>();
+  let failure = 'It was not in the backup.';
+  try {
+    await walkBackup({ stream, content, data }, context, {
+      paths: (id) => new FileSelection(id, choices.only).rawPaths,
+      limits: FILE_RESTORE_LIMITS,
+      async head(head) {
+        source = moveFolders(buildRestoreSource(head, content), choices);
+        volumes = await openVolumes(swarm, source, { choices, kind: 'restore' }, context);
+      },
+      async content(folder) {
+        const found = [...(source?.contents ?? [])].find(([, one]) => one.folder === folder);
+        const [id = '', checked] = found ?? [];
+        const volumeChanges = changes.filter(
+          (change) => change.chosen && contentIdOf(change.id, source) === id,
+        );
+        if (volumes === undefined || !volumeChanges.some(isActiveChange)) return undefined;
+        context.progress({ phase: `Restoring files of ${id}` });
+        const report = (result: ChangeResult) => void results.set(result.id, result);
+        try {
+          const { files, definition, on, deleteFiles } = await volumes.open(id);
+          const active = volumeChanges.filter(isActiveChange);
+          const place = placeIdOf(definition, undefined, volumes.planning);
+          const { definitions } = volumes.live.target;
+          const isStopped = stopsUsers(active, choices);
+          const write = await replacement.begin(place, {
+            look: () => lookAtNewFiles(files, id, active),
+            runningUsers: async () =>
+              isStopped ? runningUsers(on, place, { action: 'update' }, definitions) : [],
+          });
+          writes.set(write, active);
+          return new FilesSink(
+            {
+              volume: id,
+              changes: volumeChanges,
+              choices,
+              checked,
+              files,
+              deleteFiles: replacesFiles(active) ? deleteFiles : undefined,
+            },
+            report,
+          );
+        } catch (error) {
+          if (context.signal.aborted || isCancellation(error)) throw error;
+          const { message } = toErrorInfo(error);
+          for (const change of volumeChanges.filter(isActiveChange)) {
+            report({ id: change.id, result: 'failed', message });
+          }
+          return undefined;
+        }
+      },
+    });
+  } catch (error) {
+    // If some files were already restored, the error is reported along with their results.
+    if (context.signal.aborted || isCancellation(error) || results.size === 0) throw error;
+    failure = toErrorInfo(error).message;
+  } finally {
+    await volumes?.close();
+    for (const [write, active] of writes) {
+      if (!active.every(({ id }) => results.get(id)?.result === 'done')) continue;
+      await write.complete().catch((error: unknown) => {
+        for (const { id } of active)
+          results.set(id, { id, result: 'failed', message: messageOf(error) });
+      });
+    }
+  }
+  return changes
+    .filter(({ chosen, action }) => chosen && action !== 'leave')
+    .map((change) => {
+      const { id } = change;
+      const missing: ChangeResult = { id, result: 'notReached', message: failure };
+      return results.get(id) ?? (isActiveChange(change) ? missing : inactiveResult(change));
+    });
+}
+
+function assertIsFolder({ status, path, folder }: TargetFolder): void {
+  if (status.state === 'unknown') throw status.error;
+  if (status.state === 'exists' && status.type === 'folder' && folder.Type === 'folder') return;
+  throw swarmErrors.unknownItem({
+    message: `The folder ${path} does not exist. Create it, or restore the whole folder.`,
+  });
+}
+
+/** Gives access to the files of volumes and mounted folders, through one helper container for each. */
+async function openVolumes(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices, kind }: Pick<Request, 'choices'> & { kind: 'plan' | 'restore' },
+  context: RunContext,
+) {
+  const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+  const helpers = new RunHelpers(swarm.journals, kind, context.log);
+  const { signal } = context;
+  const targets = new TargetFolders({ source, choices }, live, { swarm, helpers, signal });
+  const facts: TargetFacts = {
+    images: new Map(),
+    contents: new Map(),
+    ownPorts: await ownPortsOf(swarm, live.reached),
+  };
+  const locate = (volume: string) => {
+    const definition = source.definitions.find(({ id }) => id === volume);
+    const node = targetNodeFor(definition?.node ?? '', { source, target: live.target, choices });
+    return { definition, node };
+  };
+  return {
+    secretFiles: secretFilesOf({ source, target: live.target, choices }),
+    live,
+    helpers,
+    planning: emptyPlanning({ source, target: live.target, choices, payloads: {}, facts }),
+    async open(volume: string) {
+      const { definition, node } = locate(volume);
+      const on = node && live.engines.get(node.name);
+      if (definition === undefined || on === undefined) {
+        throw coreErrors.planChanged({
+          message: `The engine of ${volume} is not reached.`,
+          next: advise`Choose a replacement node ${cliOnly('with --answer node:OLD=NEW', 'in the plan')}.`,
+        });
+      }
+      const engineHelpers = await helpers.on(on.engine);
+      const target = definition.kind === 'folder' ? await targets.find(volume) : undefined;
+      if (target !== undefined) assertIsFolder(target);
+      const store =
+        target === undefined ? { volume: definition.name } : { folder: target.realPath };
+      const container = await engineHelpers.create(
+        { ...store, writable: kind === 'restore' },
+        signal,
+      );
+      const deleteFiles = (paths: string[]) => deleteEntries(engineHelpers, store, paths, context);
+      return {
+        files: new VolumeFiles(on.engine, container, signal),
+        target,
+        definition,
+        on,
+        store,
+        deleteFiles,
+      };
+    },
+    close: () => helpers.close(),
+  };
+}

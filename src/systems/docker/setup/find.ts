@@ -1,0 +1,50 @@
+import { existsSync } from 'node:fs';
+import { readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { tryParse } from '../../../core/util/catchErrors';
+import type { FoundCluster } from '../../../core/ports';
+import { readSmallFile } from '../../../backupFolder/fs/smallFile';
+import { defaultSockets, dockerConfigFolder } from '../engine/target';
+import type { Environment } from '../engine/target';
+
+const metaSchema = z.object({
+  Name: z.string().min(1),
+  Endpoints: z.object({ docker: z.object({ Host: z.string().min(1) }) }),
+});
+
+/** Lists the engines of the Docker CLI without contacting them: DOCKER_HOST or a default socket, and the contexts. */
+export async function findEngines(
+  env: Environment,
+  sockets: readonly string[] = defaultSockets(env),
+): Promise<FoundCluster[]> {
+  const folder = join(dockerConfigFolder(env), 'contexts', 'meta');
+  const ids = await readdir(folder).catch(() => []);
+  const contexts = await Promise.all(
+    ids.sort().map(async (id): Promise<FoundCluster[]> => {
+      const text = await readSmallFile(join(folder, id, 'meta.json')).then(String, () => '{}');
+      const meta = tryParse(() => metaSchema.parse(JSON.parse(text)));
+      if (meta === undefined) return [];
+      const { Name: context, Endpoints } = meta;
+      const label = `Docker context ${context}`;
+      const choices = { Engine: 'A context' };
+      return [{ label, from: Endpoints.docker.Host, name: context, choices, fields: { context } }];
+    }),
+  );
+  return [...findDefaultEngine(env, sockets), ...contexts.flat()];
+}
+
+function findDefaultEngine(env: Environment, sockets: readonly string[]): FoundCluster[] {
+  const named = env['DOCKER_HOST'];
+  if (named) {
+    const choices = { Engine: 'Same as the docker command' };
+    // A TCP address also takes its certificates from the environment.
+    const explicit = /^(unix|ssh|npipe):/.test(named) && { explicitFields: { host: named } };
+    return [{ label: `Docker at ${named}`, from: 'DOCKER_HOST', choices, fields: {}, ...explicit }];
+  }
+  const socket = sockets.find((path) => existsSync(path));
+  if (socket === undefined) return [];
+  const host = `${socket.startsWith('//') ? 'npipe' : 'unix'}://${socket}`;
+  const choices = { Engine: 'An address' };
+  return [{ label: `Docker at ${host}`, from: 'on this machine', choices, fields: { host } }];
+}

@@ -1,0 +1,66 @@
+import type { Capabilities } from '../../core/ports';
+import { lazy } from '../shared/lazy';
+import { dockerCapabilities } from './capabilities';
+
+const DESCRIPTIONS: Readonly<Record<string, string>> = {
+  live: 'Services keep running. Files that are written during the backup may be inconsistent.',
+  definitions:
+    'Services, containers, networks, configs, nodes and the swarm’s settings; the swarm’s secrets without their values.',
+  secrets: 'Read in running tasks, as no engine reveals them. Only in encrypted backups.',
+  volumes: 'Contents of the volumes and mounted folders on every engine that is listed.',
+  dumps: 'What the dump commands of services print, e.g. pg_dumpall.',
+  images: 'Images of services that are in no registry. They can be large.',
+};
+
+function withOwnDescription<T extends { id: string; description: string }>(one: T): T {
+  return { ...one, description: DESCRIPTIONS[one.id] ?? one.description };
+}
+
+const { answers, modes, parts } = dockerCapabilities;
+const { kindTitles: _, ...contents } = dockerCapabilities.contents;
+
+export const swarmCapabilities: Capabilities = {
+  ...dockerCapabilities,
+  answers: { ...answers, 'node:': 'Takes the place of node' },
+  modes: modes.map(withOwnDescription),
+  parts: [
+    ...parts.map(withOwnDescription),
+    {
+      id: 'raft',
+      title: 'Raft state (may be unreadable)',
+      description:
+        'The swarm folder of a manager, secrets included. If the engine is running, Docker does not guarantee ' +
+        'that the copy can be read.',
+      byDefault: false,
+    },
+  ],
+  contents: {
+    ...contents,
+    scopes: [
+      'stack',
+      'service',
+      'container',
+      'volume',
+      'folder',
+      'network',
+      'config',
+      'secret',
+      'node',
+    ],
+    groups: [
+      { id: 'nodes', title: 'Nodes' },
+      { id: 'stacks', title: 'Stacks and Services' },
+      { id: 'volumes', title: 'Volumes' },
+    ],
+  },
+  undo: {
+    kinds: ['service', 'config'],
+    scope: { parts: ['definitions'] },
+    hasOwnTime: true,
+    undoer: lazy(async () => (await import('./restore/undo/undoer')).createUndoer),
+  },
+  recovery: {
+    read: lazy(async () => (await import('./swarm/withoutSwarm')).readRecoveryIfSwarm),
+    runStep: lazy(async () => (await import('./swarm/recovery/recovery')).runRecoveryStep),
+  },
+};

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import type { RestoreChoices } from '../../../../../../src/core/model';
+import type { EntryState } from '../../../../../../src/systems/shared/tar/entryStates';
+import { decideFiles } from '../../../../../../src/systems/docker/restore/singleFiles/decideFiles';
+
+const common = { size: 0, sum: '', mode: 0o700, uid: 0, gid: 0, time: 1 };
+const folder: EntryState = { ...common, type: 'directory', link: '', device: '', attributes: '' };
+const file: EntryState = { ...folder, type: 'file', sum: 'old' };
+const saved = { files: new Map(Object.entries({ up: folder, 'up/a': file })), origins: new Map() };
+const now = { up: { ...folder, time: 2, inode: '1' }, 'up/a': { ...file, sum: 'new', inode: '2' } };
+const live = { files: new Map(Object.entries(now)), inFolders: new Map() };
+
+const actionsOf = (id: string, choices: RestoreChoices = {}) =>
+  decideFiles(id, saved, live, choices).map(({ action }) => action);
+
+describe('the restore of single files that differ', () => {
+  it('keeps those of a mounted folder, unless "replace" is chosen', () => {
+    assert.deepEqual(actionsOf('folder/node1/srv'), ['leave', 'conflict']);
+    assert.deepEqual(actionsOf('folder/node1/srv', { conflict: 'replace' }), ['update', 'update']);
+  });
+
+  it('replaces those of a volume', () => {
+    assert.deepEqual(actionsOf('volume/node1/data'), ['update', 'update']);
+  });
+});
