@@ -8,7 +8,7 @@ import { MANIFEST_SUFFIX, INDEX_FILE, TEMP_SUFFIX } from './names';
 import { lstatIfExists, readFolder } from './scan';
 
 /** The index is kept in memory. This is enough for some ten million objects. */
-export const MAX_INDEX_BYTES = 256 * 1024 ** 2;
+const MAX_INDEX_BYTES = 256 * 1024 ** 2;
 
 /** Returns the index in a cluster's folder, or undefined if there is none or it is too large. */
 export function readIndexFile(folder: string): Promise<Buffer | undefined> {

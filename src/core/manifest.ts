@@ -27,7 +27,7 @@ export const verificationSchema = z.object({
 });
 
 /** The result and the duration of a restore rehearsal. */
-export const rehearsalSchema = verificationSchema
+const rehearsalSchema = verificationSchema
   .omit({ of: true, dataRead: true, notUnderstood: true })
   .extend({
     seconds: z.number().nonnegative().optional(),

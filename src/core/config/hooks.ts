@@ -3,10 +3,10 @@ import { interval } from './intervalField';
 import { secretReferenceSchema } from './secrets';
 
 /** The events of the hooks in `after`. Only `done` is a success. */
-export const AFTER_EVENTS = ['done', 'incomplete', 'failed'] as const;
+const AFTER_EVENTS = ['done', 'incomplete', 'failed'] as const;
 
 /** The events of the hooks in `notices`. */
-export const NOTIFICATION_EVENTS = [
+const NOTIFICATION_EVENTS = [
   'failed',
   'incomplete',
   'missed',

@@ -148,7 +148,7 @@ export class PathIndex {
 }
 
 /** Iterates over the paths of an index. */
-export class PathCursor {
+class PathCursor {
   /** The first `length` bytes are the path. `next` overwrites them. */
   path = Buffer.allocUnsafe(256);
   length = 0;

@@ -12,7 +12,7 @@ export type CopyAddress =
   | { kind: 'folder'; path: string };
 
 /** The options of a bucket's address, `?name=value&…`. Other settings come from the environment and the profile. */
-export const S3_OPTIONS = {
+const S3_OPTIONS = {
   endpoint: 'address of an S3-compatible server',
   region: 'region of the bucket',
   profile: 'profile in the AWS configuration files',

@@ -4,7 +4,7 @@ import type { DateFormatter } from '../time/dateText';
 import { isUsable } from '../backups/policyBackup';
 
 /** By how many percent the newest backup may be smaller than the previous one, unless the policy sets it. */
-export const DEFAULT_SMALLER_BY_PERCENT = 50;
+const DEFAULT_SMALLER_BY_PERCENT = 50;
 
 /** Returns the backup that was restored last, if any was. */
 export function lastRestored<T extends Pick<PolicyBackup, 'restored'>>(

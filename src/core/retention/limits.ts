@@ -15,7 +15,7 @@ export interface Displaced<T> {
  * Returns the oldest backups that exceed a limit, whatever their origin.
  * @param backups oldest first
  */
-export function backupsOverLimit<T>(backups: readonly T[], max: number | undefined): T[] {
+function backupsOverLimit<T>(backups: readonly T[], max: number | undefined): T[] {
   return backups.slice(0, max === undefined ? 0 : Math.max(0, backups.length - max));
 }
 

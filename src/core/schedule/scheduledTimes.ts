@@ -94,7 +94,7 @@ function parseTimeOfDay(at = '00:00'): number {
  *
  * @returns at least 0, less than 1
  */
-export function jitterFraction(key: string, moment: number): number {
+function jitterFraction(key: string, moment: number): number {
   let hash = 0x811c9dc5;
   for (const char of `${key}\n${moment}`) {
     hash = Math.imul(hash ^ (char.codePointAt(0) ?? 0), 0x01000193);

@@ -167,7 +167,7 @@ export const MAX_OUTPUT_BYTES = 64 * 1024;
  * Passes a hook's output to a callback line by line, up to a limit. The rest is read and dropped, so that a full pipe
  * never blocks the hook.
  */
-export function forwardLines(
+function forwardLines(
   streams: readonly Readable[],
   onLine: (text: string) => void,
   maxBytes = MAX_OUTPUT_BYTES,

@@ -98,7 +98,7 @@ const STORED_SECRET_PREFIX = 'CLUSTER_BACKUP_SECRET_';
  * Whether a variable may contain a secret or the path of a secret's file: the configuration names it, or it has the
  * prefix of stored secrets. Case is ignored, as on Windows.
  */
-export function isSecretVariable(name: string, secretVariables: ReadonlySet<string>): boolean {
+function isSecretVariable(name: string, secretVariables: ReadonlySet<string>): boolean {
   const upper = name.toUpperCase();
   if (upper.startsWith(STORED_SECRET_PREFIX)) return true;
   const value = upper.replace(/_FILE$/, '');

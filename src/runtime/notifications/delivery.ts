@@ -41,7 +41,7 @@ export interface Delivery {
 }
 
 /** For each cluster and recipient. */
-export const MAX_WAITING = 100;
+const MAX_WAITING = 100;
 const PAUSE_MS = 1_000;
 /** A longer wait is left to a later delivery. */
 const MAX_PAUSE_MS = 10_000;

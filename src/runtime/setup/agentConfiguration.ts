@@ -211,7 +211,7 @@ const fileShape = z.object({
  *
  * @returns undefined if the entry has no policy
  */
-export async function readInvalidEntry(
+async function readInvalidEntry(
   file: string,
   name: string,
   options: { systems: readonly SystemDefinition[]; defaultBackupFolder: string },

@@ -19,7 +19,7 @@ const ENCRYPTION_SUFFIXES = ['', '.gpg', '.pgp'];
  * Returns the file endings that a backup folder accepts as backups: each system's own, plain and encrypted, and the
  * generic ones.
  */
-export function backupEndings(): string[] {
+function backupEndings(): string[] {
   return systems.flatMap(({ format, capabilities: { looseEndings = [] } }) => [
     ...(format === undefined ? [] : [format.ending, `${format.ending}.gpg`]),
     ...looseEndings.flatMap((ending) =>

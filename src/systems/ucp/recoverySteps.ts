@@ -46,7 +46,7 @@ function adaptSwarmStep(step: RecoveryStep): RecoveryStep {
 }
 
 /** Whether every manager with UCP is healthy. */
-export function isUcpHealthy({ health: { expected } }: UcpState): boolean {
+function isUcpHealthy({ health: { expected } }: UcpState): boolean {
   return expected.length > 0 && expected.every(({ answer }) => answer.state === 'healthy');
 }
 

@@ -17,7 +17,7 @@ export function passphraseNeedOf({ config, definition }: ClusterEntry): SecretNe
 }
 
 /** Finds out which passphrase opens each backup of a cluster, with cancellable progress. */
-export function tryOnAllBackups(
+function tryOnAllBackups(
   { client }: Services,
   { config: { name, backupFolder } }: ClusterEntry,
   decryption: DecryptionSecrets,

@@ -116,7 +116,7 @@ export function SectionView(section: Section) {
   );
 }
 
-export function Banner({ notice }: { notice: Notice }) {
+function Banner({ notice }: { notice: Notice }) {
   return (
     <section class={`banner ${notice.tone}`} aria-label={notice.title}>
       <NoticeView notice={{ ...notice, badge: undefined }} Heading="h2" />

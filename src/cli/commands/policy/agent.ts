@@ -97,7 +97,7 @@ const IMAGE_OPTION: [string, string, string] = [
 ];
 
 /** Adds `agent unit`, which prints service definitions and changes nothing. */
-export function unitCommand(agent: Command, withCli: WithCli): void {
+function unitCommand(agent: Command, withCli: WithCli): void {
   const unit = agent
     .command('unit')
     .description(

@@ -39,7 +39,7 @@ export function retentionCommand(program: Command, withCli: WithCli): void {
   setRetentionCommand(retention, withCli);
 }
 
-export function showRetentionCommand(retention: Command, withCli: WithCli): void {
+function showRetentionCommand(retention: Command, withCli: WithCli): void {
   retention
     .command('show')
     .description('show how many backups the platform keeps, and for how long')
@@ -63,7 +63,7 @@ interface SetOptions extends PolicyOptions {
   yes?: boolean;
 }
 
-export function setRetentionCommand(retention: Command, withCli: WithCli): void {
+function setRetentionCommand(retention: Command, withCli: WithCli): void {
   const command = retention
     .command('set')
     .description('change how long backups are kept; other settings stay unchanged')
@@ -131,7 +131,7 @@ const PREVIEW_MONTHS = 12;
 /** Limited because forecasting an hourly schedule over more years would be slow. */
 const MAX_PREVIEW_YEARS = 10;
 
-export function previewRetentionCommand(retention: Command, withCli: WithCli): void {
+function previewRetentionCommand(retention: Command, withCli: WithCli): void {
   const command = retention
     .command('preview')
     .description('preview which backups will be kept, under the current policy or another one')

@@ -332,6 +332,6 @@ function partialPruneError(error: unknown, done: number, of: number): Error {
   return rewordError(error, ({ message }) => ({ message: `${message} ${summary}` }));
 }
 
-export function totalBytes(items: readonly PruneItem[]): number {
+function totalBytes(items: readonly PruneItem[]): number {
   return items.reduce((sum, { bytes }) => sum + bytes, 0);
 }

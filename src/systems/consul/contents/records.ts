@@ -120,7 +120,7 @@ function decodeConfigEntry(bytes: Buffer): RecordFields {
 }
 
 /** Returns the path prefix for an Enterprise partition or namespace, or for a peer. */
-export function scopePrefixOf(record: RecordFields): string {
+function scopePrefixOf(record: RecordFields): string {
   const scopes = [
     ['partition', 'Partition'],
     ['namespace', 'Namespace'],

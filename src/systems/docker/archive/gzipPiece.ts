@@ -23,7 +23,7 @@ export const MAX_GZIP_PIECE_BYTES = PIECE_BYTES + 1024;
 /** Up to this size, the contents of an archive may shrink by any factor. */
 const FREE_EXPANSION_BYTES = 64 * 2 ** 30;
 /** The limit beyond that size. Level 1 shrinks zeros 227 times, and nothing more than that. */
-export const MAX_EXPANSION = 256;
+const MAX_EXPANSION = 256;
 
 /** A piece is probed in several places, because it often contains many files. */
 const PROBES = 4;

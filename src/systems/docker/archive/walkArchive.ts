@@ -6,7 +6,7 @@ import type { SwarmHead } from './headReader';
 import type { ContentSummary, Definition, SwarmSummary } from './layout';
 
 /** Collects the head of an archive while it is read. */
-export class HeadCollector {
+class HeadCollector {
   /** Complete once the head has ended. */
   head: SwarmHead | undefined;
   readonly reader: ArchiveReader;

@@ -41,7 +41,7 @@ function containsAddress(range: Subnet, other: Subnet): boolean {
 }
 
 /** Whether two CIDR subnets have an address in common. False if either is invalid. */
-export function subnetsOverlap(one: string, other: string): boolean {
+function subnetsOverlap(one: string, other: string): boolean {
   const a = parseSubnet(one);
   const b = parseSubnet(other);
   if (a === undefined || b === undefined || a.family !== b.family) return false;

@@ -14,7 +14,7 @@ import { mountedVolumes, mountMatchesVolume } from './volumes';
 import { configNetworkOf } from '../objects/networks';
 
 /** Lists the networks, secrets and configs that a service refers to, by ID or by name. */
-export function referencedByService(service: Definition, all: readonly Definition[]): Definition[] {
+function referencedByService(service: Definition, all: readonly Definition[]): Definition[] {
   const { Spec } = serviceSchema.parse(service.value);
   const container = Spec.TaskTemplate?.ContainerSpec;
   const networks = [...(Spec.TaskTemplate?.Networks ?? []), ...(Spec.Networks ?? [])];

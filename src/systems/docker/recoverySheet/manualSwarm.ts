@@ -146,7 +146,7 @@ export function localDockerCommand(connection: unknown): string {
 }
 
 /** Builds the docker command for a cluster's engine: `docker --host tcp://node1:2376 --tlsverify …`. */
-export function dockerCommand(
+function dockerCommand(
   connection: unknown,
   env: Readonly<Record<string, string | undefined>>,
 ): string {

@@ -22,7 +22,7 @@ export function parseKeyValue(bytes: Buffer): KeyValue {
   };
 }
 
-export const KEY_FOLDER = 'key/';
+const KEY_FOLDER = 'key/';
 
 export const pathOfKey = (key: Buffer): string => KEY_FOLDER + pathName(key);
 export const keyOfPath = (path: string): Buffer => pathBytes(path.slice(KEY_FOLDER.length));

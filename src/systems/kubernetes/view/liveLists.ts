@@ -8,7 +8,7 @@ import type { KubernetesObject } from '../objects/object';
 import { hasReadiness } from '../objects/readiness';
 
 /** Of each resource in a namespace. The tree is loaded again and again, so it reads only one page. */
-export const MAX_SHOWN = 500;
+const MAX_SHOWN = 500;
 
 type Request = Pick<ListRequest, 'resource' | 'namespace' | 'signal'>;
 

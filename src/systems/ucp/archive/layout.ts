@@ -72,7 +72,7 @@ export interface UcpCertificate {
 }
 
 /** A certificate that expires within this many days gets a warning. */
-export const EXPIRY_WARNING_DAYS = 30;
+const EXPIRY_WARNING_DAYS = 30;
 
 export function expiryState(notAfter: string, now: Date): 'expired' | 'soon' | 'later' {
   const remainingMs = Date.parse(notAfter) - now.getTime();

@@ -108,7 +108,7 @@ function assertNoBackupRunning(api: UcpApi, backups: readonly ApiBackup[], cause
 }
 
 /** Returns the encryption fields of the request, and the reason if the backup is not encrypted. */
-export function encryptionFieldsOf(
+function encryptionFieldsOf(
   { connection }: Pick<UcpConnections, 'connection'>,
   { encryption }: Pick<BackupRequest, 'encryption'>,
 ): Pick<ApiBackupRequest, 'passphrase' | 'noPassphrase'> & { why?: string } {

@@ -89,7 +89,7 @@ function sourceSwarmLine({ backup, swarm }: RestoreFacts): PlanLine {
 }
 
 /** Returns the addresses that are missing from the controllers' certificate. */
-export function addressesMissingFromCertificate(facts: RestoreFacts): string[] {
+function addressesMissingFromCertificate(facts: RestoreFacts): string[] {
   const { backup, swarm } = facts;
   if (backup.sans === undefined) return [];
   const address = chosenHostAddress(facts);

@@ -51,7 +51,7 @@ const REPLACE_REASON =
   'The existing container is stopped, and removed once the new one has been started.';
 
 /** Maps the names of a container's dependencies to their names on the target. */
-export function plannedNamesOf(
+function plannedNamesOf(
   { node }: Definition,
   planning: Pick<Planning, 'targetNameOf'>,
 ): NameMapping {

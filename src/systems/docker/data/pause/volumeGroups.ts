@@ -73,7 +73,7 @@ export async function groupVolumesForPause(
 }
 
 /** Joins the groups that belong to the same Compose project, or have writers in it. */
-export function joinProjects(
+function joinProjects(
   groups: readonly VolumeGroup[],
   definitions: readonly Definition[],
 ): VolumeGroup[] {

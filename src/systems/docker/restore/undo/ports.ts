@@ -10,7 +10,7 @@ interface Publisher {
   now: Definition | undefined;
 }
 
-export function portsOf(service: Definition | undefined): string[] {
+function portsOf(service: Definition | undefined): string[] {
   return publishedPorts(service?.value.Spec);
 }
 

@@ -37,7 +37,7 @@ export function isStaleVersion(error: unknown): boolean {
 }
 
 /** Reads an object, changes it and writes it back. Retries if it was changed meanwhile. */
-export async function updateObject(
+async function updateObject(
   { manager, context: { signal } }: Pick<ChangeTask, 'manager' | 'context'>,
   kind: SwarmObjectKind,
   id: string,
