@@ -61,9 +61,7 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     owner,
     async readConfig(file, log) {
       const { readConfigFile } = await import('../runtime/setup/configFiles');
-      await (
-        await import('../runtime/storage/snapMigration')
-      ).migrateFromSnap(terminal.env, log);
+      await (await import('../runtime/storage/snapMigration')).migrateFromSnap(terminal.env, log);
       return readConfigFile(file, await systems(), (await folders()).backupFolder);
     },
     async operations(runner, file) {

@@ -3,10 +3,7 @@ import type { EditedPolicy } from '../core/config/editPolicy';
 import { locationText } from '../core/copies/copyAddress';
 import { forecastCopies } from '../core/policy/copyForecast';
 import { prunableNow } from '../core/policy/effectivePolicy';
-import {
-  forecastBackupFolder,
-  storageDuringPeriod,
-} from '../core/retention/forecastBackupFolder';
+import { forecastBackupFolder, storageDuringPeriod } from '../core/retention/forecastBackupFolder';
 import { backupDueOf } from '../core/schedule/backupDue';
 import { applicableEntries } from '../core/sheet';
 import type { Cell, Fact, Section, Table } from '../core/sheet';

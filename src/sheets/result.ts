@@ -4,7 +4,11 @@ import { locationText } from '../core/copies/copyAddress';
 import type { CopyResult } from '../core/operations/verify/verifyCopies';
 import { isOtherFileCode } from '../core/backups/otherFiles';
 import { notUnderstoodNotice } from '../core/contents/errors';
-import { foldersText, undecidedFoldersOf, undecidedWarning } from '../core/mountedFolders/undecided';
+import {
+  foldersText,
+  undecidedFoldersOf,
+  undecidedWarning,
+} from '../core/mountedFolders/undecided';
 import { missingObjectsText, readLiveText } from '../core/model';
 import type { BackupFile, HostedBackup, Verification } from '../core/model';
 import type { VerifyResult } from '../core/operations/verifySource';

@@ -12,7 +12,8 @@ const EXPORT = /^export (?:async |abstract )?(function\*?|const|class|type|inter
 function unusedExports(texts: ReadonlyMap<string, string>): string[] {
   const filesWith = new Map<string, number>();
   for (const text of texts.values())
-    for (const word of new Set(text.match(/\w+/g))) filesWith.set(word, (filesWith.get(word) ?? 0) + 1);
+    for (const word of new Set(text.match(/\w+/g)))
+      filesWith.set(word, (filesWith.get(word) ?? 0) + 1);
   const unused: string[] = [];
   for (const [file, text] of texts) {
     if (!file.startsWith('src')) continue;
@@ -29,7 +30,10 @@ function unusedExports(texts: ReadonlyMap<string, string>): string[] {
 describe('unused exports', () => {
   it('are found', () => {
     const texts = new Map([
-      ['src/a.ts', 'export type A = 1;\nexport type B = 1;\nexport const c: A = 1;\nexport const d = 1;'],
+      [
+        'src/a.ts',
+        'export type A = 1;\nexport type B = 1;\nexport const c: A = 1;\nexport const d = 1;',
+      ],
       ['src/e.ts', 'c'],
     ]);
     assert.deepEqual(unusedExports(texts), ['src/a.ts: B', 'src/a.ts: d']);

@@ -78,7 +78,15 @@ function importsBetweenFolders(): Map<string, Map<string, string>> {
 
 describe('the layers', () => {
   it('all contain source files whose imports are found', () => {
-    for (const folder of ['core', 'systems', 'openpgp', 'backupFolder', 'runtime', 'vscode', 'cli']) {
+    for (const folder of [
+      'core',
+      'systems',
+      'openpgp',
+      'backupFolder',
+      'runtime',
+      'vscode',
+      'cli',
+    ]) {
       assert.ok(under(folder).length > 0, folder);
     }
     assert.ok(
@@ -152,7 +160,13 @@ describe('the layers', () => {
     const done = new Set<string>();
     const visit = (folder: string, path: { folder: string; example: string }[]): void => {
       const start = path.findIndex((step) => step.folder === folder);
-      if (start >= 0) assert.fail(path.slice(start).map(({ example }) => example).join('\n'));
+      if (start >= 0)
+        assert.fail(
+          path
+            .slice(start)
+            .map(({ example }) => example)
+            .join('\n'),
+        );
       if (done.has(folder)) return;
       for (const [next, example] of imports.get(folder) ?? []) {
         visit(next, [...path, { folder, example }]);

@@ -5,7 +5,13 @@ import { coreErrors } from '../../core/errors';
 import type { BackupFile } from '../../core/model';
 import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
 import type { CopyListing } from '../../core/operations/copy/copyTypes';
-import type { CopyStore, Log, BackupFolder, BackupFolderProblem, StoredCopy } from '../../core/ports';
+import type {
+  CopyStore,
+  Log,
+  BackupFolder,
+  BackupFolderProblem,
+  StoredCopy,
+} from '../../core/ports';
 import { copyErrors } from './errors';
 import { listCopies } from './listCopies';
 import { withCopyTimeouts } from './timeouts';

@@ -1,4 +1,7 @@
-import { createAgentConfiguration, findMissingSecrets } from '../../runtime/setup/agentConfiguration';
+import {
+  createAgentConfiguration,
+  findMissingSecrets,
+} from '../../runtime/setup/agentConfiguration';
 import type { AgentConfiguration } from '../../runtime/setup/agentConfiguration';
 import { createAgentWork } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';

@@ -119,7 +119,9 @@ export async function withCopiesAsBackupFolder<T>(
 ): Promise<T> {
   const { openCopiesAsBackupFolder } =
     await import('../../backupFolder/copies/copiesAsBackupFolder');
-  const store = await (await import('../../runtime/storage/openFolderOrCopies')).openCopyLocation(to);
+  const store = await (
+    await import('../../runtime/storage/openFolderOrCopies')
+  ).openCopyLocation(to);
   try {
     return await read(openCopiesAsBackupFolder(store, to, cli.context.log));
   } finally {

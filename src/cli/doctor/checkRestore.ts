@@ -100,7 +100,9 @@ async function assertDecryptable(
 ): Promise<void> {
   if (file.manifest.encryption.kind === 'none') return;
   const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster);
-  const decryptor = await (await import('../../runtime/cluster/createClusterDependencies')).loadEncryptor();
+  const decryptor = await (
+    await import('../../runtime/cluster/createClusterDependencies')
+  ).loadEncryptor();
   const decrypt = async (storage: BackupFolder) => {
     const stream = (await storage.read(file)).on('error', () => undefined);
     try {

@@ -71,7 +71,8 @@ export async function checkInterruptedRuns(
     return { state: 'warning', message, next: 'Fix the connection first.' };
   }
   const { services, context, terminal } = cli;
-  const { withClusterDependencies } = await import('../../runtime/cluster/createClusterDependencies');
+  const { withClusterDependencies } =
+    await import('../../runtime/cluster/createClusterDependencies');
   const { activities, state } = await services.folders();
   const options = {
     activities,

@@ -4,12 +4,7 @@ import { throwIfCancelled, toErrorInfo } from '../../core/errors';
 import { decideAdvice } from '../../core/mountedFolders/undecided';
 import type { SurveyedFolder, SystemDefinition } from '../../core/ports';
 import type { Cli } from '../cli';
-import {
-  askAboutFolders,
-  foldersTable,
-  listFolders,
-  undecidedRows,
-} from './decideFolders';
+import { askAboutFolders, foldersTable, listFolders, undecidedRows } from './decideFolders';
 
 const SURVEY_TIMEOUT_MS = 60_000;
 

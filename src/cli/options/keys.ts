@@ -91,4 +91,3 @@ export async function availableDecryption(cli: Cli, cluster: ClusterConfig) {
     return {};
   }
 }
-

@@ -27,7 +27,6 @@ export function parseLocationOption(
   return isFolder ? absolutePath(terminal, expandHome(address.path)) : text;
 }
 
-
 /** Parses an option that is a whole number of at least 1. */
 export function parsePositiveInteger(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text))

@@ -9,7 +9,12 @@ import type { Cli } from '../cli';
 import { cliErrors } from '../cliErrors';
 import { requireCluster } from '../configuration';
 import { resolveClusterSecrets } from '../secrets';
-import type { RetentionPolicy, RetentionSchedule, RetentionOfKind, RetentionSettings } from '../../core/ports';
+import type {
+  RetentionPolicy,
+  RetentionSchedule,
+  RetentionOfKind,
+  RetentionSettings,
+} from '../../core/ports';
 
 /** The options that override parts of the current policy. */
 export interface PolicyOptions {

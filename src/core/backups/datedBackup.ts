@@ -11,4 +11,3 @@ export interface DatedBackup {
 export function datedBackup({ id, created, undated }: PolicyBackup): DatedBackup {
   return { id, created: new Date(created).toISOString(), ...(undated && { undated }) };
 }
-

@@ -71,4 +71,3 @@ export function hostedPolicyBackup(backup: HostedBackup): PolicyBackup {
     hosted: true,
   };
 }
-

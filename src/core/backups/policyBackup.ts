@@ -193,9 +193,7 @@ export function isCompleteBackup({
   return part !== true && incomplete === undefined && halfRestored === undefined;
 }
 
-
 /** Whether search and history read a backup: it is in the backup folder, or a copy replaces its missing file. */
 export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean {
   return copyOnly === undefined && (!missing || copies !== undefined);
 }
-

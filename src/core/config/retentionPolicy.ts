@@ -80,4 +80,3 @@ function scheduleProblems(
 function isCount(value: number, min: number): boolean {
   return Number.isSafeInteger(value) && value >= min;
 }
-

@@ -1,10 +1,5 @@
 import * as z from 'zod';
-import {
-  addInterval,
-  compareIntervals,
-  intervalProblem,
-  parseInterval,
-} from '../time/interval';
+import { addInterval, compareIntervals, intervalProblem, parseInterval } from '../time/interval';
 
 const lockMode = z.enum(['governance', 'compliance']);
 

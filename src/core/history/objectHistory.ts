@@ -112,4 +112,3 @@ export interface ObjectChange extends DatedBackup {
   /** The last backup before the change. Absent for the version in the oldest backup, and in an undated one. */
   after?: { id: string; created: string };
 }
-

@@ -3,7 +3,13 @@ import { readKnownFolders } from '../mountedFolders/knownFolders';
 import { Lister } from '../index/lister';
 import type { Listing } from '../index/listing';
 import type { BackupScope } from '../model';
-import type { BackupSource, Contents, RunContext, EncryptedTempFile, ClusterDependencies } from '../ports';
+import type {
+  BackupSource,
+  Contents,
+  RunContext,
+  EncryptedTempFile,
+  ClusterDependencies,
+} from '../ports';
 import { defined } from '../util/defined';
 import { ContentsReader } from '../contents/contentsReader';
 

@@ -18,4 +18,3 @@ export interface ClusterDependencies {
   /** Set if the cluster type can make incremental backups. */
   repositories?: Repositories | undefined;
 }
-

@@ -123,4 +123,3 @@ export interface StoredCopy {
   /** The name of the file at the location. */
   name: string;
 }
-

@@ -63,4 +63,3 @@ export interface PassphraseRule {
   /** A sentence that names the minimum, and what needs it. */
   advice: string;
 }
-

@@ -1,6 +1,5 @@
 import type { ExistingBackup, RetentionPolicy } from '../ports';
 
-
 type Limit = keyof Pick<RetentionPolicy, 'manualCount' | 'maxBackups'>;
 type Limited = Pick<ExistingBackup, 'created' | 'automated'>;
 

@@ -19,7 +19,11 @@ import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { isPlainName, MANIFEST_SUFFIX } from '../../backupFolder/names';
 import { rm, open, rename } from '../../backupFolder/fs/retryingFs';
 import { exists } from '../../backupFolder/writer';
-import { loadEncryptor, openFileSource, formatOfSource } from '../cluster/createClusterDependencies';
+import {
+  loadEncryptor,
+  openFileSource,
+  formatOfSource,
+} from '../cluster/createClusterDependencies';
 import type { BackupRef } from '../cluster/createClusterDependencies';
 import { findBackupFiles } from '../reading/backupFiles';
 import { readFiles } from '../reading/readSource';

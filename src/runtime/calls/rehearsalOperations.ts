@@ -21,7 +21,17 @@ import { openPlain } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { writeIfPossible } from '../../core/operations/optionalWrite';
 import type { PlannedChange } from '../../core/plan';
-import type { Contents, DecryptionSecrets, ObjectWalker, RunContext, RehearsalHost, RehearsalResult, RehearsalSystem, SystemDefinition, ClusterDependencies } from '../../core/ports';
+import type {
+  Contents,
+  DecryptionSecrets,
+  ObjectWalker,
+  RunContext,
+  RehearsalHost,
+  RehearsalResult,
+  RehearsalSystem,
+  SystemDefinition,
+  ClusterDependencies,
+} from '../../core/ports';
 import { isActiveChange } from '../../core/restoreChoices';
 import { VERSION } from '../../core/version';
 import { systemById } from '../../systems/registry';

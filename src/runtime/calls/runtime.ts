@@ -2,7 +2,12 @@ import { defined } from '../../core/util/defined';
 import type { ErrorInfo } from '../../core/errors';
 import { recordActivity } from '../../core/operations/activity';
 import type { Activity } from '../../core/operations/activity';
-import type { RunContext, SnapshotFormat, DecryptionSecrets, ClusterDependencies } from '../../core/ports';
+import type {
+  RunContext,
+  SnapshotFormat,
+  DecryptionSecrets,
+  ClusterDependencies,
+} from '../../core/ports';
 import type { OperationsOptions } from '../messages/workerMessages';
 import { withClusterDependencies } from '../cluster/createClusterDependencies';
 import { secretValues } from '../cluster/resolvedCluster';

@@ -8,7 +8,14 @@ import { openWalker } from '../../core/contents/checkedWalk';
 import { coreErrors } from '../../core/errors';
 import type { HostedRef } from '../../core/model';
 import type { StoredSource } from '../../core/operations/storedSource';
-import type { AdapterFolders, Encryptor, Log, SnapshotFormat, SystemDefinition, ClusterDependencies } from '../../core/ports';
+import type {
+  AdapterFolders,
+  Encryptor,
+  Log,
+  SnapshotFormat,
+  SystemDefinition,
+  ClusterDependencies,
+} from '../../core/ports';
 import { formatById, formatOfFile, defaultFormatId } from '../../systems/formats';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { readManifestOfFile } from '../../backupFolder/manifestReader';

@@ -8,7 +8,10 @@ import {
   engineSecretBinding,
   engineWarnings,
 } from './engine/connectionFields';
-import { dockerManualRestoreSteps, manualRestoreStepsByBackup } from './recoverySheet/manualRestore';
+import {
+  dockerManualRestoreSteps,
+  manualRestoreStepsByBackup,
+} from './recoverySheet/manualRestore';
 import { dockerSchema } from './config/schema';
 import { dockerSetup } from './setup/setup';
 import { DOCKER_TYPE } from './typeNames';

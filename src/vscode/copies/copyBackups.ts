@@ -67,4 +67,3 @@ async function offerToCopyAgain(services: Services, entry: ClusterEntry, message
 export async function copyNewBackup(services: Services, entry: ClusterEntry): Promise<void> {
   if (hasCopies(entry)) await copyBackupsNow(services, { entry }, true);
 }
-

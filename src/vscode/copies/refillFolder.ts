@@ -1,11 +1,7 @@
 import { locationText } from '../../core/copies/copyAddress';
 import { fromErrorInfo } from '../../core/errors';
 import { incrementalSettingsIn } from '../../core/incremental/settings';
-import {
-  refillBytes,
-  refillWarnings,
-  repairsText,
-} from '../../core/operations/refill/refillPlan';
+import { refillBytes, refillWarnings, repairsText } from '../../core/operations/refill/refillPlan';
 import { bytesText, counted } from '../../text/figures';
 import { copyTargets } from '../store/copyLocations';
 import { configuredDecryption } from '../secrets/decryption';

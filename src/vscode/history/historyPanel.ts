@@ -8,11 +8,7 @@ import { parseSelector } from '../../core/model';
 import { commands } from '../../ids';
 import { splitPath } from '../../sheets/versions';
 import { timeText } from '../../text/localTime';
-import {
-  formOf,
-  objectDocument,
-  openObjectOfBackup,
-} from '../documents/objectDocuments';
+import { formOf, objectDocument, openObjectOfBackup } from '../documents/objectDocuments';
 import { unlockBackup } from './unlockBackup';
 import { restoreBackup } from '../restore/restoreBackup';
 import { runCommand } from '../commands/runCommand';

@@ -28,4 +28,3 @@ export async function editRetention(services: Services, argument?: ClusterArgume
 function hasRetention({ definition }: ClusterEntry): boolean {
   return definition.capabilities.retention !== undefined;
 }
-

@@ -144,4 +144,3 @@ async function rehearseHosted(
   await runOperation(services, `Remove ${place}`, 'removeRehearsal', { cluster, place });
   flashStatusMessage('trash', `Removed ${place}`);
 }
-

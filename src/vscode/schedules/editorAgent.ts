@@ -2,7 +2,10 @@
 import { existsSync } from 'node:fs';
 import { ulid } from 'ulid';
 import type * as vscode from 'vscode';
-import { createAgentConfiguration, findMissingSecrets } from '../../runtime/setup/agentConfiguration';
+import {
+  createAgentConfiguration,
+  findMissingSecrets,
+} from '../../runtime/setup/agentConfiguration';
 import { createAgentWork } from '../../runtime/unattended/agentWork';
 import type { AgentOperations } from '../../runtime/unattended/agentWork';
 import { createHooks } from '../../runtime/unattended/hooks';

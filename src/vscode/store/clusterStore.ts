@@ -10,7 +10,11 @@ import type { ClusterConfig } from '../../core/config/parse';
 import type { LocalBackupFolder } from '../../backupFolder/backupFolder';
 import type { OperationsClient } from '../../runtime/workers/operationsClient';
 import type { SecretStore } from '../secrets/secretStore';
-import { backupFolderErrorOf, createClusterEntry, isSameCluster } from '../../runtime/cluster/clusterEntry';
+import {
+  backupFolderErrorOf,
+  createClusterEntry,
+  isSameCluster,
+} from '../../runtime/cluster/clusterEntry';
 import type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';

@@ -82,4 +82,3 @@ export interface SheetRequest {
   on?: string;
   value?: string | boolean;
 }
-

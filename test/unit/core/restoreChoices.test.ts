@@ -153,7 +153,14 @@ describe('The summary of a plan', () => {
   ];
 
   it('counts the selected objects by action, and those that are not selected', () => {
-    assert.deepEqual(countActions(all), { create: 1, update: 1, leave: 0, conflict: 1, cannot: 0 });
+    assert.deepEqual(countActions(all), {
+      create: 1,
+      update: 1,
+      leave: 0,
+      conflict: 1,
+      cannot: 0,
+      delete: 0,
+    });
     assert.equal(statusCountsText(all), '1 create, 1 update, 1 conflict, 1 not chosen');
     assert.equal(statusCountsText([change('a', { chosen: false })]), '1 not chosen');
     assert.equal(statusCountsText([]), 'nothing chosen');

@@ -27,4 +27,3 @@ export function activitiesCommand(program: Command, withCli: WithCli): void {
       }),
     );
 }
-

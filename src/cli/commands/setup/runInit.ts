@@ -19,7 +19,12 @@ import { resolveClusterSecrets } from '../../secrets';
 import { chooseCluster } from '../../init/chooseCluster';
 import type { ChosenCluster, ClusterOptions } from '../../init/chooseCluster';
 import { initFolders } from '../../init/initFolders';
-import { askSetupQuestions, askText, askYesOrNo, SECRET_PLACEHOLDER } from '../../terminal/questions';
+import {
+  askSetupQuestions,
+  askText,
+  askYesOrNo,
+  SECRET_PLACEHOLDER,
+} from '../../terminal/questions';
 import { initIncremental } from '../../init/initIncremental';
 
 export interface InitOptions extends ClusterOptions {

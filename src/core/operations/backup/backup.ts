@@ -8,7 +8,15 @@ import { labelProblem } from '../../model';
 import type { BackupFile, BackupScope, Manifest, MadeBackup, BackupChoices } from '../../model';
 import { prepareIndexUpdate } from '../../index/updateIndex';
 import { isHostedMode } from '../../backups/hostedPolicy';
-import type { BackupPlan, BackupSource, RunContext, SystemDefinition, BackupRequest, Standstill, ClusterDependencies } from '../../ports';
+import type {
+  BackupPlan,
+  BackupSource,
+  RunContext,
+  SystemDefinition,
+  BackupRequest,
+  Standstill,
+  ClusterDependencies,
+} from '../../ports';
 import { maskSharePasswords } from '../../util/redact';
 import { VERSION } from '../../version';
 import { halfRestoredText } from '../../backups/halfRestored';

@@ -1,7 +1,14 @@
 import { coreErrors, unlessCancelled } from '../../errors';
 import type { BackupChoices, Manifest } from '../../model';
 import { planBackup } from './backup';
-import type { BackupPlan, MountedFolders, RunContext, SurveyedFolder, SystemDefinition, ClusterDependencies } from '../../ports';
+import type {
+  BackupPlan,
+  MountedFolders,
+  RunContext,
+  SurveyedFolder,
+  SystemDefinition,
+  ClusterDependencies,
+} from '../../ports';
 import { isPartialScope, isSafetyBackup } from '../../backups/policyBackup';
 import { readKnownFolders, readManifests } from '../../mountedFolders/knownFolders';
 import { undecidedFoldersOf } from '../../mountedFolders/undecided';

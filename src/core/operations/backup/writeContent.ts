@@ -5,7 +5,15 @@ import { defined } from '../../util/defined';
 import { coreErrors, hasCode, rewordError, throwIfCancelled } from '../../errors';
 import type { IndexUpdate } from '../../index/updateIndex';
 import { AS_STORED } from '../../ports';
-import type { BackupSource, ProgressUpdate, RunContext, SnapshotChecker, SnapshotReport, BackupFolderWriter, ClusterDependencies } from '../../ports';
+import type {
+  BackupSource,
+  ProgressUpdate,
+  RunContext,
+  SnapshotChecker,
+  SnapshotReport,
+  BackupFolderWriter,
+  ClusterDependencies,
+} from '../../ports';
 import { pipeToWriter, readAhead } from '../streams';
 
 /** What is known about a backup once its bytes are in the backup folder. */

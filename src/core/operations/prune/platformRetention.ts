@@ -1,5 +1,11 @@
 import { coreErrors } from '../../errors';
-import type { HostedRetention, RunContext, RetentionPlan, RetentionSettings, ClusterDependencies } from '../../ports';
+import type {
+  HostedRetention,
+  RunContext,
+  RetentionPlan,
+  RetentionSettings,
+  ClusterDependencies,
+} from '../../ports';
 import { withClusterLock } from '../interruptedRuns';
 import { assertPlanUnchanged } from '../planGuards';
 

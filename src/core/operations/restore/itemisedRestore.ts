@@ -4,7 +4,14 @@ import { defined } from '../../util/defined';
 import { coreErrors, isCancellation, rewordError, isClusterBackupError } from '../../errors';
 import type { BackupChoices, ChangeResult, HostedBackup } from '../../model';
 import type { AnyRestorePlan, PlannedChange, RestorePlan } from '../../plan';
-import type { ItemisedAdapter, RunContext, RestoreCheck, Replacement, Standstill, ClusterDependencies } from '../../ports';
+import type {
+  ItemisedAdapter,
+  RunContext,
+  RestoreCheck,
+  Replacement,
+  Standstill,
+  ClusterDependencies,
+} from '../../ports';
 import { notableResults } from '../../restoreChoices';
 import { assertRestorable, assertSameClusterId } from '../planGuards';
 import { dataLines } from '../replace/dataLines';

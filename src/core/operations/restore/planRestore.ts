@@ -12,7 +12,14 @@ import type {
 } from '../../plan';
 import { warning, blocker, info } from '../../planLines';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type { ItemisedPlan, RunContext, SnapshotReport, SystemDefinition, WholeRestorePlan, ClusterDependencies } from '../../ports';
+import type {
+  ItemisedPlan,
+  RunContext,
+  SnapshotReport,
+  SystemDefinition,
+  WholeRestorePlan,
+  ClusterDependencies,
+} from '../../ports';
 import { isPossible } from '../planGuards';
 import { dataLines } from '../replace/dataLines';
 import { planOnPlatform } from './hostedRestore';

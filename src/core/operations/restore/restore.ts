@@ -8,7 +8,14 @@ import type { BackupFile, HostedRef, MadeBackup } from '../../model';
 import { isHostedPlan } from '../../plan';
 import type { RestorePlan } from '../../plan';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
-import type { RunContext, BackupFolder, WholeAdapter, WholeRestoreRequest, Progress, ClusterDependencies } from '../../ports';
+import type {
+  RunContext,
+  BackupFolder,
+  WholeAdapter,
+  WholeRestoreRequest,
+  Progress,
+  ClusterDependencies,
+} from '../../ports';
 import { backUpLocked, type BackupOptions } from '../backup/backup';
 import { prepareHostedRestore } from './hostedRestore';
 import {

@@ -1,7 +1,13 @@
 import { toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { UndoPlan } from '../../plan';
-import type { PreparedUndo, RunContext, Standstill, UndoOutcome, ClusterDependencies } from '../../ports';
+import type {
+  PreparedUndo,
+  RunContext,
+  Standstill,
+  UndoOutcome,
+  ClusterDependencies,
+} from '../../ports';
 import { defined } from '../../util/defined';
 import { replaceData } from '../replace/replaceData';
 import { makeSafetyBackupOrFail } from '../restore/restore';

@@ -7,7 +7,13 @@ import type { Manifest } from '../../model';
 import type { PlanLine, UndoChange, UndoChoices, UndoPlan, UndoSide } from '../../plan';
 import { applicableLines, blocker, info, warning } from '../../planLines';
 import { takenAtOf } from '../../backups/policyBackup';
-import type { Contents, RunContext, SnapshotReport, Undoer, ClusterDependencies } from '../../ports';
+import type {
+  Contents,
+  RunContext,
+  SnapshotReport,
+  Undoer,
+  ClusterDependencies,
+} from '../../ports';
 import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
 import { isPossible } from '../planGuards';

@@ -2,7 +2,13 @@ import { counted, countText, truncatedListText } from '../../../text/figures';
 import { coreErrors, toErrorInfo } from '../../errors';
 import type { ErrorInfo } from '../../errors';
 import type { UndoChange, UndoChoices, UndoPlan } from '../../plan';
-import type { PreparedUndo, RunContext, UndoNote, UndoOutcome, ClusterDependencies } from '../../ports';
+import type {
+  PreparedUndo,
+  RunContext,
+  UndoNote,
+  UndoOutcome,
+  ClusterDependencies,
+} from '../../ports';
 import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
 import { withClusterLock } from '../interruptedRuns';

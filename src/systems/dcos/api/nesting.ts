@@ -12,4 +12,3 @@ export function isTooDeep(value: unknown): boolean {
   }
   return false;
 }
-

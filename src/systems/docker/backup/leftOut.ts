@@ -48,7 +48,6 @@ export function isExcluded(patterns: readonly string[], name: string, node: stri
   );
 }
 
-
 /**
  * Lists the chosen volumes, mounted folders and nodes whose engines were not reached. They make the backup incomplete only if the engine
  * is configured and did not respond.

@@ -1,11 +1,6 @@
 import { hasCode, throwIfCancelled } from '../../../core/errors';
 import type { IncrementalData } from '../../../core/incremental/incrementalData';
-import type {
-  NodeRepository,
-  Progress,
-  ProgressUpdate,
-  RunContext,
-} from '../../../core/ports';
+import type { NodeRepository, Progress, ProgressUpdate, RunContext } from '../../../core/ports';
 import { asError } from '../../../core/util/catchErrors';
 import { afterAll } from '../../../core/util/afterAll';
 import type { HelperContainers } from '../helperContainers/helperContainers';

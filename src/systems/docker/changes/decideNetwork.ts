@@ -19,7 +19,6 @@ import {
 import { comparableNetworks, withFixedSubnets } from './subnets';
 import { subnetsOf, configNetworkOf } from '../objects/networks';
 
-
 interface Subnet {
   address: string;
   prefix: number;

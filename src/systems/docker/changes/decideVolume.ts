@@ -151,7 +151,6 @@ export function isRefilled(differences: readonly string[]): boolean {
   return differences.every((path) => path === 'content');
 }
 
-
 function decideCreation(definition: Definition, content: SourceContent | undefined): Decision {
   const text = isInMemoryVolume(definition)
     ? 'It is in memory (tmpfs), so it starts empty.'
@@ -202,7 +201,6 @@ function externalDataBlocker(
   const reason = `Its data is stored at ${maskSharePasswords(device)}, outside Docker. If you accept this, the content is written there, unless there are files.`;
   return cannotRestore(BLOCKER_CODES.mountedElsewhere, reason, { acceptable: true });
 }
-
 
 function volumeUsers(
   { name }: Definition,

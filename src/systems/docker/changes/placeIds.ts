@@ -1,12 +1,7 @@
 import type { PlannedChange } from '../../../core/plan';
 import { defined } from '../../../core/util/defined';
 import { listAt, textAt } from '../../shared/jsonValues';
-import {
-  type Data,
-  dataOverlaps,
-  mountedDataOf,
-  volumeData,
-} from './mountedData';
+import { type Data, dataOverlaps, mountedDataOf, volumeData } from './mountedData';
 import { type Definition, definitionId } from '../archive/layout';
 import type { Planning } from './model';
 import { machinePathOf } from '../objects/folders/folder';

@@ -28,5 +28,3 @@ export function savedFolderOf(
   const rest = { Labels: {}, Exclude: [], Without: [] };
   return { path, folder: { Name: path.slice(1), Type: 'folder', Parents, ...rest } };
 }
-
-

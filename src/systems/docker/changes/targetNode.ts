@@ -1,6 +1,5 @@
 import type { PlanInput, TargetNode } from './model';
 
-
 /**
  * Returns the target node for a node of the backup: the user's answer, the node with the same name, or the only node.
  * An ID without a node in the backup belongs to a node that had already left, and matches only that same node.

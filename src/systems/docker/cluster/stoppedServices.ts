@@ -8,7 +8,12 @@ import type { DockerEngine } from '../engine/engine';
 import { isStatus, unlessNotFound } from '../engine/errors';
 import { swarmErrors } from '../errors';
 import type { StoppedService } from '../helperContainers/runJournal';
-import { labelledSchema, objectSchema, serviceSchema, type SwarmService } from '../engine/apiSchemas';
+import {
+  labelledSchema,
+  objectSchema,
+  serviceSchema,
+  type SwarmService,
+} from '../engine/apiSchemas';
 
 /** The label of a service that was scaled to zero by a restore, or by a backup of an earlier release. */
 export const STOPPED_LABEL = 'cluster-backup.held';
@@ -199,12 +204,10 @@ async function updateService(
       engine,
       // Reuse the registry credentials of the existing spec.
       (docker) =>
-        docker
-          .getService(id)
-          .update({
-            _query: { version: String(Version.Index), registryAuthFrom: 'spec' },
-            _body: spec,
-          }),
+        docker.getService(id).update({
+          _query: { version: String(Version.Index), registryAuthFrom: 'spec' },
+          _body: spec,
+        }),
       {
         purpose: 'change how many of a service run',
         // Not cancellable, because the result would be unknown.

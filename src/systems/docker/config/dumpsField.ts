@@ -17,7 +17,9 @@ export const dumpsField = z
         .describe(
           'Name of the service or container, e.g. "shop_db". For a Compose project: "db" or "shop/db".',
         ),
-      name: dumpNameSchema.optional().describe(`Name of the dump. Default: "${DEFAULT_DUMP_NAME}".`),
+      name: dumpNameSchema
+        .optional()
+        .describe(`Name of the dump. Default: "${DEFAULT_DUMP_NAME}".`),
       command: z
         .string()
         .min(1)

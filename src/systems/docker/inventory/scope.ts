@@ -34,7 +34,6 @@ function referencedByService(service: Definition, all: readonly Definition[]): D
   });
 }
 
-
 export type BackupPart = SwarmManifest['parts'][number];
 
 /** The parts and objects of a cluster that are backed up. */

@@ -1,6 +1,5 @@
 import { objectAt } from '../../shared/jsonValues';
 
-
 export type Labels = Readonly<Record<string, string>>;
 
 export function specLabels(spec: unknown): Labels {

@@ -1,4 +1,3 @@
-
 /** Whether a pattern from the configuration matches a name. `*` stands for any text without a slash. */
 export function matchesName(pattern: string, name: string): boolean {
   const text = pattern.replace(/[.+?^${}()|[\]\\]/g, '\\$&').replaceAll('*', '[^/]*');

@@ -1,7 +1,6 @@
 import { listAt, textAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 
-
 /** Subnets of a network, as the engine describes it. */
 export function subnetsOf(network: unknown): string[] {
   return listAt(network, 'IPAM', 'Config').flatMap((config) => {

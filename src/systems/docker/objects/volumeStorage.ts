@@ -1,7 +1,6 @@
 import { textAt, objectAt } from '../../shared/jsonValues';
 import type { Definition } from '../archive/layout';
 
-
 /** Whether a volume's data is in memory, and so is lost as soon as no container uses the volume. */
 export function isInMemoryVolume({ value }: Pick<Definition, 'value'>): boolean {
   const type = textAt(value, 'Options', 'type');

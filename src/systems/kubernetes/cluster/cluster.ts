@@ -18,7 +18,11 @@ export const PARALLEL_REQUESTS = 12;
 
 /** The secrets in `wanted` and `live` are masked in refusals. */
 export interface Located {
-ref: ObjectRef; resource: Resource; wanted?: KubernetesObject; live?: KubernetesObject | undefined; }
+  ref: ObjectRef;
+  resource: Resource;
+  wanted?: KubernetesObject;
+  live?: KubernetesObject | undefined;
+}
 
 const causesSchema = z.object({
   details: z.object({ causes: z.array(z.object({ field: z.string().default('') })) }),

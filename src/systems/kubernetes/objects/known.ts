@@ -23,4 +23,3 @@ export const CLAIM_RESOURCE = {
   kind: 'PersistentVolumeClaim',
   namespaced: true,
 };
-

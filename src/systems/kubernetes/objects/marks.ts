@@ -53,4 +53,3 @@ export function asStarted(object: KubernetesObject): KubernetesObject {
 export function isUnfinishedNewClaim({ metadata }: KubernetesObject): boolean {
   return textAt(metadata, 'annotations', MARK)?.endsWith(REPLACED) === false;
 }
-

@@ -15,7 +15,6 @@ export interface UnreadableObject {
   problem: string;
 }
 
-
 /** The format of a cluster type that builds on Kubernetes, and whose files contain its objects. */
 export interface ObjectFormat {
   kubernetesObjects(

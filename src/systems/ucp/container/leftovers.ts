@@ -4,7 +4,10 @@ import type { Log, RunContext } from '../../../core/ports';
 import { listText } from '../../../text/figures';
 import { callEngine } from '../../docker/engine/callEngine';
 import type { NodeEngine, ReachedEngines } from '../../docker/cluster/engines';
-import { removeEngineObject, removeLeftovers } from '../../docker/helperContainers/helperContainers';
+import {
+  removeEngineObject,
+  removeLeftovers,
+} from '../../docker/helperContainers/helperContainers';
 import {
   Journal,
   journalFields,

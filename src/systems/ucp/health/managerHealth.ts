@@ -244,4 +244,3 @@ export type Membership =
   | { state: 'noQuorum' }
   | { state: 'pending'; error?: string | undefined }
   | { state: 'manager'; id: string; autolock: boolean; managers: readonly SwarmManager[] };
-

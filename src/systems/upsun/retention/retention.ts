@@ -1,7 +1,14 @@
 import { createHash } from 'node:crypto';
 import pLimit from 'p-limit';
 import { coreErrors, isCancellation, throwIfCancelled } from '../../../core/errors';
-import type { HostedRetention, RunContext, RetainedBackup, RetentionChange, RetentionPlan, RetentionSettings } from '../../../core/ports';
+import type {
+  HostedRetention,
+  RunContext,
+  RetainedBackup,
+  RetentionChange,
+  RetentionPlan,
+  RetentionSettings,
+} from '../../../core/ports';
 import { sleepUnlessCancelled } from '../../../core/util/retry';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
 import { followActivities } from '../api/activities';

@@ -10,7 +10,10 @@ import { showUndoPlan, undoChanges } from '../../../../src/vscode/restore/undoCh
 import { restoreBackup, restoreFile } from '../../../../src/vscode/restore/restoreBackup';
 import { freePort } from '../../../programs/ports';
 import { BackupDocument } from '../../../../src/vscode/contents/backupDocument';
-import { restorableObjects, undoableChanges } from '../../../../src/vscode/documents/comparisonTabs';
+import {
+  restorableObjects,
+  undoableChanges,
+} from '../../../../src/vscode/documents/comparisonTabs';
 import { restoreThis } from '../../../../src/vscode/restore/restoreThis';
 import {
   handlePlanRequest,

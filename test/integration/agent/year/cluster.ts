@@ -1,6 +1,11 @@
 import { Readable } from 'node:stream';
 import { coreErrors } from '../../../../src/core/errors';
-import type { Adapter, Encryptor, BackupFolder, ClusterDependencies } from '../../../../src/core/ports';
+import type {
+  Adapter,
+  Encryptor,
+  BackupFolder,
+  ClusterDependencies,
+} from '../../../../src/core/ports';
 import { lettersFormat, lettersSystem } from '../../../unit/core/mocks';
 
 /** The state of the cluster that changes during the year. */

@@ -25,7 +25,16 @@ import type {
   RemovePlan,
   RestorePlan,
 } from '../../../../src/core/plan';
-import type { Adapter, Capabilities, HostedBackups, HostedRestoreLines, HostedRetention, RetentionPlan, RetentionSettings, ClusterDependencies } from '../../../../src/core/ports';
+import type {
+  Adapter,
+  Capabilities,
+  HostedBackups,
+  HostedRestoreLines,
+  HostedRetention,
+  RetentionPlan,
+  RetentionSettings,
+  ClusterDependencies,
+} from '../../../../src/core/ports';
 import { createEncryptor } from '../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { coreContext, assertFails, lettersFormat, lettersSystem } from '../mocks';

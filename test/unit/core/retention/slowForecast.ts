@@ -1,6 +1,5 @@
 import type { ExistingBackup, RetentionPolicy } from '../../../../src/core/ports';
 
-
 /** A backup in the reference model. */
 export interface SlowBackup {
   id: string;

@@ -4,7 +4,13 @@ import type { RunContext } from '../../../../core/ports';
 import type { NodeEngine } from '../../cluster/engines';
 import type { Definition, SwarmManifest } from '../../archive/layout';
 import { acceptsBlocker, answeredYes, BLOCKER_CODES, type PlanInput } from '../model';
-import { askRegistry, findImage, inspectImage, isPodman, isSameImage } from '../../images/engineImages';
+import {
+  askRegistry,
+  findImage,
+  inspectImage,
+  isPodman,
+  isSameImage,
+} from '../../images/engineImages';
 import { isTag, parseImageName } from '../../images/imageNames';
 import { recordedImage, type RecordedImage } from '../../images/imageRecord';
 import type { ImageLocation, ImageSource } from './imageLocation';

@@ -6,7 +6,12 @@ import type { Definition } from '../../archive/layout';
 import type { PlanInput } from '../model';
 import { findImage, inspectImage, isSameImage, tagImage } from '../../images/engineImages';
 import { isTag, shortImageId } from '../../images/imageNames';
-import { pinnedToImage, recordedImage, withImageId, type RecordedImage } from '../../images/imageRecord';
+import {
+  pinnedToImage,
+  recordedImage,
+  withImageId,
+  type RecordedImage,
+} from '../../images/imageRecord';
 import { allowsTag, leavesTagToNewer, nameToRun, wantsTag } from './locateImage';
 
 type Input = Pick<PlanInput, 'source' | 'choices'>;

@@ -5,7 +5,11 @@ import { containerLabels } from '../../objects/containers/order';
 import type { DockerConnections } from '../../cluster/connections';
 import { findMachinePaths } from '../../data/folders/machine';
 import { PathReader } from '../../data/folders/pathReader';
-import { engineNodeName, sortDefinitions, type ClusterDefinitions } from '../../inventory/readDefinitions';
+import {
+  engineNodeName,
+  sortDefinitions,
+  type ClusterDefinitions,
+} from '../../inventory/readDefinitions';
 import { MachineFiles } from './machineFiles';
 import { isPlainPath } from '../../objects/mountedFiles';
 import { readProjectFiles, type ProjectFiles } from './readProjectFiles';

@@ -17,7 +17,6 @@ const MAX_COMPOSE_FILES = 200;
 const MAX_FILES = 1000;
 const SECCOMP_FILE = /^seccomp[:=](?!unconfined$|builtin$)(.+)/;
 
-
 /** A config or secret in a service's containers. */
 export interface FileUse {
   kind: FileKind;
@@ -40,7 +39,6 @@ export interface ComposeModel {
   /** Why the model may lack files, as sentences. */
   gaps: string[];
 }
-
 
 /** Finds a project's files. What an override file resets is still listed. */
 export async function readComposeModel(

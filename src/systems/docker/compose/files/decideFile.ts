@@ -18,7 +18,12 @@ import {
   type RestoreSource,
 } from '../../changes/model';
 import { missingInlineText } from './inlineFiles';
-import { isMountedFile, isPlainPath, mountedFileName, mountedFileSchema } from '../../objects/mountedFiles';
+import {
+  isMountedFile,
+  isPlainPath,
+  mountedFileName,
+  mountedFileSchema,
+} from '../../objects/mountedFiles';
 
 /** Returns the key of a path on a node, for the plan's facts. */
 export function nodePathKey(node: string, path: string): string {

@@ -33,7 +33,12 @@ import {
 } from '../../objects/containers/references';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 import { portsCollide, publishedPorts } from '../../objects/containers/ports';
-import { imageBlockers, imageNote, runsOtherImage, withImageOf } from '../../changes/images/decideImage';
+import {
+  imageBlockers,
+  imageNote,
+  runsOtherImage,
+  withImageOf,
+} from '../../changes/images/decideImage';
 import { conflictPolicyOf } from '../../../../core/restoreChoices';
 import {
   DATA_NOT_RESTORED,

@@ -8,7 +8,13 @@ import { machinePathOf } from '../../objects/folders/folder';
 import { BLOCKER_CODES, type Planning } from '../../changes/model';
 import { isJob } from '../../objects/serviceMode';
 import { serviceVolumes } from '../../changes/placeIds';
-import { dataOverlaps, isPartOf, mountedDataOf, volumeData, type Data } from '../../changes/mountedData';
+import {
+  dataOverlaps,
+  isPartOf,
+  mountedDataOf,
+  volumeData,
+  type Data,
+} from '../../changes/mountedData';
 import { liveContainers } from './selection';
 import { isContainerRunning } from '../../objects/containers/createRequest';
 

@@ -1,14 +1,18 @@
 import { dumpId, type Definition } from '../../archive/layout';
 import type { LeftOut } from '../../archive/layout';
 import { dumpOwners, ownerId } from './dumpOwners';
-import { DEFAULT_DUMP_NAME, NAME_RULE, dumpNameSchema, type ConfiguredDumps } from '../../config/dumpsField';
+import {
+  DEFAULT_DUMP_NAME,
+  NAME_RULE,
+  dumpNameSchema,
+  type ConfiguredDumps,
+} from '../../config/dumpsField';
 
 /** The label with a dump command. A service with several dumps uses `cluster-backup.dump.NAME`. */
 const DUMP_LABEL = 'cluster-backup.dump';
 const LOAD_LABEL = 'cluster-backup.load';
 /** How many characters of an invalid name a message shows. */
 const MAX_SHOWN_CHARS = 100;
-
 
 /** A dump that a backup contains, and the commands that write and read it. */
 export interface DumpCommand {

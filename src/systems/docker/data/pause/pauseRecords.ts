@@ -5,7 +5,11 @@ import { shellWord } from '../../../../text/escape';
 import { listText } from '../../../../text/figures';
 import { callEngine } from '../../engine/callEngine';
 import type { ReachedEngines } from '../../cluster/engines';
-import { PAUSED_LABEL, removeEngineObject, RUN_LABEL } from '../../helperContainers/helperContainers';
+import {
+  PAUSED_LABEL,
+  removeEngineObject,
+  RUN_LABEL,
+} from '../../helperContainers/helperContainers';
 import { containerSchema } from '../../engine/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
 import { unpauseContainer } from './containers';

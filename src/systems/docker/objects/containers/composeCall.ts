@@ -1,6 +1,5 @@
 import { PROJECT_LABEL } from '../../archive/layout';
 
-
 /** How Compose was called when it created a container. */
 export interface ComposeCall {
   project: string;

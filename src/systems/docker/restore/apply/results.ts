@@ -8,7 +8,12 @@ import type { ReachedEngines } from '../../cluster/engines';
 import { nodesSchema, serviceStatesSchema } from '../../engine/apiSchemas';
 import type { DockerEngine } from '../../engine/engine';
 import { definitionId } from '../../archive/layout';
-import { BLOCKER_CODES, type PlanInput, type RestoreSource, type VolumeState } from '../../changes/model';
+import {
+  BLOCKER_CODES,
+  type PlanInput,
+  type RestoreSource,
+  type VolumeState,
+} from '../../changes/model';
 import { compareObjects } from '../plan/planner';
 import { poll } from '../../changes/changeTask';
 import { isUnnamedVolume } from '../../inventory/unnamedVolumes';

@@ -12,7 +12,11 @@ import { folderPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
 import { isWithin } from '../../objects/folders/folder';
 import type { FolderFacts, SourceContent } from '../../changes/model';
-import { compareBudgetOf, recentComparisonResult, type VolumeRecords } from '../volumes/volumeState';
+import {
+  compareBudgetOf,
+  recentComparisonResult,
+  type VolumeRecords,
+} from '../volumes/volumeState';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
 import type { TargetFolders } from './targetFolders';
 import { engineId } from '../../cluster/engines';

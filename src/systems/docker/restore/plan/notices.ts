@@ -11,7 +11,12 @@ import { shortListText } from '../../changes/decideNetwork';
 import { isJob } from '../../objects/serviceMode';
 import { hasAutolock } from '../../swarm/restore/decideSwarm';
 import { lostDataNotices } from '../../swarm/restore/lostData';
-import { answeredYes, BLOCKER_CODES, type PlanInput, type RestoreTarget } from '../../changes/model';
+import {
+  answeredYes,
+  BLOCKER_CODES,
+  type PlanInput,
+  type RestoreTarget,
+} from '../../changes/model';
 import { projectFileNotices } from '../../compose/files/decideFile';
 import { isMountedFileId } from '../../objects/mountedFiles';
 import { targetNodeFor, backupNodeNames } from '../../changes/targetNode';

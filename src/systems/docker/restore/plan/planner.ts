@@ -74,8 +74,6 @@ export function emptyPlanning(input: PlanInput): Planning {
   return new Planner(input);
 }
 
-
-
 class Planner implements Planning {
   readonly changes: PlannedChange[] = [];
   readonly source: PlanInput['source'];

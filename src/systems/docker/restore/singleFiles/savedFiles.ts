@@ -66,7 +66,6 @@ export class FileSelection {
   }
 }
 
-
 /**
  * Reads the states of the chosen files from a backup, by volume ID. It reads them a second time if a
  * chosen hard link points to a file that was not chosen.

@@ -18,7 +18,13 @@ import { withResticOn } from '../../data/incremental/backup/resticHelper';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { inspectImage, isPodman } from '../../images/engineImages';
 import type { Store } from '../../data/folders/write/deleteEntries';
-import { isLocalPath, listLocal, localDiskOf, type Disk, type UsedEntry } from '../../data/incremental/restore/localDisk';
+import {
+  isLocalPath,
+  listLocal,
+  localDiskOf,
+  type Disk,
+  type UsedEntry,
+} from '../../data/incremental/restore/localDisk';
 import { externalStorageOf } from '../../objects/volumeStorage';
 
 const volumeSchema = z.looseObject({ Mountpoint: z.string() });

@@ -102,7 +102,6 @@ export async function readVolumeIdentity(
   return Labels?.[RESTORED_LABEL] ?? CreatedAt ?? '';
 }
 
-
 interface Comparison extends Pick<ChangeTask, 'source' | 'live' | 'choices'> {
   /** For volumes that can't be compared by checksum. */
   backup: SavedBackup;

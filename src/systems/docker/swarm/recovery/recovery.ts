@@ -87,12 +87,10 @@ async function updateNode(
   await callEngine(
     engine,
     (docker) =>
-      docker
-        .getNode(node.ID)
-        .update({
-          _query: { version: String(node.Version.Index) },
-          _body: { ...node.Spec, ...change },
-        }),
+      docker.getNode(node.ID).update({
+        _query: { version: String(node.Version.Index) },
+        _body: { ...node.Spec, ...change },
+      }),
     { purpose: `update the node ${nodeName(node)}`, signal },
   );
 }

@@ -3,11 +3,7 @@ import type { Definition } from '../../archive/layout';
 import { mountMatchesVolume } from '../../inventory/volumes';
 import { missingServiceFolders } from '../../changes/decideFolder';
 import { shortListText } from '../../changes/decideNetwork';
-import {
-  differencesFromLive,
-  expectedService,
-  serviceOptions,
-} from '../../changes/expectedState';
+import { differencesFromLive, expectedService, serviceOptions } from '../../changes/expectedState';
 import {
   cannotRestore,
   BLOCKER_CODES,

@@ -15,7 +15,6 @@ import {
 import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
 import { type Labels, specLabels } from '../../objects/labels';
 
-
 /**
  * Builds the swarm spec that a restore writes. Autolock, the name and the certificate authority keep their values from
  * `live`. A different `ForceRotate` or certificate would give the swarm a new root CA and new join tokens
@@ -90,8 +89,6 @@ export function decideSwarm(definition: Definition, planning: Planning): Decisio
 export function hasAutolock(spec: JsonObject): boolean {
   return objectAt(spec, 'EncryptionConfig').AutoLockManagers === true;
 }
-
-
 
 /**
  * Decides how to restore a node's labels and availability. The role never changes, because one manager fewer can lose

@@ -4,7 +4,15 @@ import { textAt } from '../../../shared/jsonValues';
 import { orRefusal, Refusal } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
 import type { DataRun } from '../dataRun';
-import { claimsOf, claimUserOf, hasEnded, HELPER_LABEL, isHelper, isRunning, PODS } from '../../objects/pods';
+import {
+  claimsOf,
+  claimUserOf,
+  hasEnded,
+  HELPER_LABEL,
+  isHelper,
+  isRunning,
+  PODS,
+} from '../../objects/pods';
 import type { ClaimName } from '../site/claimUsers';
 import { workloadsWanting } from '../site/workloads';
 import { volumeId } from '../../archive/storedData';

@@ -12,7 +12,12 @@ import {
 import type { RunningServer } from '../../../../../src/cli/agent/server';
 import type { AgentState } from '../../../../../src/core/agent/ports';
 import { toErrorInfo } from '../../../../../src/core/errors';
-import { agentState, clusterState, memoryLog, NOW } from '../../../../unit/runtime/unattended/fixtures';
+import {
+  agentState,
+  clusterState,
+  memoryLog,
+  NOW,
+} from '../../../../unit/runtime/unattended/fixtures';
 
 const { verdict } = clusterState();
 

@@ -9,7 +9,10 @@ import { threadedFormat } from '../../../../../src/runtime/workers/threadedForma
 import { fixture } from '../../../../support/snapshots/fixtures';
 import { swarmArchive, tarWith } from '../../../../support/snapshots/swarm';
 
-const threaded = threadedFormat(consulFormat, join(__dirname, '../../../../../src/runtime/workers'));
+const threaded = threadedFormat(
+  consulFormat,
+  join(__dirname, '../../../../../src/runtime/workers'),
+);
 const snap = fixture('consul-1.10-mixed.snap');
 
 async function check(checker: SnapshotChecker, bytes: Buffer) {
@@ -41,7 +44,10 @@ describe('a checker in a worker thread', () => {
   });
 
   it('verifies many chunks in reused buffers, and detects one changed byte', async () => {
-    const swarm = threadedFormat(swarmFormat, join(__dirname, '../../../../../src/runtime/workers'));
+    const swarm = threadedFormat(
+      swarmFormat,
+      join(__dirname, '../../../../../src/runtime/workers'),
+    );
     const tar = await tarWith([{ name: './big', content: randomBytes(24 << 20) }]);
     const archive = await swarmArchive({ volumes: [{ node: 'n', name: 'v', tar }] });
     const all = async (bytes: Buffer) => {

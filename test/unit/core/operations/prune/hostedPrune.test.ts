@@ -6,7 +6,11 @@ import { backupStorageOf } from '../../../../../src/core/operations/backupStorag
 import { planPrune, prune } from '../../../../../src/core/operations/prune/prune';
 import { scheduledBackup } from '../../../../../src/core/operations/scheduledRuns';
 import { parseScheduledLabel, scheduledLabel } from '../../../../../src/core/backups/hostedPolicy';
-import type { Capabilities, HostedBackups, ClusterDependencies } from '../../../../../src/core/ports';
+import type {
+  Capabilities,
+  HostedBackups,
+  ClusterDependencies,
+} from '../../../../../src/core/ports';
 import { temporaryBackupFolder } from '../../../backupFolder/fixtures';
 import { coreContext, assertFails, lettersSystem } from '../../mocks';
 import { notCalled } from '../../../../support/capabilities';

@@ -22,6 +22,7 @@ import type {
 import { markedPlaces } from '../../../../../src/core/restoreRecord';
 import { decideRetention } from '../../../../../src/core/retention/decide';
 import { stepsOf } from '../../../../../src/sheets/unfinished';
+import { isPossible } from '../../../../../src/core/operations/planGuards';
 import { PLACES } from '../../../../support/sequences/files';
 import { POLICY, type Command } from '../../../../support/sequences/world';
 import { backup } from '../../../cli/mocks';
@@ -93,6 +94,7 @@ export class MemoryProcess {
       content: { leftOut: stored.manifest as RestorePlan['content']['leftOut'] },
       choices,
       changes: planned.changes,
+      possible: isPossible(planned),
     } as RestorePlan;
     const open = () => Promise.resolve({ close() {} } as VerifiedStream);
     const prepared = await prepareItemisedRestore(

@@ -8,7 +8,12 @@ import {
   listUnfinished,
   resumeRestores,
 } from '../../../../../src/core/operations/replace/resumeRestores';
-import type { DataSite, Place, PlaceAccess, ClusterDependencies } from '../../../../../src/core/ports';
+import type {
+  DataSite,
+  Place,
+  PlaceAccess,
+  ClusterDependencies,
+} from '../../../../../src/core/ports';
 import { restoreRecordSchema, type User } from '../../../../../src/core/restoreRecord';
 import { assertFails, coreContext } from '../../mocks';
 import { MemoryCluster } from './memoryCluster';

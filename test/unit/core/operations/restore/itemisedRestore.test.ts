@@ -16,7 +16,12 @@ import { restore } from '../../../../../src/core/operations/restore/restore';
 import { resumeInterrupted } from '../../../../../src/core/operations/interruptedRuns';
 import { type StoredSource, folderSource } from '../../../../../src/core/operations/storedSource';
 import type { PlannedChange, RestorePlanItem } from '../../../../../src/core/plan';
-import type { ItemisedAdapter, EncryptionRequest, DecryptionSecrets, ClusterDependencies } from '../../../../../src/core/ports';
+import type {
+  ItemisedAdapter,
+  EncryptionRequest,
+  DecryptionSecrets,
+  ClusterDependencies,
+} from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import { openBackupFolder } from '../../../../../src/backupFolder/backupFolder';
 import { withPreviousPassphrases } from '../../../../../src/runtime/secrets/previousPassphrases';

@@ -10,7 +10,13 @@ import { restore } from '../../../../../src/core/operations/restore/restore';
 import type { RestoreOptions } from '../../../../../src/core/operations/restore/itemisedRestore';
 import type { StoredSource } from '../../../../../src/core/operations/storedSource';
 import type { PlanLine, RestorePlan } from '../../../../../src/core/plan';
-import type { SystemDefinition, WholeAdapter, WholeRestorePlan, WholeRestoreRequest, ClusterDependencies } from '../../../../../src/core/ports';
+import type {
+  SystemDefinition,
+  WholeAdapter,
+  WholeRestorePlan,
+  WholeRestoreRequest,
+  ClusterDependencies,
+} from '../../../../../src/core/ports';
 import { consul } from '../../../../../src/systems/consul/definition';
 import { swarm } from '../../../../../src/systems/docker/swarmDefinition';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';

@@ -3,7 +3,12 @@ import { planUndo } from '../../../../../src/core/operations/undo/planUndo';
 import type { OpenedBackup, UndoSources } from '../../../../../src/core/operations/undo/planUndo';
 import { undo } from '../../../../../src/core/operations/undo/undo';
 import type { UndoChoices, UndoPlan } from '../../../../../src/core/plan';
-import type { Contents, ContentsObject, BackupFolderWriter, ClusterDependencies } from '../../../../../src/core/ports';
+import type {
+  Contents,
+  ContentsObject,
+  BackupFolderWriter,
+  ClusterDependencies,
+} from '../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../src/openpgp/encryptor';
 import type { ConsulClient } from '../../../../../src/systems/consul/api/client';
 import { createConsulUndoer } from '../../../../../src/systems/consul/restore/undoer';

@@ -11,7 +11,10 @@ import {
 } from '../../../../../src/systems/docker/restore/volumes/nameVolumes';
 import { planObjects } from '../../../../../src/systems/docker/restore/plan/planner';
 import { serviceMounts } from '../../../../../src/systems/docker/changes/unnamed';
-import { taskSlotOf, type MountedBy } from '../../../../../src/systems/docker/inventory/unnamedVolumes';
+import {
+  taskSlotOf,
+  type MountedBy,
+} from '../../../../../src/systems/docker/inventory/unnamedVolumes';
 import { node, service, sourceWith, targetWith, volume } from '../../../../support/swarm/restoring';
 
 const A = 'a'.repeat(64);

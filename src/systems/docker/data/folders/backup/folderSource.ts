@@ -3,9 +3,19 @@ import { isClusterBackupError } from '../../../../../core/errors';
 import type { HelperContainers, HelperMount } from '../../../helperContainers/helperContainers';
 import { TarReader } from '../../../../shared/tar/tarReader';
 import type { Definition } from '../../../archive/layout';
-import { contentRootOf, isWithin, machinePathOf, type MountedFolder } from '../../../objects/folders/folder';
+import {
+  contentRootOf,
+  isWithin,
+  machinePathOf,
+  type MountedFolder,
+} from '../../../objects/folders/folder';
 import type { PathReader } from '../pathReader';
-import { isLeftOutOf, literalPathOf, skippedPaths, type MachinePaths } from '../../../objects/folders/pathRules';
+import {
+  isLeftOutOf,
+  literalPathOf,
+  skippedPaths,
+  type MachinePaths,
+} from '../../../objects/folders/pathRules';
 
 /** An engine's machine, as a backup of its folders sees it. */
 export interface FolderMachine {

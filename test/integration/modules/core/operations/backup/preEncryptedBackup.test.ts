@@ -6,7 +6,16 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { downloadHosted } from '../../../../../../src/core/operations/backup/backup';
-import type { BackupSource, HostedBackups, RunContext, SnapshotFormat, SnapshotReport, SystemDefinition, BackupFolder, ClusterDependencies } from '../../../../../../src/core/ports';
+import type {
+  BackupSource,
+  HostedBackups,
+  RunContext,
+  SnapshotFormat,
+  SnapshotReport,
+  SystemDefinition,
+  BackupFolder,
+  ClusterDependencies,
+} from '../../../../../../src/core/ports';
 import { createEncryptor } from '../../../../../../src/openpgp/encryptor';
 import { snapshotErrors } from '../../../../../../src/systems/shared/snapshotErrors';
 import { openBackupFolder } from '../../../../../../src/backupFolder/backupFolder';

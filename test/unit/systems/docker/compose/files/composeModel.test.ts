@@ -3,7 +3,10 @@ import { pathMountsOf } from '../../../../../../src/systems/docker/objects/folde
 import { readComposeModel } from '../../../../../../src/systems/docker/compose/files/composeModel';
 import { wantedFilesOf } from '../../../../../../src/systems/docker/compose/files/wantedFiles';
 import { container } from '../../../../../support/swarm/containers';
-import { type ComposeCall, composeCallOf } from '../../../../../../src/systems/docker/objects/containers/composeCall';
+import {
+  type ComposeCall,
+  composeCallOf,
+} from '../../../../../../src/systems/docker/objects/containers/composeCall';
 
 const CALL: ComposeCall = {
   project: 'shop',

@@ -12,7 +12,11 @@ import {
 } from '../../../../../../src/systems/docker/compose/generate/document';
 import type { Definition } from '../../../../../../src/systems/docker/archive/layout';
 import { projectFolder } from '../../../../../support/snapshots/fixtures';
-import { definition, definitionsOf, type EngineLists } from '../../../../../support/swarm/definitions';
+import {
+  definition,
+  definitionsOf,
+  type EngineLists,
+} from '../../../../../support/swarm/definitions';
 
 /* eslint-disable @typescript-eslint/no-explicit-any -- specs are changed in all kinds of places */
 

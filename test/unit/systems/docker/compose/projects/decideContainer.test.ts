@@ -3,7 +3,12 @@ import { isStandaloneContainer } from '../../../../../../src/systems/docker/inve
 import { buildContainerRequest } from '../../../../../../src/systems/docker/objects/containers/createRequest';
 import type { JsonObject } from '../../../../../../src/systems/shared/jsonValues';
 import { resolveBackupScope } from '../../../../../../src/systems/docker/inventory/scope';
-import { bridge, container, engineBackup, engineWith } from '../../../../../support/swarm/containers';
+import {
+  bridge,
+  container,
+  engineBackup,
+  engineWith,
+} from '../../../../../support/swarm/containers';
 import { planOf } from '../../../../../support/swarm/restoring';
 
 const labels = (service: string, needs = '') => ({
