@@ -7,10 +7,12 @@ import { npm, root } from './install.mjs';
 import { notSampled } from './longTrials.mjs';
 
 const npmRun = (script) => npm('run', '--silent', script);
-/** With more room for new objects, ESLint needs a tenth less CPU time. */
+/** With more room for new objects, ESLint needs a tenth less CPU time. Its types nearly fill the default heap. */
 const withLargeHeap = (command) => ({
   ...command,
-  env: { NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=128` },
+  env: {
+    NODE_OPTIONS: `${process.env.NODE_OPTIONS ?? ''} --max-semi-space-size=128 --max-old-space-size=8192`,
+  },
 });
 const node = (...args) => ({ program: process.execPath, args });
 /** Most servers are written in Go. They collect garbage a third as often, and use more memory. */

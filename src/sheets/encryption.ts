@@ -75,6 +75,10 @@ export function withSecretAdvice(
 ): LeftFile[] {
   return left.map((one) => ({
     ...one,
-    error: { ...one.error, next: advice[one.reason] ?? one.error.next },
+    error: {
+      ...one.error,
+      ...(advice[one.reason] && { advice: undefined }),
+      next: advice[one.reason] ?? one.error.next,
+    },
   }));
 }

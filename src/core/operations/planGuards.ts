@@ -57,7 +57,11 @@ export function isPossible({ items, changes }: Pick<AnyPlan, 'items' | 'changes'
 export function assertNotBlocked(plan: AnyPlan, now = plan.items): void {
   const blockers = now.filter(({ severity }) => severity === 'blocker');
   if (blockers.length === 0) return;
-  throw notPossibleError(plan, blockers.map(({ title }) => title).join('; '), blockers[0]?.detail);
+  throw notPossibleError(
+    plan,
+    blockers.map(({ title }) => title).join('; '),
+    blockers[0]?.advice ?? blockers[0]?.detail,
+  );
 }
 
 /** @throws `core.notRestorable` if the plan has blockers, or nothing to write */

@@ -8,6 +8,7 @@ import type { UndoTarget } from '../../runtime/calls/undoOperations';
 import type { PlanOutcome } from '../../runtime/messages/planMessages';
 import { undoneMessage } from '../../sheets/undo';
 import { truncatedListText } from '../../text/figures';
+import { isSafetyBackupEnabled } from '../settings';
 import type { Replan } from './planSession';
 import type { Services } from '../services';
 import { showCommandError } from '../commands/runCommand';
@@ -29,7 +30,8 @@ interface ShownUndo extends PlanPage<UndoPlan> {
 
 /** Plans edited choices. A conflict is overwritten only in the version that the page has shown. */
 export function undoReplanner({ client, ui }: Services, target: UndoTarget): Replan<UndoPlan> {
-  return async ({ choices, known, safetyBackup }, signal) => {
+  return async ({ choices, known }, signal) => {
+    const safetyBackup = isSafetyBackupEnabled();
     let wanted = choices;
     let listed = known;
     for (;;) {

@@ -6,7 +6,7 @@ import {
   isClusterBackupError,
   rewordError,
 } from '../../../core/errors';
-import type { BackupRequest, BackupSource, RunContext, Standstill } from '../../../core/ports';
+import type { BackupRequest, BackupSource, RunContext } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { streamArchive, type SwarmArchiveWriter } from '../archive/archiveWriter';
 import { isMountedFile } from '../objects/mountedFiles';
@@ -99,11 +99,10 @@ function streamBackup(
     context,
     async (archive, run) => {
       const { dumps, images, secrets } = plan.serviceParts;
-      let stopping: Promise<void> | undefined;
       const stop =
         standstill && needsStop
           ? {
-              begin: () => (stopping ??= stopPrograms(standstill, plan, run)),
+              begin: () => standstill.begin(),
               writeHead: async () =>
                 writeHead(archive, plan, await withFilesReadAgain(connections, plan, lose, run)),
             }
@@ -147,18 +146,6 @@ function streamBackup(
     halfRestored: halfRestoredIn(plan),
     readLive,
   };
-}
-
-/** A stopped service loses its unnamed volumes even if the restore goes no further, so this says where the files are. */
-function stopPrograms(standstill: Standstill, { manifest }: BackupPlan, { log }: RunContext) {
-  for (const { name, node, mountedBy } of manifest.volumes) {
-    if (mountedBy === undefined) continue;
-    const { service, path } = mountedBy;
-    log.warn(
-      `Service ${service} loses its volume at ${path} when it stops. The files stay in volume ${name} on ${node}.`,
-    );
-  }
-  return standstill.begin();
 }
 
 async function writeHead(

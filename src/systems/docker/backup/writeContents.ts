@@ -10,7 +10,6 @@ import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan
 import { saveData } from './saveIncremental';
 import { ContentSpool } from '../data/pause/contentSpool';
 import { PausingReader } from '../data/pause/pausingReader';
-import { isUnnamedVolume } from '../inventory/unnamedVolumes';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from '../data/contents';
@@ -99,9 +98,6 @@ async function copyToArchive(
 ): Promise<void> {
   if (stop !== undefined) {
     for (const one of groups.flatMap(({ volumes }) => volumes)) {
-      // The engine deletes an unnamed volume with its task, unless another container has it too.
-      if (one.kind === 'volume' && isUnnamedVolume(one.name))
-        await reader.helpersOn(engineOf(one)).create({ volume: one.name }, context.signal);
       await reader.prepare(engineOf(one), one);
     }
     await stop.begin();

@@ -52,8 +52,9 @@ export async function callEngine<T = unknown>(
  * dockerode has one object for both, unless the caller passes `_query` and `_body`. Its own modem sends that object
  * twice, which would put the value of a new secret into the URL.
  */
-function queryAndBody({ path, options = {} }: Dial): Pick<EngineRequest, 'query' | 'body'> {
+function queryAndBody({ path, method, options = {} }: Dial): Pick<EngineRequest, 'query' | 'body'> {
   if (Object.keys(options).length === 0) return {};
+  if (method === 'GET' || method === 'DELETE') return { query: options };
   if (!path.endsWith('?')) return { body: options };
   if (path === '/containers/create?') {
     const { name, platform, ...body } = options;

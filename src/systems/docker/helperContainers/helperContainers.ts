@@ -398,6 +398,11 @@ export class RunHelpers {
     return helpers;
   }
 
+  /** Keeps everything that was created until the next run cleans up. */
+  async leave(): Promise<void> {
+    (await this.#journal?.catch(() => undefined))?.leaveForCleanup();
+  }
+
   /** Removes everything that was created. The next run cleans up what can't be removed now. */
   async close(): Promise<void> {
     const journal = await this.#journal?.catch(() => undefined);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { run } from '../../../programs/processes';
+import { untilRunning } from '../../../support/swarm/services';
 import { createService, inVolume, leftoverIds } from '../support/adapterFixture';
 import { sharedSwarm } from '../support/sharedSwarm';
 import { SwarmFixture, wipeEngine } from '../support/swarmFixture';
@@ -41,5 +42,26 @@ describe('Docker Swarm: the safety backup', function () {
     assert.equal(await leftoverIds(engine), '');
     const [, left = ''] = /The files stay in volume (\w+)/.exec(site.log.all.join()) ?? [];
     assert.equal(await inVolume(engine, left, 'cat row'), 'last\n');
+  });
+
+  it('leaves the files of a volume without a name if it is cancelled during the stop', async () => {
+    await untilRunning(engine, 'db', 1);
+    const ref = await site.backUp(engine);
+    await inVolume(engine, 'data', 'echo third > row');
+    const task = (await engine.docker('ps', '-q')).trim();
+    const mounts = await engine.docker('inspect', '-f', '{{.Mounts}}', task);
+    const [unnamed = ''] = /[0-9a-f]{64}/.exec(mounts) ?? [];
+    const cancel = new AbortController();
+    const progress = ({ phase }: { phase: string }) => {
+      if (phase.includes('Stopping service')) cancel.abort();
+    };
+    const choices = { only: [{ kind: 'volume', name: 'data' }], conflict: 'replace' as const };
+
+    await assert.rejects(
+      site.restore(ref, engine, { safetyBackup: true, choices, signal: cancel.signal, progress }),
+    );
+
+    await untilRunning(engine, 'db', 1);
+    assert.equal(await inVolume(engine, unnamed, 'cat row'), 'last\n');
   });
 });

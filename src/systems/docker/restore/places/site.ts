@@ -6,6 +6,7 @@ import { holdContainer, releaseContainers } from '../../compose/projects/hold';
 import { holdServices, releaseService } from '../../swarm/restore/holdServices';
 import { containerStateOf, serviceStateOf } from '../../inventory/heldState';
 import { recordVolumes } from '../../inventory/recordVolumes';
+import { keepingUnnamedVolumes } from '../../swarm/restore/keepUnnamed';
 
 /** Lets the core hold and release containers and services. */
 export function dockerSite(docker: DockerConnections): DataSite {
@@ -15,7 +16,12 @@ export function dockerSite(docker: DockerConnections): DataSite {
     async hold(users, context) {
       const reached = await docker.reach(context.signal, context.log);
       const services = users.flatMap((one) => serviceStateOf(one) ?? []);
-      await holdServices(reached, services, docker.connection.timeouts.drain, context);
+      await keepingUnnamedVolumes(
+        { reached, journals: docker.journals },
+        services,
+        context,
+        (stopping) => holdServices(reached, services, docker.connection.timeouts.drain, stopping),
+      );
       for (const state of users.flatMap((one) => containerStateOf(one) ?? []))
         await holdContainer(reached, state, context);
     },
