@@ -29,17 +29,17 @@ interface ShownUndo extends PlanPage<UndoPlan> {
 }
 
 /** Plans edited choices. A conflict is overwritten only in the version that the page has shown. */
-export function undoReplanner({ client, ui }: Services, target: UndoTarget): Replan<UndoPlan> {
+export function undoReplanner(services: Services, target: UndoTarget): Replan<UndoPlan> {
   return async ({ choices, known }, signal) => {
     const safetyBackup = isSafetyBackupEnabled();
     let wanted = choices;
     let listed = known;
     for (;;) {
       const params = { ...target, safetyBackup, choices: choicesByPath(listed, wanted) };
-      listed = await client.call('planUndo', params, { signal });
+      listed = await services.client.call('planUndo', params, { signal });
       const unseen = unseenOverwrites(known, listed);
       if (unseen.length === 0 || signal.aborted) return listed;
-      void ui.warn(
+      void services.ui.warn(
         `${truncatedListText(unseen, 3)} ${unseen.length === 1 ? 'was' : 'were'} changed again just now, so select the checkbox again to overwrite.`,
       );
       wanted = unseen.reduce((rest, id) => withConflictPolicy(rest, id, undefined), listed.choices);
