@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { readFile, writeFile } from 'node:fs/promises';
+import { readFile, rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { startConsul } from '../../programs/consul/server';
 import type { RunningConsul } from '../../programs/consul/server';
@@ -194,7 +194,9 @@ describe('The agent as a process', function () {
     await agent.waitForOutput(/prod: no schedules/);
     await configure(everySeconds(2));
     await waitFor('a backup', async () => (await backups()).length > 0 || undefined, AGENT_WAIT);
-    await writeFile(at.config, '{ "clusters": [');
+    // Written in place, the file is empty for a moment, which is a valid configuration without clusters.
+    await writeFile(`${at.config}.new`, '{ "clusters": [');
+    await rename(`${at.config}.new`, at.config);
     agent.child.kill('SIGHUP');
     await agent.waitForOutput(/error The configuration can't be read: .*\[config\.invalid\]/);
     const before = await agent.metric('runs_total', '{cluster="prod",result="done"}');
