@@ -6,6 +6,7 @@ import { startEtcd } from '../../programs/etcd/server';
 import type { RunningEtcd } from '../../programs/etcd/server';
 import { run } from '../../programs/processes';
 import { storedEtcdSnapshot, withPageCount } from '../../support/snapshots/etcd';
+import { waitFor } from '../../programs/wait';
 import { planRestore } from '../kubernetes/support/restoring';
 import { EtcdSite } from './etcdSite';
 
@@ -60,8 +61,12 @@ describe('An etcd with a separate WAL and the v2 API', () => {
       await site.run(['restore', file, '--to', 'prod', '--dry-run'], 3),
       /--data-dir/,
     );
-    const { out, err } = await site.cli.run(['rehearse', 'bad.db'], etcd.env);
-    assert.match(out + err, /panic:\s+invalid\s+freelist.*core\.notRestorable/s);
+    // A new file is imported only after it has stayed unchanged for a few seconds.
+    const output = await waitFor('the import', async () => {
+      const { out, err } = await site.cli.run(['rehearse', 'bad.db'], etcd.env);
+      return err.includes('vault.notImported') ? undefined : out + err;
+    });
+    assert.match(output, /panic:\s+invalid\s+freelist.*core\.notRestorable/s);
   });
 
   it('has a gap in its backup once it has v2 keys', async () => {
