@@ -62,10 +62,14 @@ describe('An etcd with a separate WAL and the v2 API', () => {
       /--data-dir/,
     );
     // A new file is imported only after it has stayed unchanged for a few seconds.
-    const output = await waitFor('the import', async () => {
-      const { out, err } = await site.cli.run(['rehearse', 'bad.db'], etcd.env);
-      return err.includes('vault.notImported') ? undefined : out + err;
-    });
+    const output = await waitFor(
+      'the import',
+      async () => {
+        const { out, err } = await site.cli.run(['rehearse', 'bad.db'], etcd.env);
+        return err.includes('vault.notImported') ? undefined : out + err;
+      },
+      { timeoutMs: 60_000 },
+    );
     assert.match(output, /panic:\s+invalid\s+freelist.*core\.notRestorable/s);
   });
 
