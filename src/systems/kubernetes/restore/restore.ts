@@ -94,6 +94,7 @@ export function objectRestore(
         steps,
         placesOf(dataPlan?.fills ?? [], steps),
         choices,
+        Boolean(stored ?? connections.settings.incremental),
       );
       const { fills = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
       const lacksSecrets =

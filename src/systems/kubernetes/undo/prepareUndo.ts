@@ -42,7 +42,16 @@ export async function prepareUndo(
   const client = await connections.client();
   const dryRun = new Cluster(client, context.signal, 'dryRun');
   const { steps, items, changed } = await planUnchanged(client, request, context);
-  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] }, request.choices);
+  const hasFiles = request.reports.some(({ incremental }) => incremental);
+  const isIncremental = Boolean(connections.settings.incremental);
+  await guardStarts(
+    dryRun,
+    connections.records,
+    steps,
+    { places: [], users: [] },
+    request.choices,
+    isIncremental || hasFiles,
+  );
   const planned = await planDeletions(
     dryRun,
     writes.flatMap((one) => (one.from === undefined && one.now ? sourceOf(one.now) : [])),
@@ -55,9 +64,7 @@ export async function prepareUndo(
 
   const deleted = new Set(planned.deletions.flatMap(({ id, cascade }) => [id, ...cascade.objects]));
   // Saving files needs restic and its image, which only incremental backups show to be there.
-  const savesFiles =
-    Boolean(connections.settings.incremental) ||
-    (isEncrypted && request.reports.some(({ incremental }) => incremental));
+  const savesFiles = isIncremental || (isEncrypted && hasFiles);
   const data = await planDeletedData(dryRun, savesFiles ? deleted : []);
   const saved = [...data.places.map(({ id }) => id), ...data.running.keys()];
   const isUser = ({ id }: { id: string }) => data.users.some((user) => user.id === id);

@@ -18,8 +18,7 @@ import { DataSelection } from './dataSelection';
 import { planLoad, isDumpOf } from './loads';
 import type { Load } from './loads';
 import { planFill } from './planFill';
-import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
-import { startedPlaces } from './startGuard';
+import { isActive, replacesData, startedPlaces, type DataPlanning, type Fill } from './fill';
 
 export interface DataPlan {
   fills: Fill[];
