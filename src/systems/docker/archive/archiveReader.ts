@@ -1,6 +1,7 @@
 import { createHash, type Hash } from 'node:crypto';
 import type { GzipPiece } from '../../../core/ports';
 import { snapshotErrors } from '../../shared/snapshotErrors';
+import type { SparseFiles } from '../../shared/tar/holes';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
 import { assertContentMatches, ContentVerifier, type ChecksumMode } from './contentVerifier';
@@ -46,6 +47,8 @@ export interface ArchiveListener {
    * @param piece the compressed piece, if the slice is all of its bytes
    */
   content?(slice: Buffer, settled: number, piece?: GzipPiece): void;
+  /** Called before the end of a content that has any. */
+  sparseFiles?(found: SparseFiles): void;
   contentEnd?(summary: ContentSummary): void;
 }
 
@@ -266,6 +269,7 @@ export class ArchiveReader {
   closeContent(): ContentSummary | undefined {
     if (this.open === undefined) return undefined;
     const summary = this.open.end();
+    if (this.open.sparse) this.listener.sparseFiles?.(this.open.sparse);
     this.contents.push(summary);
     this.closedFolders.add(summary.folder);
     this.open = undefined;

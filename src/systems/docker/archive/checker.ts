@@ -4,6 +4,7 @@ import { coreErrors, isClusterBackupError, type ClusterBackupError } from '../..
 import type { RecordStat, SnapshotChecker, SnapshotReport } from '../../../core/ports';
 import { EntryChecker } from '../../shared/tar/entryChecker';
 import { isRestorableTime } from '../../shared/tar/entryStates';
+import type { SparseFiles } from '../../shared/tar/holes';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { dataSummaries } from './listedData';
 import { ArchiveReader } from './archiveReader';
@@ -34,6 +35,8 @@ class ReportFacts {
   private readonly reasons = new Map<string, Refusal>();
   /** The number of entries with times that no engine can set, by folder. */
   private readonly lostTimes = new Map<string, number>();
+  /** `<saved bytes> <size>,<size> <folder>` for each content that has sparse files. */
+  private readonly sparseLines: string[] = [];
 
   definition({ kind, value }: Definition): void {
     if (kind !== 'node') return;
@@ -52,6 +55,10 @@ class ReportFacts {
 
   lostTime(folder: string): void {
     this.lostTimes.set(folder, (this.lostTimes.get(folder) ?? 0) + 1);
+  }
+
+  sparseFiles(folder: string, { savedBytes, sizes }: SparseFiles): void {
+    this.sparseLines.push(`${savedBytes} ${[...sizes].join()} ${folder}`);
   }
 
   /** Builds the report for the archive, or for the part read so far. */
@@ -120,6 +127,7 @@ class ReportFacts {
         ...defined({ headSha256: reader.head.sha256 }),
         ...(complete.length > 0 && { contents: complete.map(checksumLine) }),
         ...refusalFacts(reasons),
+        ...(this.sparseLines.length > 0 && { sparseFiles: [...this.sparseLines] }),
         ...(this.lostTimes.size > 0 && {
           lostTimes: [...this.lostTimes].map(([folder, count]) => `${count} ${folder}`),
         }),
@@ -217,6 +225,7 @@ export class SwarmChecker implements SnapshotChecker {
         this.folder = folder;
       },
       entry: (entry) => this.entry(entry),
+      sparseFiles: (found) => this.facts.sparseFiles(this.folder, found),
     });
   }
 

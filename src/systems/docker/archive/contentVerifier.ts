@@ -1,5 +1,6 @@
 import { createHash, type Hash } from 'node:crypto';
 import { snapshotErrors } from '../../shared/snapshotErrors';
+import { HoleCounter, mayBeSparse, type SparseFiles } from '../../shared/tar/holes';
 import type { TarEntry } from '../../shared/tar/tarHeaders';
 import { TarReader } from '../../shared/tar/tarReader';
 import { isPlainContent, PIECE_BYTES, type ContentSummary } from './layout';
@@ -14,7 +15,10 @@ type ContentCounts = Pick<
 export class InnerTar {
   /** Entries so far. */
   readonly counts: ContentCounts = { files: 0, directories: 0, links: 0, special: 0, fileBytes: 0 };
+  /** As `SparseFiles`, so far. */
+  readonly sparse = { sizes: new Set<number>(), savedBytes: 0 };
   private readonly reader: TarReader;
+  private large: { size: number; holes: HoleCounter } | undefined;
 
   /**
    * @param folder the content's folder in the archive, for messages
@@ -25,7 +29,11 @@ export class InnerTar {
     private readonly onEntry?: (entry: TarEntry) => void,
   ) {
     this.reader = new TarReader(
-      { entry: (entry) => this.count(entry) },
+      {
+        entry: (entry) => this.count(entry),
+        data: (buffer, start, end) => this.large?.holes.push(buffer, start, end),
+        entryEnd: () => this.countHoles(),
+      },
       { what: `The tar of ${folder}`, allowTrailingZeros: true },
     );
   }
@@ -47,6 +55,7 @@ export class InnerTar {
 
   private count(entry: TarEntry): void {
     this.onEntry?.(entry);
+    this.large = mayBeSparse(entry) ? { size: entry.size, holes: new HoleCounter() } : undefined;
     const { counts } = this;
     if (entry.type === 'file') {
       counts.files++;
@@ -54,6 +63,13 @@ export class InnerTar {
     } else if (entry.type === 'directory') counts.directories++;
     else if (entry.type === 'symlink' || entry.type === 'hardlink') counts.links++;
     else counts.special++;
+  }
+
+  private countHoles(): void {
+    const { large, sparse } = this;
+    if (large?.holes.savedBytes === undefined) return;
+    sparse.sizes.add(large.size);
+    sparse.savedBytes += large.holes.savedBytes;
   }
 }
 
@@ -93,6 +109,10 @@ export class ContentVerifier {
   /** The number of leading bytes that belong to accepted entries. */
   get settled(): number {
     return this.tar?.settled ?? this.bytes;
+  }
+
+  get sparse(): SparseFiles | undefined {
+    return this.tar?.sparse.sizes.size === 0 ? undefined : this.tar?.sparse;
   }
 
   /** Begins a piece. Throws `snapshot.missingMember`, `snapshot.tooLarge`. */

@@ -8,6 +8,7 @@ import type { RestoreRecord } from '../../../core/restoreRecord';
 import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layout';
 import type { NameMap } from '../objects/portable';
 import type { ImageLocation } from './images/imageLocation';
+import type { SparseFiles } from '../../shared/tar/holes';
 
 /** The backup that is restored: its manifest and objects. */
 export interface RestoreSource {
@@ -32,6 +33,8 @@ export interface SourceContent {
   refused?: Refusal;
   /** The number of files and folders whose times an engine can't set. */
   lostTimes?: number;
+  /** Not known for a content in a repository. */
+  sparse?: SparseFiles;
 }
 
 /** A node of the target. */

@@ -2,6 +2,7 @@ import { refusalsOf } from '../archive/refusals';
 import { defined } from '../../../core/util/defined';
 import { coreErrors } from '../../../core/errors';
 import type { SnapshotReport } from '../../../core/ports';
+import type { SparseFiles } from '../../shared/tar/holes';
 import type { SwarmHead } from '../archive/headReader';
 import type { ContentSummary } from '../archive/layout';
 import { nameMapOf } from '../objects/portable';
@@ -24,12 +25,17 @@ export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): 
   const refused = refusalsOf(facts);
   const refusedOf = (folder: string) => refused.find((one) => one.folder === folder);
   const lostTimes = new Map(factLines(facts['lostTimes']).map(parseCountLine));
+  const sparse = new Map(factLines(facts['sparseFiles']).map(parseSparseLine));
   // Content written to an in-memory volume is lost before a container sees it.
   const inMemory = new Set(definitions.flatMap((one) => (isInMemoryVolume(one) ? one.id : [])));
   const kept = manifest.volumes.filter(({ id }) => !inMemory.has(id));
   const contentOf = ({ id, folder }: { id: string; folder: string }): [string, SourceContent] => {
     const { sha256, bytes } = checksums.get(folder) ?? {};
-    const remarks = defined({ lostTimes: lostTimes.get(folder), refused: refusedOf(folder) });
+    const remarks = defined({
+      lostTimes: lostTimes.get(folder),
+      refused: refusedOf(folder),
+      sparse: sparse.get(folder),
+    });
     return [id, { folder, sha256, bytes, ...remarks }];
   };
   const contents = new Map([...kept, ...(manifest.folders ?? [])].map(contentOf));
@@ -64,6 +70,15 @@ function factLines(fact: SnapshotReport['facts'][string] | undefined): string[] 
 function parseCountLine(line: string): [string, number] {
   const [count = '', ...folder] = line.split(' ');
   return [folder.join(' '), Number(count)];
+}
+
+/** Parses `<saved bytes> <size>,<size> <folder>` from the verification report. */
+function parseSparseLine(line: string): [string, SparseFiles] {
+  const [saved = '', sizes = '', ...folder] = line.split(' ');
+  return [
+    folder.join(' '),
+    { savedBytes: Number(saved), sizes: new Set(sizes.split(',').map(Number)) },
+  ];
 }
 
 /** Parses `<sha256> <bytes> <folder>` from the verification report. */

@@ -39,6 +39,7 @@ import { locateImages } from '../changes/images/locateImage';
 import { assertDataPresent, withRefusedDevices } from './plan/neededData';
 import { openSavedBackup, type SavedBackup } from '../data/incremental/restore/walkBackup';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
+import { SparseWriters } from '../data/sparse/sparseWriters';
 import { Disks } from './space/disks';
 import { measurePlaces } from './space/placeSpace';
 import { changesOnlyState } from '../compose/projects/changeKinds';
@@ -186,6 +187,7 @@ async function buildPlan(
     source: finalInput.source,
     files: content.counts['File'] ?? Infinity,
     targets,
+    sparse: new SparseWriters(swarm, restic, context),
     disks: new Disks(swarm, restic, context.signal),
     signal: context.signal,
   });

@@ -14,6 +14,7 @@ import { RunState } from './apply/runState';
 import { ImageRun } from './apply/imageRun';
 import { NodeRestic } from '../data/incremental/restore/nodeRestic';
 import { repositoryContents } from '../data/incremental/restore/repositoryContent';
+import { SparseWriters } from '../data/sparse/sparseWriters';
 import { BLOCKER_CODES } from '../changes/model';
 import { walkBackup } from '../data/incremental/restore/walkBackup';
 import { applyDumps, areDumpChanges } from './dumps/restoreDumps';
@@ -56,6 +57,7 @@ class RestoreRun extends RunState {
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
   private restic: NodeRestic | undefined;
+  private sparse: SparseWriters | undefined;
 
   async run(): Promise<ChangeResult[]> {
     try {
@@ -106,6 +108,7 @@ class RestoreRun extends RunState {
     this.source = moveFolders(buildRestoreSource(head, request.content), request.choices);
     const contents = repositoryContents(head, request.content.incremental, request.data, context);
     this.restic = new NodeRestic(this.swarm, this.helpers, contents, context);
+    this.sparse = new SparseWriters(this.swarm, this.restic, context);
     let reached = await this.swarm.reach(context.signal, context.log);
     const definition = this.source.definitions.find(({ kind }) => kind === 'swarm');
     const address = request.choices.answers?.['initSwarm'] ?? '';
@@ -171,6 +174,7 @@ class RestoreRun extends RunState {
     let work: VolumeTask;
     try {
       work = this.volumeTask(change);
+      work.sparse = this.sparse?.find(work.on, folder);
       // restic would write into files that programs have open, while the engine replaces them.
       if (change.code !== BLOCKER_CODES.volumeInUse)
         work.restic = await this.restic?.find(work.on, folder);

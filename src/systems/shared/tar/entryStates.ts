@@ -1,4 +1,5 @@
 import { createHash, type Hash } from 'node:crypto';
+import { HoleCounter, mayBeSparse } from './holes';
 import type { TarEntry, TarEntryType } from './tarHeaders';
 import { TarReader } from './tarReader';
 
@@ -16,6 +17,8 @@ export interface EntryState {
   time: number;
   /** Set if the engine can't set its time. Never compared. */
   hasLostTime?: true;
+  /** As `HoleCounter.savedBytes`. */
+  savedBytes?: number | undefined;
   /** The target of a symbolic link, or the first path of a hard-linked file. One character for each byte. */
   link: string;
   /** `major:minor`. */
@@ -48,6 +51,7 @@ interface Options {
 export class EntryStateReader {
   private readonly reader: TarReader;
   private entry: { path: string; entry: TarEntry; hash: Hash | undefined } | undefined;
+  private holes: HoleCounter | undefined;
 
   constructor(
     private readonly onEntry: (path: string, state: EntryState) => void,
@@ -59,12 +63,18 @@ export class EntryStateReader {
           const path = normalizeEntryPath(entry.rawPath);
           const hash = entry.stored > 0 ? createHash('sha256') : undefined;
           this.entry = isWanted(path, entry) ? { path, entry, hash } : undefined;
+          this.holes = this.entry && mayBeSparse(entry) ? new HoleCounter() : undefined;
         },
-        data: (buffer, start, end) => this.entry?.hash?.update(buffer.subarray(start, end)),
+        data: (buffer, start, end) => {
+          this.entry?.hash?.update(buffer.subarray(start, end));
+          this.holes?.push(buffer, start, end);
+        },
         entryEnd: () => {
           if (this.entry === undefined) return;
           const { path, entry, hash } = this.entry;
-          this.onEntry(path, tarEntryStateOf(entry, hash?.digest('base64') ?? ''));
+          const state = tarEntryStateOf(entry, hash?.digest('base64') ?? '');
+          if (this.holes) state.savedBytes = this.holes.savedBytes;
+          this.onEntry(path, state);
         },
       },
       { what, allowTrailingZeros: true },

@@ -13,6 +13,8 @@ export interface EntryNames {
   /** The target of a hard link. */
   link?: string;
   owner?: { uid: number; gid: number };
+  /** Its content does not follow. */
+  isEmptied?: boolean;
 }
 
 /** Maps the pax keys for names to the equivalent GNU header types. */
@@ -23,7 +25,7 @@ const GNU_NAME_TYPES = { path: 'L', linkpath: 'K' } as const;
  *
  * @param head all headers of the entry: the extended ones with their contents, then the main header
  */
-export function renameTarEntry(head: Buffer, { path, link, owner }: EntryNames): Buffer {
+export function renameTarEntry(head: Buffer, { path, link, owner, isEmptied }: EntryNames): Buffer {
   const records = new Map<string, Buffer>();
   const mainHeader = head.subarray(head.length - TAR_BLOCK_BYTES);
   for (let at = 0; at < head.length - TAR_BLOCK_BYTES;) {
@@ -41,6 +43,7 @@ export function renameTarEntry(head: Buffer, { path, link, owner }: EntryNames):
   if (path !== undefined) records.set('path', Buffer.from(path, 'latin1'));
   if (link !== undefined) records.set('linkpath', Buffer.from(link, 'latin1'));
   for (const [key, id] of Object.entries(owner ?? {})) records.set(key, Buffer.from(String(id)));
+  if (isEmptied === true) records.set('size', Buffer.from('0'));
   return withPaxRecords(mainHeader, records);
 }
 

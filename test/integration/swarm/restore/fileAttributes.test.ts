@@ -75,7 +75,7 @@ describe('Docker Swarm: the backup and restore of a volume’s files', function 
     assert.doesNotMatch(after ?? '', /user\.note/);
   });
 
-  it('loses sockets, parts of a second and the holes of sparse files', async () => {
+  it('loses sockets, parts of a second and the holes of small sparse files', async () => {
     const [sockets, lost] = await both('find . -type s');
     assert.deepEqual([sockets?.trim(), lost], ['./socket', '']);
     const [fraction, whole] = await both("find times -printf '%T+'");

@@ -19,7 +19,7 @@ export async function openFolderSink(
   task: VolumeTask,
   run: RunState,
 ): Promise<ContentSink | undefined> {
-  const { change, content, records, context } = task;
+  const { change, content, sparse, records, context } = task;
   const { id, kind, action, differences = [], destructive } = change;
   const { swarm, helpers, source, request, results } = run;
   try {
@@ -38,7 +38,16 @@ export async function openFolderSink(
     const onDone = (failure: Error | undefined) =>
       failure === undefined ? results.done(id, message) : results.failed(id, failure.message);
     const listing = swarm.preparation.listings.get(content?.folder ?? '');
-    const sink = new FolderSink({ change, target, content, listing, records, context, onDone });
+    const sink = new FolderSink({
+      change,
+      target,
+      content,
+      listing,
+      sparse,
+      records,
+      context,
+      onDone,
+    });
     return await (task.restic ? sink.unpack(task.restic) : sink.begin());
   } catch (error) {
     run.fail(id, error);

@@ -14,6 +14,7 @@ import type { ContentSink } from '../../archive/walkArchive';
 import { plainName } from '../../data/incremental/restore/listContents';
 import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace } from '../../data/incremental/restore/resticPlace';
+import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import type { Listing } from '../../cluster/preparation';
 import type { SourceContent } from '../../changes/model';
 import { assertContentUnchanged } from '../../changes/source';
@@ -34,6 +35,7 @@ interface FolderTask {
   content: SourceContent | undefined;
   /** The content's entries. A folder that is replaced through the engine needs them. */
   listing: Listing | undefined;
+  sparse: SparseWriter | undefined;
   records: VolumeRecords;
   context: RunContext;
   /** Receives the error, or undefined on success. */
@@ -75,7 +77,9 @@ export class FolderSink implements ContentSink {
     if (change.destructive === true && found === 'folder' && target.folder.Type === 'folder')
       await this.makeRoom();
     const root = await this.createRoot();
-    this.upload = new TarUpload(this.subject, (body, failed) => this.send(root, body, failed));
+    this.upload = new TarUpload(this.subject, { folder: root }, this.task.sparse, (body, failed) =>
+      this.send(root, body, failed),
+    );
     return this;
   }
 
@@ -206,13 +210,14 @@ export class FolderSink implements ContentSink {
 
   /** The engine deletes each file just before it writes that file. All other space has to be freed first. */
   private async makeRoom(): Promise<void> {
-    const { listing, target } = this.task;
+    const { listing, target, sparse } = this.task;
     if (listing === undefined) throw new Error(`${this.subject} was not listed.`);
     const names: string[] = [];
     for (const [name, { isFolder, size }] of listing) {
       if (this.isLeftAlone(name, { type: isFolder ? 'directory' : 'file' })) continue;
+      const leastBytes = sparse?.sizes.has(size) === true ? 0 : size;
       const shrinks =
-        (this.large.get(name) ?? 0) - size >= LARGE_BYTES && !target.nested.includes(name);
+        (this.large.get(name) ?? 0) - leastBytes >= LARGE_BYTES && !target.nested.includes(name);
       if (this.isOtherKind(name, isFolder) || shrinks) names.push(name);
     }
     await this.delete([

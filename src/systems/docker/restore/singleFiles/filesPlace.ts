@@ -7,11 +7,10 @@ import { listText } from '../../../../text/figures';
 import { markedPlaces } from '../../../../core/restoreRecord';
 import { pathBytes } from '../../../../core/contents/pathName';
 import { warning } from '../../../../core/planLines';
-import { inBlocks } from '../../../../restic/read/inPlace/helperFiles';
 import { BLOCKER_CODES, type Planning, acceptsBlocker, decideOverwrite } from '../../changes/model';
 import type { Definition } from '../../archive/layout';
-import { type FileSelection, fileId } from './savedFiles';
-import type { VolumeFiles, LiveFiles } from './liveFiles';
+import type { FileSelection } from './savedFiles';
+import type { VolumeFiles } from './liveFiles';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
 import { parentOf } from '../../data/folders/write/deleteEntries';
 import { placeIdOf } from '../../changes/placeIds';
@@ -84,24 +83,6 @@ export function planFilesPlace(
     place,
     stopping,
   };
-}
-
-/** As `Space.growth`. The engine deletes each file before it writes it, but a file that a program has open keeps its space. */
-export function growthByFiles(
-  { changes, stopping }: PlannedFiles,
-  volume: string,
-  live: LiveFiles,
-): number {
-  const sizes = new Map(
-    [...live.files].map(([path, { size }]) => [fileId(volume, path, false), size]),
-  );
-  let growth = 0;
-  let most = 0;
-  for (const { id, bytes = 0 } of changes.filter(isActiveChange)) {
-    growth += inBlocks(bytes) - (stopping ? inBlocks(sizes.get(id) ?? 0) : 0);
-    most = Math.max(most, growth);
-  }
-  return most;
 }
 
 const isFile = ({ id }: PlannedChange) => !id.endsWith('/');

@@ -11,6 +11,8 @@ import type { EntryNames } from '../../../shared/tar/renamedEntry';
 import type { TarEntry } from '../../../shared/tar/tarHeaders';
 import type { ContentSummary } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';
+import type { Store } from '../../data/folders/write/deleteEntries';
+import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import { stopsUsers } from './filesPlace';
 import { decideFiles } from './decideFiles';
 import { newerLogs } from './filesTogether';
@@ -28,6 +30,8 @@ interface FilesTask {
   choices: RestoreChoices;
   checked: SourceContent | undefined;
   files: VolumeFiles;
+  store: Store;
+  sparse: SparseWriter | undefined;
   /** Set if files are replaced. Only then does the safety backup have the volume. */
   deleteFiles: ((paths: string[]) => Promise<void>) | undefined;
 }
@@ -53,7 +57,7 @@ export class FilesSink implements ContentSink {
     private readonly work: FilesTask,
     private readonly onResult: (result: ChangeResult) => void,
   ) {
-    const { volume, changes, files } = work;
+    const { volume, changes, files, store, sparse } = work;
     const subject = `The content of ${volume}`;
     this.changes = new Map(changes.map((change) => [change.id, change]));
     this.contentTargets = new Map(
@@ -77,7 +81,7 @@ export class FilesSink implements ContentSink {
     const replacesKinds = changes.some(
       (one) => isActiveChange(one) && one.code === BLOCKER_CODES.otherKind,
     );
-    this.upload = new TarUpload(subject, (body) =>
+    this.upload = new TarUpload(subject, store, sparse, (body) =>
       files.write(body, { replacesKinds, timeout: FLUSH_TIMEOUT_SECONDS }),
     );
   }

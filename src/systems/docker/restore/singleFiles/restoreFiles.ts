@@ -15,7 +15,6 @@ import type { DockerConnections } from '../../cluster/connections';
 import { secretFilesOf } from '../../compose/files/secretPaths';
 import {
   type PlannedFiles,
-  growthByFiles,
   lookAtNewFiles,
   planFilesPlace,
   replacesFiles,
@@ -35,6 +34,8 @@ import type { ApplyRequest } from '../apply/runState';
 import { deleteEntries } from '../../data/folders/write/deleteEntries';
 import { withRelatedFiles } from './filesTogether';
 import { Disks } from '../space/disks';
+import { SparseWriters } from '../../data/sparse/sparseWriters';
+import { measureFiles } from './filesSpace';
 import { FilesSink } from './filesSink';
 import { VolumeFiles } from './liveFiles';
 import type { RestoreSource, TargetFacts } from '../../changes/model';
@@ -72,8 +73,6 @@ export async function planFiles(
 ): Promise<ItemisedPlan> {
   context.progress({ phase: 'Looking for the files in the backup' });
   const volumes = await openVolumes(swarm, source, { choices, kind: 'plan' }, context);
-  const restic = new NodeRestic(swarm, volumes.helpers, backup.inRepositories, context);
-  const disks = new Disks(swarm, restic, context.signal);
   const changes: PlannedChange[] = [];
   const items: PlanLine[] = [];
   const planned: PlannedFiles[] = [];
@@ -94,9 +93,9 @@ export async function planFiles(
           files.exists(pathBytes(path).toString('latin1')).catch(() => false);
         if (own.place) {
           items.push(...(await databaseFolderLines(id, [...selection.paths.keys()], exists)));
-          const disk = await disks.diskOf(on, store);
-          own.place.space =
-            'because' in disk ? disk : { ...disk, growth: growthByFiles(own, id, live) };
+          const folder = source.contents.get(id)?.folder ?? '';
+          const chosen = { id, folder, on, store, saved, live };
+          own.place.space = await measureFiles(own, chosen, volumes);
         }
         planned.push(own);
         for (const change of own.changes) changes.push(change);
@@ -189,7 +188,7 @@ export async function applyFiles(
         context.progress({ phase: `Restoring files of ${id}` });
         const report = (result: ChangeResult) => void results.set(result.id, result);
         try {
-          const { files, definition, on, deleteFiles } = await volumes.open(id);
+          const { files, definition, on, store, deleteFiles } = await volumes.open(id);
           const active = volumeChanges.filter(isActiveChange);
           const place = placeIdOf(definition, undefined, volumes.planning);
           const { definitions } = volumes.live.target;
@@ -207,6 +206,8 @@ export async function applyFiles(
               choices,
               checked,
               files,
+              store,
+              sparse: volumes.sparse.find(on, folder),
               deleteFiles: replacesFiles(active) ? deleteFiles : undefined,
             },
             report,
@@ -263,6 +264,7 @@ async function openVolumes(
   const helpers = new RunHelpers(swarm.journals, kind, context.log);
   const { signal } = context;
   const targets = new TargetFolders({ source, choices }, live, { swarm, helpers, signal });
+  const restic = new NodeRestic(swarm, helpers, new Map(), context);
   const facts: TargetFacts = {
     images: new Map(),
     contents: new Map(),
@@ -276,7 +278,9 @@ async function openVolumes(
   return {
     secretFiles: secretFilesOf({ source, target: live.target, choices }),
     live,
-    helpers,
+    signal,
+    disks: new Disks(swarm, restic, signal),
+    sparse: new SparseWriters(swarm, restic, context),
     planning: emptyPlanning({ source, target: live.target, choices, payloads: {}, facts }),
     async open(volume: string) {
       const { definition, node } = locate(volume);

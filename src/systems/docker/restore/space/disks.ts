@@ -22,6 +22,7 @@ import {
   isLocalPath,
   listLocal,
   localDiskOf,
+  statLocal,
   type Disk,
   type UsedEntry,
 } from '../../data/incremental/restore/localDisk';
@@ -29,6 +30,8 @@ import { externalStorageOf } from '../../objects/volumeStorage';
 
 const volumeSchema = z.looseObject({ Mountpoint: z.string() });
 const ZEROS = Buffer.alloc(BLOCK_BYTES);
+/** More names may not fit on a command line, so everything is listed instead. */
+const MAX_LISTED_NAMES = 20;
 
 export interface Usage {
   bytes: number;
@@ -78,6 +81,35 @@ export class Disks {
     );
   }
 
+  /**
+   * Corrects the sizes of files that take less space, because they have holes. Only where the disk can be seen.
+   *
+   * @param sizes by relative names, with one character for each byte
+   */
+  async allocatedTo(
+    on: NodeEngine,
+    store: Store,
+    sizes: ReadonlyMap<string, number>,
+  ): Promise<ReadonlyMap<string, number>> {
+    const names = [...sizes].flatMap(([name, size]) => (size > BLOCK_BYTES ? name : []));
+    if (names.length === 0) return sizes;
+    const correct = async (entries: AsyncIterable<Pick<UsedEntry, 'name' | 'allocated'>>) => {
+      const corrected = new Map(sizes);
+      for await (const { name, allocated } of entries)
+        if (allocated < (sizes.get(name) ?? 0)) corrected.set(name, allocated);
+      return corrected;
+    };
+    const path = await this.localPathOf(on, store);
+    const include = names.length > MAX_LISTED_NAMES ? undefined : names;
+    return (
+      (path === undefined
+        ? undefined
+        : await correct(statLocal(path, names)).catch(() => undefined)) ??
+      (await this.inHelper(on, store, (shell) => correct(this.listInHelper(shell, include)))) ??
+      sizes
+    );
+  }
+
   private async localPathOf(on: NodeEngine, store: Store): Promise<string | undefined> {
     const path = 'folder' in store ? store.folder : await this.folderOf(on, store.volume);
     return path !== undefined && (await isLocalPath(this.swarm, on, path)) ? path : undefined;
@@ -110,8 +142,8 @@ export class Disks {
     );
   }
 
-  private async *listInHelper(shell: HelperShell): AsyncGenerator<UsedEntry> {
-    for await (const one of listLive(shell, { path: DATA_ROOT }, true, this.signal))
+  private async *listInHelper(shell: HelperShell, include?: string[]): AsyncGenerator<UsedEntry> {
+    for await (const one of listLive(shell, { path: DATA_ROOT, include }, true, this.signal))
       if (one.name !== '' && one.mount === undefined)
         yield { ...one, isFolder: one.type === 'directory' };
   }

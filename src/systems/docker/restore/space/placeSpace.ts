@@ -19,8 +19,10 @@ import { listContents } from '../../data/incremental/restore/listContents';
 import type { NodeRestic } from '../../data/incremental/restore/nodeRestic';
 import { folderPlace, type ResticPlace } from '../../data/incremental/restore/resticPlace';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
+import { entryNameOf } from '../../data/folders/write/createParents';
 import type { Store } from '../../data/folders/write/deleteEntries';
 import type { TargetFolder } from '../../data/folders/write/targetFolder';
+import type { SparseWriters } from '../../data/sparse/sparseWriters';
 import type { TargetFolders } from '../folders/targetFolders';
 import { BLOCKER_CODES, type RestoreSource } from '../../changes/model';
 import type { ListedEntry } from '../../cluster/preparation';
@@ -38,6 +40,7 @@ interface Measuring {
   live: LiveTarget;
   targets: TargetFolders;
   restic: NodeRestic;
+  sparse: SparseWriters;
   disks: Disks;
   signal: AbortSignal;
 }
@@ -50,6 +53,8 @@ interface Written extends LocalChange {
   target: TargetFolder | undefined;
   /** Undefined if the volume or folder is created. */
   existing: ResticPlace | undefined;
+  /** By the holes that are kept. */
+  savedBytes: number;
 }
 
 /**
@@ -98,13 +103,13 @@ export async function measurePlaces(
 async function writtenPlaces(
   places: readonly Place[],
   changes: readonly LocalChange[],
-  { source, live, targets }: Measuring,
+  { source, live, targets, sparse }: Measuring,
 ) {
   const written: Written[] = [];
   for (const local of changes) {
     const { id, action, name, target: volume = name } = local.change;
     const place = places.find(({ change }) => change === id);
-    const folder = source.contents.get(id)?.folder;
+    const { folder, sparse: files } = source.contents.get(id) ?? {};
     const on = live.engines.get(local.node ?? '');
     if (place === undefined || folder === undefined || on === undefined) continue;
     const target = targets.has(id) ? await targets.find(id).catch(() => undefined) : undefined;
@@ -112,7 +117,17 @@ async function writtenPlaces(
       ? target.status.state === 'exists' && target.status.type === 'folder'
       : action === 'update';
     const existing = target ? folderPlace(target) : { store: { volume } };
-    written.push({ ...local, place, folder, on, target, existing: exists ? existing : undefined });
+    const savedBytes =
+      files && (await sparse.prepare(on, folder, files.sizes)) ? files.savedBytes : 0;
+    written.push({
+      ...local,
+      place,
+      folder,
+      on,
+      target,
+      existing: exists ? existing : undefined,
+      savedBytes,
+    });
   }
   return written;
 }
@@ -167,7 +182,7 @@ async function storeAround({ target, definition, on }: Written): Promise<Store |
   return { folder: `${on.info.DockerRootDir ?? '/var/lib/docker'}/volumes` };
 }
 
-/** What the engine writes for a content. It fills the holes of sparse files. */
+/** What the engine writes for a content, if it fills the holes of sparse files. */
 class TarSize {
   bytes = 0;
   inodes = 0;
@@ -209,7 +224,10 @@ async function tarFromRepository(one: Written, { backup }: Measuring): Promise<T
 
 async function growthBy(tar: TarSize, one: Written, from: Measuring) {
   const freed = await freedBy(tar, one, from);
-  return { growth: tar.bytes - freed.bytes, inodeGrowth: tar.inodes - freed.inodes };
+  return {
+    growth: tar.bytes - one.savedBytes - freed.bytes,
+    inodeGrowth: tar.inodes - freed.inodes,
+  };
 }
 
 async function freedBy(
@@ -220,10 +238,13 @@ async function freedBy(
   const nothing = { bytes: 0, inodes: 0 };
   // Open files keep their space.
   if (!place.isReplaced || change.code === BLOCKER_CODES.volumeInUse) return nothing;
-  if (existing === undefined)
-    return target?.status.state === 'exists'
-      ? { bytes: inBlocks(target.status.size), inodes: 1 }
-      : nothing;
+  if (existing === undefined) {
+    if (target?.status.state !== 'exists') return nothing;
+    const { dir: folder, base } = posix.parse(target.realPath);
+    const name = entryNameOf(base);
+    const sizes = await disks.allocatedTo(on, { folder }, new Map([[name, target.status.size]]));
+    return { bytes: inBlocks(sizes.get(name) ?? 0), inodes: 1 };
+  }
   const isDeleted = (name: string, isFolder: boolean) =>
     target?.isKept(name, { type: isFolder ? 'directory' : 'file' }) !== true &&
     ![...foreign].some((one) => isWithin(name, one));

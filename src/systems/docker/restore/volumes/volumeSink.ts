@@ -23,6 +23,7 @@ import { buildCreateRequest, NO_IDS } from '../../objects/createRequest';
 import { assertContentUnchanged } from '../../changes/source';
 import type { ChangeTask } from '../../changes/changeTask';
 import type { ContentOnNode } from '../../data/incremental/restore/nodeRestic';
+import type { SparseWriter } from '../../data/sparse/sparseWriters';
 import { emptyInPlace } from '../../data/folders/write/deleteEntries';
 import { externalStorageOf } from '../../objects/volumeStorage';
 
@@ -35,6 +36,7 @@ export interface VolumeTask extends Pick<ChangeTask, 'change' | 'definition' | '
   helpers: RunHelpers;
   /** With it, restic writes the content on the node. */
   restic?: ContentOnNode | undefined;
+  sparse?: SparseWriter | undefined;
   /** The existing volume is kept, because only its content differs. */
   isInPlace: boolean;
   /** Deletes the containers that keep the engine from deleting the volume. */
@@ -163,8 +165,11 @@ export class VolumeSink implements ContentSink {
     if (this.work.restic) return this.unpack(this.work.restic);
     try {
       await createTargetVolume(this.work, () => (this.isCreated = true));
-      const subject = `The content of ${this.work.change.id}`;
-      this.upload = new TarUpload(subject, (body, failed) => this.send(body, failed));
+      const { change, sparse } = this.work;
+      const store = { volume: change.target ?? change.name };
+      this.upload = new TarUpload(`The content of ${change.id}`, store, sparse, (body, failed) =>
+        this.send(body, failed),
+      );
     } catch (error) {
       this.failure = error;
     }

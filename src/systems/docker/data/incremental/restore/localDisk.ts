@@ -60,14 +60,22 @@ export interface UsedEntry {
   links: number;
 }
 
+/** @throws if this user may not see one of the files */
+export async function* statLocal(path: string, names: Iterable<string>) {
+  for (const name of names)
+    yield { name, allocated: (await lstat(bytesOf(path, name))).blocks * 512 };
+}
+
+function bytesOf(path: string, name: string): Buffer {
+  return Buffer.concat([Buffer.from(`${path}/`), Buffer.from(name, 'latin1')]);
+}
+
 /** @throws if this user may not read all folders */
 export async function* listLocal(path: string, below = ''): AsyncGenerator<UsedEntry> {
-  const bytesOf = (name: string) =>
-    Buffer.concat([Buffer.from(`${path}/`), Buffer.from(name, 'latin1')]);
-  const { dev } = await stat(bytesOf(below));
-  for await (const child of await opendir(bytesOf(below), { encoding: 'latin1' })) {
+  const { dev } = await stat(bytesOf(path, below));
+  for await (const child of await opendir(bytesOf(path, below), { encoding: 'latin1' })) {
     const name = posix.join(below, child.name);
-    const found = await lstat(bytesOf(name)).catch(() => undefined);
+    const found = await lstat(bytesOf(path, name)).catch(() => undefined);
     if (found?.dev !== dev) continue;
     const isFolder = found.isDirectory();
     yield {

@@ -1,0 +1,77 @@
+import { messageOf, throwIfCancelled } from '../../../../core/errors';
+import type { HelperShell, RunContext } from '../../../../core/ports';
+import { HOLE_BYTES } from '../../../shared/tar/holes';
+import type { DockerConnections } from '../../cluster/connections';
+import type { NodeEngine } from '../../cluster/engines';
+import { isPodman } from '../../images/engineImages';
+import type { Store } from '../folders/write/deleteEntries';
+import { ensureHelperImage } from '../incremental/backup/helperImage';
+import { withResticOn } from '../incremental/backup/resticHelper';
+import type { NodeRestic } from '../incremental/restore/nodeRestic';
+import { SparseFile } from './sparseFile';
+
+/** What the upload of a content needs to keep the holes of its files. */
+export interface SparseWriter {
+  /** As in `SparseFiles`. */
+  sizes: ReadonlySet<number>;
+  /** Runs work with a helper that has the store at `TARGET`. */
+  withShell(store: Store, work: (shell: HelperShell) => Promise<void>): Promise<void>;
+  signal: AbortSignal;
+}
+
+/** Decides for each content whether a helper writes its sparse files. Otherwise the engine fills their holes. */
+export class SparseWriters {
+  constructor(
+    private readonly swarm: DockerConnections,
+    private readonly restic: NodeRestic,
+    private readonly context: RunContext,
+  ) {}
+
+  /**
+   * For the plan. Pulls restic's image if there are sparse files.
+   *
+   * @param folder the content's, in the archive
+   * @returns whether holes are kept
+   */
+  async prepare(on: NodeEngine, folder: string, sizes: ReadonlySet<number> | undefined) {
+    const { keepsHoles, sparseSizes } = this.swarm.preparation;
+    sparseSizes.delete(folder);
+    if (sizes === undefined || sizes.size === 0) return false;
+    const probing = keepsHoles.get(on.engine.where) ?? this.probe(on);
+    keepsHoles.set(on.engine.where, probing);
+    if (!(await probing)) return false;
+    sparseSizes.set(folder, sizes);
+    return true;
+  }
+
+  /** Returns what the plan has prepared. */
+  find(on: NodeEngine, folder: string): SparseWriter | undefined {
+    const sizes = this.swarm.preparation.sparseSizes.get(folder);
+    const { signal } = this.context;
+    const withShell: SparseWriter['withShell'] = async (store, work) =>
+      withResticOn(await this.restic.hostOn(on), [{ ...store, writable: true }], signal, work);
+    return sizes && { sizes, withShell, signal };
+  }
+
+  private async probe(on: NodeEngine): Promise<boolean> {
+    const { signal, log } = this.context;
+    // With remapped users, a helper can't enter every folder that the engine writes to.
+    if (isPodman(on) || String(on.info['SecurityOptions']).includes('name=userns')) return false;
+    try {
+      const host = await this.restic.hostOn(on);
+      await ensureHelperImage(host, this.context);
+      await withResticOn(host, [], signal, async (shell) => {
+        const sample = Buffer.alloc(HOLE_BYTES + 1).fill(1, HOLE_BYTES);
+        const empty = { path: '/tmp/sparse', size: sample.length, mtime: 0 };
+        const file = new SparseFile(shell, empty, signal);
+        await file.write(sample);
+        await file.end();
+      });
+      return true;
+    } catch (error) {
+      throwIfCancelled(signal);
+      log.info(`The holes of sparse files are filled on ${on.node}. ${messageOf(error)}`);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,66 @@
+import { throwIfCancelled } from '../../../../core/errors';
+import type { Space, Unknown } from '../../../../core/ports';
+import { isActiveChange } from '../../../../core/restoreChoices';
+import { inBlocks, unknownBecause } from '../../../../restic/read/inPlace/helperFiles';
+import type { NodeEngine } from '../../cluster/engines';
+import type { Store } from '../../data/folders/write/deleteEntries';
+import type { SparseWriters } from '../../data/sparse/sparseWriters';
+import type { Disks } from '../space/disks';
+import type { PlannedFiles } from './filesPlace';
+import type { LiveFiles } from './liveFiles';
+import { fileId, type SavedFiles } from './savedFiles';
+
+interface ChosenFiles {
+  /** The ID of the volume or mounted folder. */
+  id: string;
+  /** Its content's, in the archive. */
+  folder: string;
+  on: NodeEngine;
+  store: Store;
+  saved: SavedFiles;
+  live: LiveFiles;
+}
+
+/** Prepares the writing of sparse files, and returns the space for all files that are written. */
+export async function measureFiles(
+  { changes, stopping }: PlannedFiles,
+  { id, folder, on, store, saved, live }: ChosenFiles,
+  { disks, sparse, signal }: { disks: Disks; sparse: SparseWriters; signal: AbortSignal },
+): Promise<Space | Unknown> {
+  const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
+  const written = [...saved.files].flatMap(([path, entry]) => {
+    const change = active.get(fileId(id, path, entry.type === 'directory'));
+    if (change === undefined) return [];
+    // A further name counts like its file, because the existing one is counted as freed.
+    const state =
+      entry.type === 'hardlink'
+        ? (saved.files.get(entry.link) ?? saved.origins.get(entry.link))
+        : entry;
+    return { path, size: state?.size ?? 0, savedBytes: state?.savedBytes };
+  });
+  const sizes = written.flatMap(({ size, savedBytes }) => (savedBytes === undefined ? [] : size));
+  const keepsHoles = await sparse.prepare(on, folder, new Set(sizes));
+  const disk = await disks.diskOf(on, store);
+  if ('because' in disk) return disk;
+
+  /** The engine deletes each file before it writes it. */
+  const spaceWith = (freed: ReadonlyMap<string, number>): Space => {
+    let now = 0;
+    let growth = 0;
+    for (const { path, size, savedBytes = 0 } of written) {
+      now += inBlocks(size) - (keepsHoles ? savedBytes : 0) - inBlocks(freed.get(path) ?? 0);
+      growth = Math.max(growth, now);
+    }
+    return { ...disk, growth };
+  };
+  const rough = spaceWith(new Map());
+  // A file that a program has open keeps its space.
+  if (stopping === undefined || rough.growth <= disk.free) return rough;
+  const existing = new Map(written.map(({ path }) => [path, live.files.get(path)?.size ?? 0]));
+  try {
+    return spaceWith(await disks.allocatedTo(on, store, existing));
+  } catch (error) {
+    throwIfCancelled(signal);
+    return unknownBecause(error);
+  }
+}
