@@ -24,6 +24,8 @@ export interface ErrorInfo extends NextStep {
   category: ErrorCategory;
   /** What failed, where and why, in one or two sentences. Contains no secrets. */
   message: string;
+  /** The message without the cluster and its address, for a single line that would cut off the cause. */
+  brief?: string;
   /** For the log channel only: causes, stacks, raw replies (masked). */
   detail?: string;
   /** The result of each change of a restore that did not finish. */
@@ -40,6 +42,7 @@ export interface ErrorInfo extends NextStep {
 export class ClusterBackupError extends Error {
   readonly code: string;
   readonly category: ErrorCategory;
+  readonly brief: string | undefined;
   readonly next: string;
   readonly advice: Advice | undefined;
   /** The code that threw gave no next step of its own. */
@@ -56,6 +59,7 @@ export class ClusterBackupError extends Error {
     this.name = 'ClusterBackupError';
     this.code = info.code;
     this.category = info.category;
+    this.brief = info.brief;
     this.next = info.next;
     this.advice = info.advice;
     this.hasDefaultNext = options?.hasDefaultNext ?? false;
@@ -74,6 +78,7 @@ interface ErrorKind {
 export interface ErrorOccurrence {
   /** What failed, where and why: a whole sentence. */
   message: string;
+  brief?: string;
   next?: string | Advice;
   cause?: unknown;
   changes?: ChangeResult[];
@@ -98,14 +103,14 @@ export function errorTable<K extends string>(
 ): ErrorTable<K> {
   const entries = Object.entries<ErrorKind>(kinds).map(([reason, kind]) => [
     reason,
-    ({ message, next, cause, changes }: ErrorOccurrence) =>
+    ({ message, brief, next, cause, changes }: ErrorOccurrence) =>
       new ClusterBackupError(
         {
           code: `${area}.${reason}`,
           category: kind.category,
           message,
           ...nextStep(next ?? kind.next),
-          ...defined({ changes }),
+          ...defined({ brief, changes }),
         },
         { ...defined({ cause }), hasDefaultNext: next === undefined },
       ),
@@ -286,14 +291,15 @@ export function toErrorInfo(error: unknown): ErrorInfo {
     return toErrorInfo(coreErrors.cancelled({ message: 'Cancelled.' }));
   }
   if (isClusterBackupError(error)) {
-    const { code, category, message, next, advice, changes, safetyBackup, unfinished } = error;
+    const { code, category, message, brief, next, advice, changes, safetyBackup, unfinished } =
+      error;
     return {
       code,
       category,
       message,
       next,
       detail: causeChainText(error),
-      ...defined({ advice, changes, safetyBackup, unfinished }),
+      ...defined({ brief, advice, changes, safetyBackup, unfinished }),
     };
   }
   return {

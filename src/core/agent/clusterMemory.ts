@@ -16,6 +16,8 @@ export interface OpenProblem {
   kind: string;
   /** Describes the problem as it was last seen. */
   text: string;
+  /** The message of the error behind it, if the notification of its end repeats that. */
+  cause?: string | undefined;
   /** When it began or last changed, in milliseconds since 1970. */
   at: number;
   /** What it affects, such as the IDs of backups. */

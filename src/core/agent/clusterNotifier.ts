@@ -162,13 +162,18 @@ export class ClusterNotifier {
 
   /** Reports a problem that blocks the agent. */
   blocked(error: Failure, key: 'blocked' | 'noClusters' = 'blocked'): void {
-    const text = this.blockedPrefix + error.message;
-    this.problems.open(key, { kind: 'failed', text, error }, { items: [error.code] });
+    const text = `The agent has a problem with "${this.name}": ${error.message}`;
+    this.problems.open(
+      key,
+      { kind: 'failed', text, error },
+      { items: [error.code], cause: error.message },
+    );
   }
 
   unblocked(): void {
-    const was = this.problems.get('blocked')?.text.replace(this.blockedPrefix, '') ?? '';
-    const text = `The agent's problem with "${this.name}" is solved. It was: ${was}`;
+    const cause = this.problems.get('blocked')?.cause;
+    const was = cause === undefined ? '' : ` It was: ${cause}`;
+    const text = `The agent's problem with "${this.name}" is solved.${was}`;
     this.problems.solve(['blocked'], text);
   }
 
@@ -278,10 +283,6 @@ export class ClusterNotifier {
   private workFailed(key: string, notice: ClusterNotice & { error: Failure }): void {
     if (this.problems.get('blocked')?.items.includes(notice.error.code) !== true)
       this.problems.open(key, notice);
-  }
-
-  private get blockedPrefix(): string {
-    return `The agent has a problem with "${this.name}": `;
   }
 
   private get retryText(): string {

@@ -1,6 +1,7 @@
 import type { Clock } from '../ports';
 import type { Announcement, ClusterMemory, OpenProblem } from './clusterMemory';
 import type { AgentEvent } from './ports';
+import { defined } from '../util/defined';
 
 /** An event without its cluster and time. */
 export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
@@ -56,12 +57,19 @@ export class OpenProblems {
   open(
     key: string,
     notice: ClusterNotice,
-    more: { items?: readonly string[]; isNews?: boolean; text?: string } = {},
+    more: { items?: readonly string[]; isNews?: boolean; text?: string; cause?: string } = {},
   ): void {
-    const { items = [], isNews = false, text = notice.text } = more;
+    const { items = [], isNews = false, text = notice.text, cause } = more;
     const before = this.get(key);
     const at = this.clock.now().getTime();
-    const problem = { type: 'problem', kind: notice.kind, text, at, items } as const;
+    const problem = {
+      type: 'problem',
+      kind: notice.kind,
+      text,
+      at,
+      items,
+      ...defined({ cause }),
+    } as const;
     if (isNews || before === undefined || before.isUnsure === true)
       this.memory.set(key, problem, this.announcementOf(notice));
     else if (before.text !== text || before.items.join() !== items.join())

@@ -132,8 +132,10 @@ export interface AgentEvent {
   cluster: string;
   /** ISO 8601. */
   at: string;
-  /** For people. */
+  /** For people. In a notification, it ends with the verdict. */
   text: string;
+  /** Set in notifications: the text without the verdict. */
+  happened?: string;
   /** Set in notifications. */
   verdict?: VerdictReport;
   /** Set in `recovered`: the events that had reported the solved problems. */

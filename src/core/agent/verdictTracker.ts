@@ -14,14 +14,13 @@ type List = BackupList<PolicyBackup>;
 /** Adds a cluster's verdict to a notification, as data and in its text. */
 export function withVerdict(event: AgentEvent, verdict: VerdictReport): AgentEvent {
   const told = verdictText(withoutRepeatedError(verdict, event));
-  return { ...event, text: `${event.text} Verdict: ${told}`, verdict };
+  return { ...event, text: `${event.text} Verdict: ${told}`, happened: event.text, verdict };
 }
 
 /** Returns a verdict for the text of a notification, in which a reason does not repeat the error. */
 export function withoutRepeatedError(verdict: VerdictReport, { error }: AgentEvent): VerdictReport {
-  if (!error?.message) return verdict;
   const reasons = verdict.reasons.map((reason) =>
-    reason.text.includes(error.message) ? { ...reason, text: '' } : reason,
+    reason.text === error?.message ? { ...reason, text: '' } : reason,
   );
   return { ...verdict, reasons };
 }

@@ -1,6 +1,6 @@
 import type { AgentEvent } from '../../core/agent/ports';
 import { withoutRepeatedError } from '../../core/agent/verdictTracker';
-import { verdictHeadline, verdictText } from '../../core/verdict/verdictReport';
+import { verdictHeadline } from '../../core/verdict/verdictReport';
 import type { EventKind, Webhook } from '../../core/config/hooks';
 import { defined } from '../../core/util/defined';
 import { VERSION } from '../../core/version';
@@ -101,9 +101,8 @@ function ntfyUrgency({ kind, verdict }: AgentEvent): [priority: string, emoji: s
  * characters, and the 4,096 bytes above which ntfy makes a message an attachment.
  */
 function readableText(event: AgentEvent): string {
-  const { text, error, at } = event;
+  const { text, happened = text, error, at } = event;
   const verdict = event.verdict && withoutRepeatedError(event.verdict, event);
-  const happened = verdict ? text.replace(` Verdict: ${verdictText(verdict)}`, '') : text;
   const reasons = verdict?.reasons.map((reason) => reason.text).filter(Boolean) ?? [];
   const next = [error?.next, verdict?.reasons[0]?.next].find(Boolean);
   const lines = [

@@ -150,9 +150,10 @@ function droppedText(count: number): string {
 }
 
 function eventOf({ event, dropped }: Message): AgentEvent {
-  return dropped === undefined
-    ? event
-    : { ...event, text: `${droppedText(dropped)} ${event.text}` };
+  if (dropped === undefined) return event;
+  const { text, happened = text } = event;
+  const first = droppedText(dropped);
+  return { ...event, text: `${first} ${text}`, happened: `${first} ${happened}` };
 }
 
 function waitFailure({ wait }: Message, { id }: Recipient): SendFailure | undefined {

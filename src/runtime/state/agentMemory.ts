@@ -14,6 +14,7 @@ const schema = z.object({
       type: z.literal('problem'),
       kind: z.string(),
       text: z.string(),
+      cause: z.string().optional(),
       at: z.number(),
       items: z.array(z.string()),
       isUnsure: z.boolean().optional(),

@@ -4,6 +4,7 @@ import { secretReferenceSchema } from '../../core/config/secrets';
 import type { SecretReference } from '../../core/config/secrets';
 import type { SystemDefinition } from '../../core/ports';
 import { changeConfigText } from '../configText';
+import { DRAFT_NAME } from '../../core/clusterTitle';
 
 /** A cluster whose wizard is not finished yet. */
 export interface DraftCluster {
@@ -31,7 +32,7 @@ export async function resolveDraft(
   }
   return {
     connected: {
-      name: 'new',
+      name: DRAFT_NAME,
       system: system.id,
       connection: system.schema.partial().parse(fields),
       secrets: secretValues,

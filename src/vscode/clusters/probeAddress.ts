@@ -23,10 +23,6 @@ const NEEDS_CREDENTIALS =
 
 const CHANGE = { icon: 'edit', label: 'Change Address', id: 'change' };
 const TRY_AGAIN = { icon: 'refresh', label: 'Try Again', id: 'again' };
-/** Removes the address that was just typed, because a quick pick shows only one line. */
-const ADDRESS_PREFIX = /^Could not connect to .*: (?=.)/;
-/** The placeholder name of a draft in error messages. */
-const DRAFT_NAME = ' "new"';
 const CONTINUE_ANYWAY = {
   icon: 'arrow-right',
   label: 'Continue Anyway',
@@ -55,17 +51,14 @@ export async function probeAddress(
       return await probing;
     } catch (error) {
       if (isCancellation(error) && !timeout.aborted) return undefined;
-      const { code, message, next } = toErrorInfo(error);
+      const { code, message, brief = message, next } = toErrorInfo(error);
       if (NEEDS_CREDENTIALS.test(code)) return { text: 'connected' };
       failure = timeout.aborted
         ? {
             message: `No response within ${PROBE_TIMEOUT_MS / 1000} seconds.`,
             next: 'Check the address and the network connection.',
           }
-        : {
-            message: `${message.replace(ADDRESS_PREFIX, 'Could not connect: ').replace(DRAFT_NAME, '')} [${code}]`,
-            next,
-          };
+        : { message: `${brief} [${code}]`, next };
     }
     const items = [
       { ...CHANGE, detail: failure.message },

@@ -16,6 +16,7 @@ import { rowFacts } from '../../sheets/row';
 import { kindText } from '../ui/text';
 import { ADD_CLUSTER, BACK_UP, filterOf, showAdvice } from './filters';
 import type { Advice, Filter } from './filters';
+import { hostedLabel } from '../../sheets/hosted';
 
 const MATCH_ALL = { matchOnDescription: true, matchOnDetail: true };
 
@@ -251,7 +252,7 @@ async function loadHostedPicks(services: Services, entry: ClusterEntry, filter: 
   const now = new Date();
   return matching.map((hosted) => {
     const { title, words = [], icon = 'warning' } = hostedRow({ entry, hosted }, now);
-    const name = !title.endsWith(hosted.name) && hosted.name;
+    const name = hostedLabel({ entry, hosted }) !== hosted.name && hosted.name;
     const description = rowFacts({ words: [hosted.group, ...words, name] }, now).join(' · ');
     return { icon, label: title, description, hosted };
   });

@@ -13,6 +13,7 @@ import type { ConsulAddress } from './address';
 import { connectionWarnings, consulConnectionSchema, TLS_VARIABLES } from '../definition';
 import type { ConsulConnection } from '../definition';
 import { consulErrors } from '../errors';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 export type { Environment };
 
@@ -58,7 +59,7 @@ export function resolveTarget(cluster: ConnectedCluster, env: Environment): Cons
     name: cluster.name,
     address,
     tls,
-    where: `Consul "${cluster.name}" at ${addressText(address, tls)}`,
+    where: `${clusterTitle('Consul', cluster.name)} at ${addressText(address, tls)}`,
     datacenter: entry.datacenter,
     token: nonEmpty(cluster.secrets['token']),
     tokenFile: entry.tokenFile,

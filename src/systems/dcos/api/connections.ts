@@ -12,6 +12,7 @@ import { dcosConnectionSchema } from '../definition';
 import type { DcosConnection } from '../definition';
 import { dcosErrors } from '../errors';
 import type { DcosLogin, DcosTarget } from './login';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 /** The connection to one configured DC/OS cluster. The API client is created on first use. */
 export class DcosConnections {
@@ -53,7 +54,7 @@ export async function resolveDcosTarget(
 ): Promise<DcosTarget> {
   const { address, caFile, timeouts } = connection;
   const url = new URL(address);
-  const where = `DC/OS "${cluster.name}" at ${url.origin}`;
+  const where = `${clusterTitle('DC/OS', cluster.name)} at ${url.origin}`;
   const login = await resolveLogin(cluster, connection);
   const tls = await readTls({ caFile }, where);
   const http = httpSettings({ address, where, tls, timeouts, proxyRules: GO_PROXY_RULES }, env);

@@ -12,6 +12,7 @@ import {
   etcdConnectionSchema,
   TLS_VARIABLES,
 } from './fields';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 export interface Connection {
   members: HttpSettings[];
@@ -37,7 +38,7 @@ export async function loadConnection(
   for (const address of addresses) {
     const problem = addressProblem(address);
     if (problem !== undefined) throw badConnection({ message: `ETCDCTL_ENDPOINTS: ${problem}` });
-    const where = `etcd "${name}" at ${address}`;
+    const where = `${clusterTitle('etcd', name)} at ${address}`;
     assertCompleteKeyPair(files, where, badConnection);
     const tls = address.startsWith('https:')
       ? await readTls(files, where, badConnection)

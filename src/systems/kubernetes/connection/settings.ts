@@ -9,6 +9,7 @@ import type { ConnectionEntry } from './fields';
 import { serverOf } from './kubeconfig';
 import type { Target } from './kubeconfig';
 import type { UserSettings } from './kubeconfigFile';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 const PROXY_RULES: ProxyRules = { ...GO_PROXY_RULES, allowsSocks: true };
 const MAX_CONNECTIONS = 32;
@@ -28,7 +29,7 @@ export async function settingsFor(
   const contradiction = findContradiction(target);
   if (contradiction !== undefined) throw invalid(contradiction);
 
-  const where = `Kubernetes "${name}" at ${server.origin}`;
+  const where = `${clusterTitle('Kubernetes', name)} at ${server.origin}`;
   const tls = server.protocol === 'https:' ? await tlsFor(target, where) : undefined;
   const value = cluster['proxy-url'];
   const named = { variable: "the kubeconfig's proxy-url", bypass: 'remove it to connect directly' };

@@ -44,6 +44,8 @@ export interface Step extends SourceObject {
   notes: { text: string; topic?: Topic }[];
   /** Why the action is `cannot`. */
   code?: string;
+  /** The webhook that the server could not call for the dry run. */
+  failedWebhook?: string | undefined;
   /** The user may accept `code`, or has accepted it. */
   acceptable?: boolean;
   /** It is replaced without being asked for, because nothing that a person has set is lost. */

@@ -12,6 +12,7 @@ import { addressProblem, normalizeAddress } from '../../shared/http/address';
 import { DEFAULT_ADDRESS } from './address';
 import { nomadConnectionSchema, TLS_VARIABLES } from './fields';
 import type { NomadConnection } from './fields';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 /** The connection settings merged with the environment, before any file is read. */
 export interface NomadTarget extends Omit<NomadConnection, 'token' | 'httpAuth'> {
@@ -50,7 +51,7 @@ export function resolveTarget(
     ...entry,
     name,
     address,
-    where: `Nomad "${name}" at ${address}`,
+    where: `${clusterTitle('Nomad', name)} at ${address}`,
     region: entry.region ?? (own['NOMAD_REGION'] || undefined),
     token: secret('token', 'NOMAD_TOKEN')?.trim(),
     httpAuth: secret('httpAuth', 'NOMAD_HTTP_AUTH'),

@@ -180,16 +180,19 @@ export function proxyUnreachableError(
   { url, advice }: HttpProxy,
 ): ClusterBackupError {
   if (isClusterBackupError(cause)) return cause;
-  const reason = classifyError(cause, { where: `The proxy ${proxyText(url)}`, timeouts });
+  const proxy = `proxy ${proxyText(url)}`;
+  const reason = classifyError(cause, { where: `The ${proxy}`, timeouts }, `the ${proxy}`);
   const message = `${where} could not be reached. ${reason.message}`;
   const trust =
     reason.code === 'http.tlsUntrusted' ? "Set NODE_EXTRA_CA_CERTS to the proxy's CA file. " : '';
   return httpErrors.unreachable({ message, next: trust + advice, cause });
 }
 
+/** @param inSentence `where`, if it does not begin a sentence */
 function classifyError(
   error: unknown,
   context: Omit<ConnectionErrorContext, 'signal'>,
+  inSentence = context.where,
 ): ClusterBackupError {
   const { where, timeouts } = context;
   const code = codeOf(error);
@@ -199,11 +202,11 @@ function classifyError(
     return httpErrors.tlsUntrusted({ message, ...withCause });
   }
   if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') {
-    const message = `The certificate of ${where} is for another name: ${errorText(error)}.`;
+    const message = `The certificate of ${inSentence} is for another name: ${errorText(error)}.`;
     return httpErrors.tlsName({ message, ...withCause });
   }
   if (EXPIRED_CODES.has(code)) {
-    const message = `The certificate of ${where} has expired or is not valid yet (${code}).`;
+    const message = `The certificate of ${inSentence} has expired or is not valid yet (${code}).`;
     return httpErrors.tlsExpired({ message, ...withCause });
   }
   if (code.startsWith('ERR_SSL') || code === 'EPROTO' || code.startsWith('ERR_TLS')) {
@@ -214,12 +217,17 @@ function classifyError(
       const message = `${where} requires a client certificate that it trusts.`;
       return httpErrors.tlsClientCertificate({ message, ...withCause });
     }
-    return httpErrors.tls({ message: `No TLS connection with ${where}: ${code}.`, ...withCause });
+    return httpErrors.tls({
+      message: `No TLS connection with ${inSentence}: ${code}.`,
+      ...withCause,
+    });
   }
   const unreachableReason = UNREACHABLE_REASONS[code];
   if (unreachableReason !== undefined) {
+    const reason = `${unreachableReason} (${code}).`;
     return httpErrors.unreachable({
-      message: `Could not connect to ${where.replace(/^The /, 'the ')}: ${unreachableReason} (${code}).`,
+      message: `Could not connect to ${inSentence}: ${reason}`,
+      brief: `Could not connect: ${reason}`,
       ...withCause,
     });
   }

@@ -16,6 +16,7 @@ import {
   type ApiBackupRequest,
 } from './apiSchemas';
 import type { UcpConnections } from './connections';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 /** Errors of backups over the HTTP API, which are stored on a manager. */
 export const ucpApiErrors = errorTable('ucp', {
@@ -131,7 +132,7 @@ export async function resolveApiTarget({
       message: `Cluster "${cluster.name}" has no login for ${url.origin}: neither an \`apiUser\` nor a client bundle with a certificate.`,
     });
   }
-  const where = `UCP "${cluster.name}" at ${url.origin}`;
+  const where = `${clusterTitle('UCP', cluster.name)} at ${url.origin}`;
   const files = {
     ca: apiCaFile ?? bundle.ca,
     ...(apiUser === undefined && { cert: bundle.cert, key: bundle.key }),

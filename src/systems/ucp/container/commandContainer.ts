@@ -208,4 +208,6 @@ export interface UcpCommand {
   purpose: string;
   /** How many seconds the command may produce no output. Default: `timeouts.silence`. */
   silence?: number;
+  /** Returns a better error than `ucp.failed` for the reason that UCP gives, if there is one. */
+  errorFor?(reason: string): Error | undefined;
 }

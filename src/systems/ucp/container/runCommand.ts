@@ -200,7 +200,10 @@ class CommandMonitor {
     const reason = log.reason?.replace(/[.\s]+$/, '') ?? 'no reason given';
     const outcome =
       code === 0 ? 'ended with exit code 0, but reported an error' : `failed (exit code ${code})`;
-    throw ucpErrors.failed({ message: `${this.#subject()} ${outcome}: ${reason}.` });
+    throw (
+      this.command.errorFor?.(reason) ??
+      ucpErrors.failed({ message: `${this.#subject()} ${outcome}: ${reason}.` })
+    );
   }
 
   #reportLine(line: LogLine): void {

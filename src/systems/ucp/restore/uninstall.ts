@@ -157,6 +157,8 @@ export async function uninstallUcp(
         purpose: `uninstall ${name}`,
         // Longer than `timeouts.uninstall`, so that the latter applies first.
         silence: timeouts.uninstall + 60,
+        errorFor: (reason) =>
+          TOOK_TOO_LONG.test(reason) ? uninstallTimeoutError(name) : undefined,
       },
       { ...context, signal },
     );
@@ -171,8 +173,6 @@ export async function uninstallUcp(
         cause: error,
       });
     }
-    if (isClusterBackupError(error) && TOOK_TOO_LONG.test(error.message))
-      throw uninstallTimeoutError(name);
     if (isClusterBackupError(error) && error.code === 'ucp.failed') {
       throw ucpErrors.uninstallFailed({ message: error.message, cause: error });
     }

@@ -6,6 +6,7 @@ import { readTls } from '../../shared/http/tlsFiles';
 import { UpsunApi } from './upsunApi';
 import { upsunConnectionSchema } from '../definition';
 import { upsunErrors } from '../errors';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 /** During *Add Cluster*, there is no project yet. */
 const partialSchema = upsunConnectionSchema.partial({ project: true, token: true });
@@ -43,7 +44,7 @@ export class UpsunConnections {
         message: `Cluster "${name}" has no API token: \`token\` is missing in the configuration, or its secret is empty.`,
       });
     }
-    const where = (address: string) => `Upsun "${name}" at ${address}`;
+    const where = (address: string) => `${clusterTitle('Upsun', name)} at ${address}`;
     const tls = await readTls({ caFile }, where(apiAddress));
     const settings = (address: string): HttpSettings => ({
       ...httpSettings(

@@ -11,6 +11,7 @@ import { productOf, settingsFrom, TLS_SETTINGS } from '../products';
 import type { VaultProduct } from '../products';
 import { addressProblem } from '../../shared/http/address';
 import { addressList, DEFAULT_ADDRESS } from './address';
+import { clusterTitle } from '../../../core/clusterTitle';
 
 export type VaultLogin =
   | { kind: 'token'; token: string }
@@ -40,7 +41,7 @@ export interface VaultTarget extends TlsFields {
 export function resolveTarget(cluster: ConnectedCluster, env: Environment): VaultTarget {
   const entry = vaultConnectionSchema.parse(cluster.connection);
   const product = productOf(cluster.system);
-  const title = `${product.name} "${cluster.name}"`;
+  const title = clusterTitle(product.name, cluster.name);
   const settings = settingsFrom(env, product);
   const named = settings['ADDR'] ?? DEFAULT_ADDRESS;
   const problem = addressProblem(named);

@@ -75,6 +75,7 @@ async function checkStep(
   const match = /"([^"]+)" not found|with name (\S+) was found/.exec(message);
   const missing = match?.[1] ?? match?.[2] ?? '';
   if (message.includes('failed calling webhook')) {
+    step.failedWebhook = /calling webhook "(.*?)"/.exec(message)?.[1];
     refuse(step, 'webhook', `The server refuses it: ${message}.`);
   } else if (created.has(missing)) {
     noteUnchecked(step, `it needs "${missing}", which is not restored yet`);

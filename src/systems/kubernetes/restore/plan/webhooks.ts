@@ -32,9 +32,7 @@ export async function checkWebhooks(
 ): Promise<PlanLine[]> {
   const steps = planning.steps.filter((step) => isWritten(step) || step.code === 'webhook');
   if (steps.length === 0) return [];
-  const failed = new Set(
-    steps.flatMap(({ notes }) => /calling webhook "(.*?)"/.exec(notes[0]?.text ?? '')?.[1] ?? []),
-  );
+  const failed = new Set(steps.flatMap(({ failedWebhook }) => failedWebhook ?? []));
   const webhooks = await readWebhooks(planning);
   const lines = [...failed]
     .filter((name) => !webhooks.some((one) => one.name === name))
