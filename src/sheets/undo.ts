@@ -60,6 +60,16 @@ export function undoneNotice(plan: UndoPlan, results: readonly ChangeResult[] = 
   };
 }
 
+/** Says how far an undo got. */
+export function stoppedUndoText(
+  plan: UndoPlan,
+  results: readonly ChangeResult[],
+  isCancelled: boolean,
+): string {
+  const done = countText(countResults(results, 'done'));
+  return `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${done} of ${counted(results.length, 'change')}.`;
+}
+
 /** Returns the editor's notification about a finished undo. */
 export function undoneMessage(plan: UndoPlan, result: UndoResult) {
   const { error, revert } = result;
@@ -67,7 +77,7 @@ export function undoneMessage(plan: UndoPlan, result: UndoResult) {
   const done = countResults(results, 'done');
   if (error) {
     const isCancelled = error.category === 'cancelled';
-    const text = `The undo in "${plan.cluster}" ${isCancelled ? 'was cancelled' : 'failed'} after ${countText(done)} of ${counted(results.length, 'change')}.`;
+    const text = stoppedUndoText(plan, results, isCancelled);
     return { level: isCancelled ? 'warn' : 'error', text } as const;
   }
   const kept = chosenWith(plan, 'conflict', 'cannot').length + countResults(results, 'conflict');

@@ -13,7 +13,7 @@ import {
   conflictPolicyChoice,
 } from '../../sheets/restoreChanges';
 import { attentionText } from '../../sheets/restoreOutcome';
-import { undoneNotice } from '../../sheets/undo';
+import { stoppedUndoText, undoneNotice } from '../../sheets/undo';
 import { wayButtons } from '../../sheets/unfinished';
 import { pageText } from '../../text/escape';
 import { counted } from '../../text/figures';
@@ -46,6 +46,7 @@ export function planVerdict({ plan, outcome, error, reverts }: ShownPlan): Notic
 function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
   const { kind, message, next, code, revert, unfinished = [] } = outcome;
   const { conflict, cannot } = countActions(plan.changes ?? []);
+  const hasStopped = kind === 'failed' || kind === 'cancelled';
   const skipped = kind === 'done' ? conflict + cannot : 0;
   const attention = kind === 'done' ? attentionText(outcome.changes) : '';
   return {
@@ -61,6 +62,9 @@ function outcomeVerdict(plan: AnyPlan, outcome: PlanOutcome): Notice {
       })),
     ],
     ...outcomeNotices(wordsOf(plan))[kind],
+    ...(hasStopped &&
+      isUndoPlan(plan) &&
+      outcome.changes && { title: stoppedUndoText(plan, outcome.changes, kind === 'cancelled') }),
     ...(unfinished.length > 0 && { title: 'The restore is unfinished' }),
     ...(attention !== '' && { tone: 'warning', title: `Restored${attention}` }),
     ...(skipped > 0 && {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { coreErrors, toErrorInfo } from '../../../src/core/errors';
-import { revertOfUndo } from '../../../src/core/operations/undo/undoResult';
+import { changeResultsOf, revertOfUndo } from '../../../src/core/operations/undo/undoResult';
 import type { UndoResult } from '../../../src/core/operations/undo/undoResult';
 import type { UndoChange, UndoPlan } from '../../../src/core/plan';
 import { applicableEntries, factsWithValues } from '../../../src/core/sheet';
@@ -96,5 +96,19 @@ describe('the plan of an undo', () => {
     assert.equal(applicableEntries(verdictOf(failed).actions)[0]?.title, 'Revert Undo…');
     assert.match(undoneMessage(planOf({}, {}), failed).text, /failed after 1 of 2 changes/);
     assert.match(verdictOf({ outcomes }).next ?? '', /no safety backup/);
+  });
+
+  it('says in the heading how far a failed undo got', () => {
+    const { shown } = pageOf(planOf({}, {}));
+    const changes = changeResultsOf({
+      outcomes: [
+        { path: 'kv/0', result: 'done' },
+        { path: 'kv/1', result: 'failed' },
+      ],
+    });
+    assert.equal(
+      planVerdict({ ...shown, outcome: { kind: 'failed', changes } }).title,
+      'The undo in "prod" failed after 1 of 2 changes.',
+    );
   });
 });
