@@ -1,6 +1,6 @@
 import { throwIfCancelled } from '../../core/errors';
 import type { AdapterFactory, ItemisedAdapter, WholeAdapter } from '../../core/ports';
-import { tempFileOpener } from '../shared/tempFileOpener';
+import { tempFileOpener } from '../kubernetes/archive/tempFileOpener';
 import { EtcdCluster } from './api/cluster';
 import { startBackup } from './backup';
 import { keyRestore } from './keys/restoreKeys';

@@ -1,7 +1,7 @@
 import { throwIfCancelled } from '../../core/errors';
 import type { AdapterFactory } from '../../core/ports';
 import { journalFolder } from '../shared/journal';
-import { tempFileOpener } from '../shared/tempFileOpener';
+import { tempFileOpener } from './archive/tempFileOpener';
 import { startBackup } from './backup/backup';
 import { testAccess } from './backup/testAccess';
 import { openClient } from './connection/client';

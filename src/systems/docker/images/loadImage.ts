@@ -2,7 +2,7 @@ import { PassThrough } from 'node:stream';
 import { messageOf } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
 import type { NodeEngine } from '../cluster/engines';
-import { untilWritable } from '../../shared/untilWritable';
+import { untilWritable } from '../engine/untilWritable';
 import type { ContentSink } from '../archive/walkArchive';
 import { inspectImage, tagImage } from './engineImages';
 

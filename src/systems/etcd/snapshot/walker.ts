@@ -1,6 +1,6 @@
 import type { ObjectVisitor, ObjectWalker, WalkSettings } from '../../../core/ports';
 import { KeyReader } from '../database/keyReader';
-import { tempFileOpener } from '../../shared/tempFileOpener';
+import { tempFileOpener } from '../../kubernetes/archive/tempFileOpener';
 
 export function etcdWalker(visitor: ObjectVisitor, settings?: WalkSettings): ObjectWalker {
   const reader = new KeyReader(tempFileOpener(settings)());

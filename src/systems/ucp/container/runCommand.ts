@@ -1,7 +1,7 @@
 import { Readable, type Duplex } from 'node:stream';
 import { coreErrors, throwIfCancelled } from '../../../core/errors';
 import type { RunContext } from '../../../core/ports';
-import { untilWritable } from '../../shared/untilWritable';
+import { untilWritable } from '../../docker/engine/untilWritable';
 import { Demultiplexer } from '../../docker/engine/demultiplex';
 import { dockerErrors } from '../../docker/engine/errors';
 import type { NodeEngine } from '../../docker/cluster/engines';

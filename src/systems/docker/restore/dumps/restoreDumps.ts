@@ -9,7 +9,7 @@ import type { ItemisedAdapter, ItemisedPlan, RunContext } from '../../../../core
 import { isActiveChange, isChosen } from '../../../../core/restoreChoices';
 import { swarmErrors } from '../../errors';
 import { runInContainer } from '../../engine/exec';
-import { untilWritable } from '../../../shared/untilWritable';
+import { untilWritable } from '../../engine/untilWritable';
 import { INCOMPLETE_CODE, refusalText, type Refusal } from '../../archive/refusals';
 import { findDefinition, type Definition, type SwarmManifest } from '../../archive/layout';
 import type { ContentSink } from '../../archive/walkArchive';

@@ -1,5 +1,5 @@
-import { coreErrors } from '../../core/errors';
-import type { AdapterFolders, EncryptedTempFile } from '../../core/ports';
+import { coreErrors } from '../../../core/errors';
+import type { AdapterFolders, EncryptedTempFile } from '../../../core/ports';
 
 /** For work that needs a temporary file, which not every caller provides. */
 export function tempFileOpener({

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { PassThrough } from 'node:stream';
-import { untilWritable } from '../../../../src/systems/shared/untilWritable';
+import { untilWritable } from '../../../../../src/systems/docker/engine/untilWritable';
 
 describe('waiting for a stream to become writable', () => {
   it('leaves no listener, however often the stream was full', async () => {
