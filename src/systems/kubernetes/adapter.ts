@@ -16,6 +16,7 @@ import { readStatus } from './status';
 import { HelperPool } from './data/helper/helperPool';
 import { NamespaceRecords } from './data/site/records';
 import { dataSite } from './data/site/site';
+import { SpareParts } from './data/site/spareParts';
 
 export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) => {
   let client: Promise<KubernetesClient> | undefined;
@@ -25,6 +26,9 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
     cluster.name,
     connectionDefinition.secretBinding(cluster.connection),
     'kubernetes',
+  );
+  const spares = new SpareParts((server) =>
+    journalFolder(folders.state, cluster.name, server, 'kubernetes-records'),
   );
   const connections: KubernetesConnections = {
     name: cluster.name,
@@ -37,7 +41,12 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
       })),
     env,
     journals,
-    records: new NamespaceRecords(() => connections.client(), settings, `${journals}-namespaces`),
+    records: new NamespaceRecords(
+      () => connections.client(),
+      settings,
+      `${journals}-namespaces`,
+      spares,
+    ),
     helpers: new HelperPool(),
     openTempFile: tempFileOpener(folders),
   };

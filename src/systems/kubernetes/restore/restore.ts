@@ -94,7 +94,6 @@ export function objectRestore(
         steps,
         placesOf(dataPlan?.fills ?? [], steps),
         choices,
-        Boolean(stored ?? connections.settings.incremental),
       );
       const { fills = [], loads = [], items: dataItems = [] } = dataPlan ?? {};
       const lacksSecrets =

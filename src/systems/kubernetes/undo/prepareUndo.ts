@@ -42,16 +42,7 @@ export async function prepareUndo(
   const client = await connections.client();
   const dryRun = new Cluster(client, context.signal, 'dryRun');
   const { steps, items, changed } = await planUnchanged(client, request, context);
-  const hasFiles = request.reports.some(({ incremental }) => incremental);
-  const isIncremental = Boolean(connections.settings.incremental);
-  await guardStarts(
-    dryRun,
-    connections.records,
-    steps,
-    { places: [], users: [] },
-    request.choices,
-    isIncremental || hasFiles,
-  );
+  await guardStarts(dryRun, connections.records, steps, { places: [], users: [] }, request.choices);
   const planned = await planDeletions(
     dryRun,
     writes.flatMap((one) => (one.from === undefined && one.now ? sourceOf(one.now) : [])),
@@ -64,7 +55,9 @@ export async function prepareUndo(
 
   const deleted = new Set(planned.deletions.flatMap(({ id, cascade }) => [id, ...cascade.objects]));
   // Saving files needs restic and its image, which only incremental backups show to be there.
-  const savesFiles = isIncremental || (isEncrypted && hasFiles);
+  const savesFiles =
+    Boolean(connections.settings.incremental) ||
+    (isEncrypted && request.reports.some(({ incremental }) => incremental));
   const data = await planDeletedData(dryRun, savesFiles ? deleted : []);
   const saved = [...data.places.map(({ id }) => id), ...data.running.keys()];
   const isUser = ({ id }: { id: string }) => data.users.some((user) => user.id === id);

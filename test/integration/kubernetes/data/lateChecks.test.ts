@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
-import type { RestoreChoices } from '../../../../src/core/model';
 import { valueAt } from '../../../../src/systems/shared/jsonValues';
 import { sharedKubernetes } from '../../../programs/kubernetes/cluster';
 import type { RunningKubernetes } from '../../../programs/kubernetes/cluster';
@@ -45,10 +44,10 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
   const on = (folder: string, script: string) =>
     run('nsenter', ['-m', '-t', String(cluster.node.pid), 'sh', '-ec', `cd ${folder}; ${script}`]);
   const replicas = async () => valueAt(await cluster.get(WEB), 'spec', 'replicas');
-  const onOtherMachine = (line: string) =>
-    site.cli.run(line.split(' '), {
+  const resume = (machine: string, ...args: string[]) =>
+    site.cli.run(['resume', 'prod', ...args], {
       PATH: process.env['PATH'] ?? '',
-      CLUSTER_BACKUP_HOME: join(site.folder, 'other'),
+      ...(machine !== 'this' && { CLUSTER_BACKUP_HOME: join(site.folder, machine) }),
     });
 
   async function addSmallDisk(): Promise<string> {
@@ -147,72 +146,38 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
     assert.equal(action, 'cannot');
     assert.match(reason, /not known whether .* because this user may not list ConfigMaps/);
     assert.equal((await planWith('marksUnknown')).action, 'create');
-    assert.match(
-      (await onOtherMachine('resume prod')).err,
-      /not known whether a restore is unfinished/,
-    );
+    assert.match((await resume('other')).err, /not known whether a restore is unfinished/);
   });
 
-  describe('after their namespace was deleted with the record', () => {
-    const LOGS = `namespace/${NAME}/persistentvolumeclaims/logs`;
-    const codeOf = async (name: string, choices: RestoreChoices) => {
-      const { action, code } = changeOf(await planRestore(site, backup, choices), name);
-      return action === 'cannot' ? code : action;
-    };
-
-    async function deleteNamespace(): Promise<void> {
+  it('stay half restored when their namespace is deleted, until the restore is finished', async () => {
+    await site.configure({ kubeconfig: cluster.kubeconfig });
+    await on(disk, 'rm -r lost+found; echo half > table');
+    const deleteNamespace = async () => {
       await deleteAndWait(cluster, NAMESPACE);
       await kubectl(`patch pv ${basename(disk)} -p {"spec":{"claimRef":null}}`);
-    }
+    };
+    // Only this machine has the spare of a user who may not write to kube-system.
+    await deleteNamespace();
+    const choices = { ...only(`namespace:${NAME}`), except: [`volume/${NAME}/logs`] };
+    await assert.rejects(restore(site, backup, choices), /Half restored: volume\/late-checks\/web/);
+    assert.equal((await cluster.request('GET', WEB)).status, 404);
+    assert.equal(await on(disk, 'cat table'), 'half\n');
 
-    async function assertStartsNothing(): Promise<void> {
-      const { out, err } = await onOtherMachine(
-        `restore prod --only namespace:${NAME} --except ${LOGS} --yes`,
-      );
-      assert.equal((await cluster.request('GET', WEB)).status, 404, out + err);
-      assert.match(err, /Half restored: volume\/late-checks\/web.*--finish.*--keep/s);
-      assert.equal(await on(disk, 'cat table'), 'half\n');
-    }
-
-    before(async () => {
-      await site.configure({ kubeconfig: cluster.kubeconfig });
-      await on(disk, 'rm -rf lost+found; echo half > table');
-      await deleteNamespace();
-    });
-
-    it('get their old volumes without their files only if the user accepts that', async () => {
-      const choices = { ...only(`namespace:${NAME}`), except: [`volume:${NAME}`] };
-      const claim = 'persistentvolumeclaims/logs';
-      assert.equal(await codeOf(claim, choices), 'marksUnknown');
-      assert.equal(await codeOf(claim, { ...choices, accept: ['marksUnknown'] }), 'create');
-    });
-
-    it('start no workload on the files that another machine finds, until they are kept', async () => {
-      await assertStartsNothing();
-      const workloads = only(`namespace/${NAME}/deployments.apps`);
-      assert.equal(await codeOf('deployments.apps/web', workloads), 'halfRestored');
-      await onOtherMachine('resume prod --keep --yes');
-      assert.equal(await codeOf('deployments.apps/web', workloads), 'create');
-    });
-
-    it('start no workload if somebody else has bound them', async () => {
-      await deleteNamespace();
-      await cluster.create(objectOf('Namespace', NAME), claimOf(NAME, 'web', NAME, EXCLUSIVE));
-      const workloads = only(`namespace/${NAME}/deployments.apps`);
-      assert.equal(await codeOf('deployments.apps/web', workloads), 'marksUnknown');
-    });
-
-    it('are replaced when the restore is finished', async () => {
-      await deleteNamespace();
-      await assertStartsNothing();
-      const { code, out, err } = await onOtherMachine('resume prod --finish --yes');
-      assert.equal(code, 0, out + err);
-      assert.equal(await on(disk, 'cksum *'), saved);
-      assert.equal(await replicas(), 1);
-      assert.doesNotMatch(
-        await kubectl('get configmaps -A -l cluster-backup/restore'),
-        /late-checks/,
-      );
-    });
+    await deleteNamespace();
+    // The first run binds the volume, and finds files that no safety backup has yet.
+    assert.match(
+      (await resume('other', '--finish', '--yes')).err,
+      /no safety backup contains.*--finish/s,
+    );
+    assert.equal((await cluster.request('GET', WEB)).status, 404);
+    const { code, out, err } = await resume('other', '--finish', '--yes');
+    assert.equal(code, 0, out + err);
+    assert.equal(await on(disk, 'cksum *'), saved);
+    assert.equal(await replicas(), 1);
+    assert.doesNotMatch(
+      await kubectl('get configmaps -A -l cluster-backup/restore'),
+      /late-checks/,
+    );
+    assert.doesNotMatch((await resume('this')).out, /Half restored/);
   });
 });

@@ -25,6 +25,7 @@ import {
 } from './recordMaps';
 import type { Ref } from './recordMaps';
 import { joined, namespacesOf, partIn, withoutCommands } from './recordParts';
+import type { SpareParts } from './spareParts';
 
 interface FoundRecords {
   records: RestoreRecord[];
@@ -53,6 +54,7 @@ export class NamespaceRecords implements RecordStore {
     private readonly client: () => Promise<KubernetesClient>,
     private readonly settings: Settings,
     private readonly folder: string,
+    private readonly spares: SpareParts,
   ) {}
 
   /** A user with rights in some namespaces must be able to end the restores there, so only no right at all is an error. */
@@ -71,9 +73,13 @@ export class NamespaceRecords implements RecordStore {
     const { include = ['*'], exclude = [] } = this.settings.namespaces ?? {};
     const named = [TRUSTED, ...also, ...(await readdir(this.folder).catch(() => []))];
     const isOurs = (name = '') => named.includes(name) || passes({ include, exclude }, name);
+    // Spares are written after their parts and read before them, so a new one never seems to lack its part.
+    const local = await this.spares.onThisMachine(cluster);
     const { maps, denied, isAllDenied } = await readMaps(cluster, isOurs, [...named, ...include]);
     const parts = new Map<string, [RestoreRecord, ...RestoreRecord[]]>();
     const wholes = new Map<string, RestoreRecord>();
+    const add = (namespace: string, record: RestoreRecord) =>
+      parts.set(record.id, [partIn(namespace, record), ...(parts.get(record.id) ?? [])]);
     for (const object of maps) {
       const record = parseAs(restoreRecordSchema, textAt(object, 'data', 'record') ?? '');
       // Tenants can edit these ConfigMaps. An invalid one is skipped, so that one tenant can't block all the others.
@@ -81,10 +87,15 @@ export class NamespaceRecords implements RecordStore {
       const { id } = record;
       const ref = { namespace: object.metadata.namespace ?? '', name: object.metadata.name };
       if (isDeepStrictEqual(ref, wholeRef(id))) wholes.set(id, record);
-      else if (ref.name === partRef(id, ref.namespace).name)
-        parts.set(id, [partIn(ref.namespace, record), ...(parts.get(id) ?? [])]);
+      else if (ref.name === partRef(id, ref.namespace).name) add(ref.namespace, record);
       else continue;
       this.#note(id, ref);
+    }
+    for (const spare of [...this.spares.among(maps), ...local]) {
+      const { namespace, part } = spare;
+      const hasPart = parts.get(part.id)?.some((one) => namespacesOf(one).includes(namespace));
+      if (hasPart || !isOurs(namespace) || denied.includes(namespace)) continue;
+      if (await this.spares.standsIn(cluster, spare)) add(namespace, part);
     }
     const records = [...parts]
       .map(([id, some]) => joined(some, wholes.get(id)))
@@ -104,6 +115,8 @@ export class NamespaceRecords implements RecordStore {
       ref: partRef(id, one),
       part: partIn(one, record),
     }));
+    const marked = namespacesOf({ ...record, users: [] });
+    await this.spares.deleteExcept(cluster, id, marked);
     const refs = parts.map(({ ref }) => ref);
     if (marks.length > 0 && !isDeepStrictEqual(parts[0]?.part, whole)) {
       refs.push(wholeRef(id));
@@ -117,12 +130,15 @@ export class NamespaceRecords implements RecordStore {
       );
       const refusal = await put(cluster, ref, part);
       if (refusal && !lacksNamespace(refusal)) throw recordError('stored', refusal);
+      if (marked.includes(ref.namespace)) await this.spares.save(cluster, ref.namespace, part);
     }
     await this.#deleteExcept(cluster, id, refs);
   }
 
   async delete(id: string, signal: AbortSignal): Promise<void> {
-    await this.#deleteExcept(await this.#open(signal), id, []);
+    const cluster = await this.#open(signal);
+    await this.spares.deleteExcept(cluster, id, []);
+    await this.#deleteExcept(cluster, id, []);
   }
 
   async #open(signal: AbortSignal): Promise<Cluster> {

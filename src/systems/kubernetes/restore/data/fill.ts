@@ -7,15 +7,11 @@ import { isActiveChange } from '../../../../core/restoreChoices';
 import type { User } from '../../../../core/restoreRecord';
 import { Refusal } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
-import { endOf } from '../resources/jobs';
-import { isWritten } from '../step';
 import type { Step } from '../step';
 import { StepError } from '../../cluster/waitFor';
 import type { DataRun } from '../../data/dataRun';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { ClaimUser } from '../../objects/pods';
-import { isHeld } from '../../objects/marks';
-import { wantedPlaces } from '../../data/site/claimUsers';
 import type { ClaimName } from '../../data/site/claimUsers';
 
 /** Writes a volume, or files and folders in it. */
@@ -30,8 +26,6 @@ export interface Fill extends ClaimName {
   user: ClaimUser | undefined;
   users: User[];
   space?: Place['space'];
-  /** Files on the volume that its claim gets may be half restored, without a record of that. */
-  distrustsFiles?: boolean;
   lines: PlanLine[];
 }
 
@@ -48,13 +42,6 @@ export const isActive = ({ changes }: Fill): boolean => changes.some(isActiveCha
 
 export const replacesData = ({ chosen, action }: PlannedChange): boolean =>
   chosen && action === 'update';
-
-/** The claims on which a pod starts when this step is written. */
-export function startedPlaces(step: Step): string[] {
-  const starts =
-    isWritten(step) && !isHeld(step.wanted) && endOf(step.status && step.wanted) === undefined;
-  return starts ? wantedPlaces(step.wanted) : [];
-}
 
 export function unpackRequest(
   { content, paths }: Pick<Fill, 'content' | 'paths'>,

@@ -18,7 +18,8 @@ import { DataSelection } from './dataSelection';
 import { planLoad, isDumpOf } from './loads';
 import type { Load } from './loads';
 import { planFill } from './planFill';
-import { isActive, replacesData, startedPlaces, type DataPlanning, type Fill } from './fill';
+import { isActive, replacesData, type DataPlanning, type Fill } from './fill';
+import { startedPlaces } from './startGuard';
 
 export interface DataPlan {
   fills: Fill[];

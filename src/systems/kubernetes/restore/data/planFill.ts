@@ -14,7 +14,6 @@ import { assertMayRecord } from '../../data/site/recordMaps';
 import { usersOf, workloadOfUser } from '../../data/site/workloads';
 import { problemText, unpackRequest } from './fill';
 import type { DataPlanning, Fill } from './fill';
-import { hasAllRecords, readNamespace, UNKNOWN_CODE } from './lostRecords';
 import { bytesOf, planFiles } from './planFiles';
 import { survey, UNTIL_BOUND, UNTIL_STOPPED } from './space';
 import { isHalfFilled } from '../../objects/marks';
@@ -118,8 +117,6 @@ async function decide(
     changes.some(({ id }) => conflictPolicyOf(choices, id) !== 'replace')
   ) {
     fill.space ??= UNTIL_BOUND;
-    if (!isBound(live) && !choices.accept?.includes(UNKNOWN_CODE))
-      fill.distrustsFiles = !hasAllRecords(await readNamespace(cluster, fill.namespace), fill.step);
     return {
       ...common,
       action: 'create',

@@ -4,20 +4,27 @@ import type { PlannedData } from '../../../../core/ports';
 import { pathOf } from '../../objects/paths';
 import { orRefusal, Refusal } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
+import { endOf } from '../resources/jobs';
 import { isWritten, note, refuse } from '../step';
 import type { Step } from '../step';
+import { wantedPlaces } from '../../data/site/claimUsers';
 import type { NamespaceRecords } from '../../data/site/records';
 import { volumeId } from '../../archive/storedData';
 import { asHeld, isHalfFilled, isHeld } from '../../objects/marks';
 import { CLAIM_RESOURCE } from '../../objects/known';
-import { startedPlaces } from './fill';
-import { bindsOldVolume, RECORDS_LOST, stepsOnOldFiles, UNKNOWN_CODE } from './lostRecords';
+
+const UNKNOWN_CODE = 'marksUnknown';
+
+/** The claims on which a pod starts when this step is written. */
+export function startedPlaces(step: Step): string[] {
+  const starts =
+    isWritten(step) && !isHeld(step.wanted) && endOf(step.status && step.wanted) === undefined;
+  return starts ? wantedPlaces(step.wanted) : [];
+}
 
 /**
  * Keeps held workloads stopped when they are written, and refuses the other steps that would start a pod on a claim
  * that stays half restored, or may be.
- *
- * @param restoresFiles whether restores of files are used for this cluster at all
  */
 export async function guardStarts(
   cluster: Cluster,
@@ -25,7 +32,6 @@ export async function guardStarts(
   steps: readonly Step[],
   { places, users }: Omit<PlannedData, 'records'>,
   { accept }: Pick<RestoreChoices, 'accept'>,
-  restoresFiles: boolean,
 ): Promise<PlannedData> {
   const using = steps.filter((step) => startedPlaces(step).length > 0);
   for (const step of steps.filter(isWritten)) {
@@ -35,35 +41,27 @@ export async function guardStarts(
     if (!isUser) note(step, 'An unfinished restore has stopped it, and it stays stopped.');
   }
   const namespaces = new Set([
-    ...[...using, ...(restoresFiles ? steps.filter(bindsOldVolume) : [])].map(
-      ({ ref }) => ref.namespace ?? '',
-    ),
+    ...using.map(({ ref }) => ref.namespace ?? ''),
     ...places.map(({ id }) => id.split('/')[1] ?? ''),
   ]);
   if (namespaces.size === 0) return { places, users, records: [] };
   const { records, denied } = await store.find(cluster.signal, [...namespaces]);
-  const unknown = new Map<Step, string>();
+  const unknown = new Map(denied.map((name) => [name, 'this user may not list ConfigMaps']));
   const marks = records.flatMap((record) => record.marks);
   for (const namespace of namespaces) {
-    const found = await orRefusal(cluster.list(CLAIM_RESOURCE, namespace));
-    const claims = found instanceof Refusal ? [] : found;
-    for (const { metadata } of claims.filter(isHalfFilled))
-      marks.push({ id: volumeId({ namespace, claim: metadata.name }) });
-    if (restoresFiles) {
-      for (const step of await stepsOnOldFiles(cluster, namespace, steps, { claims, places }))
-        unknown.set(step, RECORDS_LOST);
-    }
-    for (const step of using.filter(({ ref }) => ref.namespace === namespace)) {
-      if (found instanceof Refusal) unknown.set(step, found.message);
-      else if (denied.includes(namespace)) unknown.set(step, 'this user may not list ConfigMaps');
-    }
+    const claims = await orRefusal(cluster.list(CLAIM_RESOURCE, namespace, isHalfFilled));
+    if (claims instanceof Refusal) unknown.set(namespace, claims.message);
+    else
+      marks.push(
+        ...claims.map(({ metadata }) => ({ id: volumeId({ namespace, claim: metadata.name }) })),
+      );
   }
   const staying = marks.filter((mark) => !places.some((place) => overwrites(place, mark)));
-  for (const step of new Set([...using, ...unknown.keys()])) {
+  for (const step of using) {
     const mark = staying.find(({ id }) => startedPlaces(step).includes(id));
-    const because = unknown.get(step);
+    const because = unknown.get(step.ref.namespace ?? '');
     if (because !== undefined) {
-      const text = `It is not known whether its files are half restored, because ${because}.`;
+      const text = `It is not known whether its claims are half restored, because ${because}.`;
       Object.assign(step, { code: UNKNOWN_CODE, acceptable: true });
       if (accept?.includes(UNKNOWN_CODE)) note(step, text);
       else refuse(step, UNKNOWN_CODE, `${text} Accept this if no restore of them is unfinished.`);

@@ -13,11 +13,12 @@ import type { ClaimData } from '../write/writeSteps';
 import { claimsOf } from '../../objects/pods';
 import { heldVersion } from '../../data/site/holding';
 import { volumeId } from '../../archive/storedData';
-import { isActive, problemText, replacesData, startedPlaces } from './fill';
+import { isActive, problemText, replacesData } from './fill';
 import type { Fill } from './fill';
 import { isDumpOf, writeLoad } from './loads';
 import type { DataPlan } from './planData';
 import { assertFits, NoSpaceError, UNTIL_BOUND, UNTIL_STOPPED } from './space';
+import { startedPlaces } from './startGuard';
 import { podOf, withWriter, writeFill } from './writeFill';
 import type { DataWriting } from './writeFill';
 
@@ -98,14 +99,11 @@ export class DataWriter implements ClaimData {
     }
   }
 
-  /**
-   * A claim is marked before it is created, because pods that wait for it would take it while it is empty. A pending one
-   * is marked if it may get half-restored files, so that its held workloads stay stopped.
-   */
+  /** A claim is marked before it is created, because pods that wait for it would take it while it is empty. */
   async beforeClaims(missing: ReadonlySet<Step>): Promise<void> {
     for (const fill of this.#fills) {
       const { live, needs } = fill.step;
-      if ((live === undefined || fill.distrustsFiles) && !needs.some((one) => missing.has(one)))
+      if (live === undefined && !needs.some((one) => missing.has(one)))
         await this.writing.replacement.begin(volumeId(fill), MISSING_CLAIM);
     }
   }

@@ -17,7 +17,6 @@ import { podsUsing } from '../../data/site/claimUsers';
 import { volumeId } from '../../archive/storedData';
 import { unpackRequest } from './fill';
 import type { Fill } from './fill';
-import { RECORDS_LOST } from './lostRecords';
 import { assertFits, UNTIL_BOUND } from './space';
 import { FILLING, isHalfFilled } from '../../objects/marks';
 
@@ -77,10 +76,6 @@ export async function writeFill(
     if (conflictPolicyOf(choices, fill.content.id) === 'replace')
       throw new StepError(
         'Its volume has files that no safety backup contains, so they were kept. It is bound now, so the same restore replaces them if you run it again.',
-      );
-    if (fill.distrustsFiles)
-      throw new StepError(
-        `Its volume has files, which were kept. They count as half restored, because ${RECORDS_LOST}. Finish the restore to save and replace them. Or keep them, and restore again.`,
       );
     replacement.skip(volumeId(fill));
     return {

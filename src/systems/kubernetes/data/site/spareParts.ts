@@ -1,0 +1,118 @@
+import { mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { rm, writeFileAtomic } from '../../../../backupFolder/fs/retryingFs';
+import { readSmallText } from '../../../../backupFolder/fs/smallFile';
+import { restoreRecordSchema } from '../../../../core/restoreRecord';
+import type { RestoreRecord } from '../../../../core/restoreRecord';
+import { textAt } from '../../../shared/jsonValues';
+import { nameSchema } from '../../objects/object';
+import type { KubernetesObject } from '../../objects/object';
+import { parseAs } from '../../api/responses';
+import { NAMESPACES } from '../../cluster/survey';
+import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
+import type { Cluster } from '../../cluster/cluster';
+import { deleteMap, orDenial, putMap, TRUSTED } from './recordMaps';
+
+const GONE = 'gone';
+
+const spareSchema = z.object({ namespace: nameSchema, uid: z.string(), part: restoreRecordSchema });
+export type Spare = z.infer<typeof spareSchema>;
+
+const refOf = ({ part, namespace }: Spare) => ({
+  namespace: TRUSTED,
+  name: `cluster-backup-restore-${part.id}-of-${namespace}`,
+});
+
+/**
+ * A half-restored volume can outlast its namespace, so each part with marks is also stored outside it: in kube-system,
+ * or on this machine if the user may not write there.
+ */
+export class SpareParts {
+  readonly #known = new Map<string, Spare>();
+
+  /** @param folderFor goes by the server, so that an administrator's kubeconfig finds the spares of a tenant's */
+  constructor(private readonly folderFor: (server: string) => string) {}
+
+  async onThisMachine({ client }: Cluster): Promise<Spare[]> {
+    const folder = this.folderFor(client.server);
+    const spares = [];
+    for (const name of await readdir(folder).catch(() => [])) {
+      if (!name.endsWith('.json')) continue;
+      // Another process may just have deleted it.
+      const text = await readSmallText(join(folder, name)).catch(() => '');
+      spares.push(...this.#parse(text));
+    }
+    return spares;
+  }
+
+  among(maps: readonly KubernetesObject[]): Spare[] {
+    return maps
+      .filter(({ metadata }) => metadata.namespace === TRUSTED)
+      .flatMap((map) => this.#parse(textAt(map, 'data', 'spare') ?? ''));
+  }
+
+  /**
+   * Whether a missing part was deleted with its namespace. Otherwise someone without access to the spare has ended that
+   * restore, and the spare is deleted, because it would count after a later deletion.
+   */
+  async standsIn(cluster: Cluster, spare: Spare): Promise<boolean> {
+    const uid = await namespaceUid(cluster, spare.namespace);
+    if (uid === undefined) return false;
+    if (uid === GONE || uid !== spare.uid) return true;
+    await this.#delete(cluster, spare);
+    return false;
+  }
+
+  async save(cluster: Cluster, namespace: string, part: RestoreRecord): Promise<void> {
+    const uid = await namespaceUid(cluster, namespace);
+    if (uid === undefined) return;
+    const spare = { namespace, uid, part };
+    const text = JSON.stringify(spare);
+    this.#known.set(refOf(spare).name, spare);
+    if ((await putMap(cluster, refOf(spare), part.id, { spare: text })) === undefined) return;
+    // A state folder that can't be written does not stop a restore.
+    await mkdir(this.folderFor(cluster.client.server), { recursive: true, mode: 0o700 })
+      .then(() => writeFileAtomic(this.#fileOf(cluster, spare), text))
+      .catch(() => undefined);
+  }
+
+  async deleteExcept(cluster: Cluster, id: string, namespaces: readonly string[]): Promise<void> {
+    for (const spare of this.#known.values()) {
+      if (spare.part.id === id && !namespaces.includes(spare.namespace))
+        await this.#delete(cluster, spare);
+    }
+  }
+
+  async #delete(cluster: Cluster, spare: Spare): Promise<void> {
+    await deleteMap(cluster, refOf(spare));
+    await rm(this.#fileOf(cluster, spare), { force: true }).catch(() => undefined);
+    this.#known.delete(refOf(spare).name);
+  }
+
+  #parse(text: string): Spare[] {
+    const spare = parseAs(spareSchema, text);
+    if (spare === undefined) return [];
+    this.#known.set(refOf(spare).name, spare);
+    return [spare];
+  }
+
+  #fileOf({ client }: Cluster, spare: Spare): string {
+    return join(this.folderFor(client.server), `${refOf(spare).name}.json`);
+  }
+}
+
+/** Undefined if it is not known. The documented roles may either get or list namespaces. */
+async function namespaceUid(cluster: Cluster, name: string): Promise<string | undefined> {
+  let found = await orDenial(
+    cluster.get({ resource: NAMESPACES, ref: { resource: NAMESPACES.id, name } }),
+  );
+  if (found instanceof Refusal) {
+    const all = await orDenial(
+      cluster.list(NAMESPACES, undefined, ({ metadata }) => metadata.name === name),
+    );
+    if (all instanceof Refusal) return undefined;
+    [found] = all;
+  }
+  return found === undefined || isBeingDeleted(found) ? GONE : uidOf(found);
+}
