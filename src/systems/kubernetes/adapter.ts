@@ -16,6 +16,7 @@ import { readStatus } from './status';
 import { HelperPool } from './data/helper/helperPool';
 import { NamespaceRecords } from './data/site/records';
 import { dataSite } from './data/site/site';
+import { SpareFiles } from './data/site/spareFiles';
 import { SpareParts } from './data/site/spareParts';
 
 export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) => {
@@ -27,9 +28,7 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
     connectionDefinition.secretBinding(cluster.connection),
     'kubernetes',
   );
-  const spares = new SpareParts((server) =>
-    journalFolder(folders.state, cluster.name, server, 'kubernetes-records'),
-  );
+  const spares = new SpareParts(new SpareFiles(cluster.name, folders));
   const connections: KubernetesConnections = {
     name: cluster.name,
     settings,

@@ -44,8 +44,9 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
   const on = (folder: string, script: string) =>
     run('nsenter', ['-m', '-t', String(cluster.node.pid), 'sh', '-ec', `cd ${folder}; ${script}`]);
   const replicas = async () => valueAt(await cluster.get(WEB), 'spec', 'replicas');
-  const resume = (machine: string, ...args: string[]) =>
-    site.cli.run(['resume', 'prod', ...args], {
+  const resume = (machine: string, ...args: string[]) => runOn(machine, 'resume', 'prod', ...args);
+  const runOn = (machine: string, ...args: string[]) =>
+    site.cli.run(args, {
       PATH: process.env['PATH'] ?? '',
       ...(machine !== 'this' && { CLUSTER_BACKUP_HOME: join(site.folder, machine) }),
     });
@@ -156,11 +157,12 @@ describe('Claims that a plan cannot mount, restored with the roles of the manual
       await deleteAndWait(cluster, NAMESPACE);
       await kubectl(`patch pv ${basename(disk)} -p {"spec":{"claimRef":null}}`);
     };
-    // Only this machine has the spare of a user who may not write to kube-system.
+    // The backup folder has the spare of a user who may not write to kube-system.
     await deleteNamespace();
-    const choices = { ...only(`namespace:${NAME}`), except: [`volume/${NAME}/logs`] };
-    await assert.rejects(restore(site, backup, choices), /Half restored: volume\/late-checks\/web/);
+    const line = `restore prod --only namespace:${NAME} --except volume/${NAME}/logs --yes`;
+    const elsewhere = await runOn('other', ...line.split(' '));
     assert.equal((await cluster.request('GET', WEB)).status, 404);
+    assert.match(elsewhere.err, /Half restored: volume\/late-checks\/web/);
     assert.equal(await on(disk, 'cat table'), 'half\n');
 
     await deleteNamespace();

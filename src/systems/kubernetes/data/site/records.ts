@@ -74,7 +74,7 @@ export class NamespaceRecords implements RecordStore {
     const named = [TRUSTED, ...also, ...(await readdir(this.folder).catch(() => []))];
     const isOurs = (name = '') => named.includes(name) || passes({ include, exclude }, name);
     // Spares are written after their parts and read before them, so a new one never seems to lack its part.
-    const local = await this.spares.onThisMachine(cluster);
+    const inFiles = await this.spares.inFiles(cluster);
     const { maps, denied, isAllDenied } = await readMaps(cluster, isOurs, [...named, ...include]);
     const parts = new Map<string, [RestoreRecord, ...RestoreRecord[]]>();
     const wholes = new Map<string, RestoreRecord>();
@@ -91,7 +91,7 @@ export class NamespaceRecords implements RecordStore {
       else continue;
       this.#note(id, ref);
     }
-    for (const spare of [...this.spares.among(maps), ...local]) {
+    for (const spare of [...this.spares.among(maps), ...inFiles]) {
       const { namespace, part } = spare;
       const hasPart = parts.get(part.id)?.some((one) => namespacesOf(one).includes(namespace));
       if (hasPart || !isOurs(namespace) || denied.includes(namespace)) continue;

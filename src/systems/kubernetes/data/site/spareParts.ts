@@ -1,8 +1,4 @@
-import { mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
 import * as z from 'zod';
-import { rm, writeFileAtomic } from '../../../../backupFolder/fs/retryingFs';
-import { readSmallText } from '../../../../backupFolder/fs/smallFile';
 import { restoreRecordSchema } from '../../../../core/restoreRecord';
 import type { RestoreRecord } from '../../../../core/restoreRecord';
 import { textAt } from '../../../shared/jsonValues';
@@ -13,6 +9,7 @@ import { NAMESPACES } from '../../cluster/survey';
 import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
 import type { Cluster } from '../../cluster/cluster';
 import { deleteMap, orDenial, putMap, TRUSTED } from './recordMaps';
+import type { SpareFiles } from './spareFiles';
 
 const GONE = 'gone';
 
@@ -26,24 +23,15 @@ const refOf = ({ part, namespace }: Spare) => ({
 
 /**
  * A half-restored volume can outlast its namespace, so each part with marks is also stored outside it: in kube-system,
- * or on this machine if the user may not write there.
+ * or in a file if the user may not write there.
  */
 export class SpareParts {
   readonly #known = new Map<string, Spare>();
 
-  /** @param folderFor goes by the server, so that an administrator's kubeconfig finds the spares of a tenant's */
-  constructor(private readonly folderFor: (server: string) => string) {}
+  constructor(private readonly files: SpareFiles) {}
 
-  async onThisMachine({ client }: Cluster): Promise<Spare[]> {
-    const folder = this.folderFor(client.server);
-    const spares = [];
-    for (const name of await readdir(folder).catch(() => [])) {
-      if (!name.endsWith('.json')) continue;
-      // Another process may just have deleted it.
-      const text = await readSmallText(join(folder, name)).catch(() => '');
-      spares.push(...this.#parse(text));
-    }
-    return spares;
+  async inFiles({ client }: Cluster): Promise<Spare[]> {
+    return (await this.files.read(client.server)).flatMap((text) => this.#parse(text));
   }
 
   among(maps: readonly KubernetesObject[]): Spare[] {
@@ -70,11 +58,8 @@ export class SpareParts {
     const spare = { namespace, uid, part };
     const text = JSON.stringify(spare);
     this.#known.set(refOf(spare).name, spare);
-    if ((await putMap(cluster, refOf(spare), part.id, { spare: text })) === undefined) return;
-    // A state folder that can't be written does not stop a restore.
-    await mkdir(this.folderFor(cluster.client.server), { recursive: true, mode: 0o700 })
-      .then(() => writeFileAtomic(this.#fileOf(cluster, spare), text))
-      .catch(() => undefined);
+    if ((await putMap(cluster, refOf(spare), part.id, { spare: text })) !== undefined)
+      await this.files.write(cluster.client.server, refOf(spare).name, text);
   }
 
   async deleteExcept(cluster: Cluster, id: string, namespaces: readonly string[]): Promise<void> {
@@ -86,7 +71,7 @@ export class SpareParts {
 
   async #delete(cluster: Cluster, spare: Spare): Promise<void> {
     await deleteMap(cluster, refOf(spare));
-    await rm(this.#fileOf(cluster, spare), { force: true }).catch(() => undefined);
+    await this.files.delete(cluster.client.server, refOf(spare).name);
     this.#known.delete(refOf(spare).name);
   }
 
@@ -95,10 +80,6 @@ export class SpareParts {
     if (spare === undefined) return [];
     this.#known.set(refOf(spare).name, spare);
     return [spare];
-  }
-
-  #fileOf({ client }: Cluster, spare: Spare): string {
-    return join(this.folderFor(client.server), `${refOf(spare).name}.json`);
   }
 }
 
