@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdir, readdir } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { sharedConsul } from '../../programs/consul/shared';
 import { temporaryFolder } from '../../programs/folders';
 import { CliWorkspace } from './support/cliWorkspace';
@@ -45,6 +45,45 @@ describe('A passphrase from the environment', function () {
       assert.equal((await create('changed', [], 'right')).code, 0);
       assert.equal((await create('lost the old one', ['--new-passphrase'])).code, 0);
       assert.equal((await create('lost the old one')).code, 0);
+    } finally {
+      await folder.remove();
+    }
+  });
+
+  it('does not encrypt a safety backup if it is mistyped, unless the plan says so', async () => {
+    const [consul, folder] = await Promise.all([sharedConsul(), temporaryFolder('safety')]);
+    try {
+      const at = new CliWorkspace(folder.path);
+      const env = (KEY: string) => ({ KEY, OLD: 'open sesame' });
+      const run = async (line: string, passphrase: string) => {
+        const { code, out, err } = await at.run(line.split(' '), env(passphrase));
+        assert.equal(code, 0, out + err);
+        return out;
+      };
+      const change = (body: string) =>
+        fetch(`${consul.address}/v1/kv/mistyped`, { method: 'PUT', body });
+      const prod = { system: 'consul', address: consul.address };
+      await change('saved');
+      await at.configure({ prod });
+      await run('create prod', 'unused');
+      const plain = (await at.backupFolderFiles()).find((name) => name.endsWith('.snap')) ?? '';
+      await at.configure({ prod: { ...prod, encryption: { passphrase: { env: 'KEY' } } } });
+      await run('create prod', 'open sesame');
+
+      for (const command of [
+        'restore prod --only kv/mistyped',
+        'undo prod now --only kv/mistyped',
+      ]) {
+        await change(command);
+        await run(`${command} --yes --passphrase-env OLD`, 'open seasme');
+      }
+      const opened = await run('passphrase prod', 'open sesame');
+      assert.equal(opened.match(/\.safety\.snap\.gpg .*current passphrase/g)?.length, 3);
+
+      const plan = `restore ${basename(plain)} --only kv/mistyped --dry-run`;
+      await change('later');
+      assert.match(await run(plan, 'open seasme'), /passphrase does not open the newest/);
+      assert.doesNotMatch(await run(plan, 'open sesame'), /passphrase does not open/);
     } finally {
       await folder.remove();
     }

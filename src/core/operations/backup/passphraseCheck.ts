@@ -21,13 +21,25 @@ export async function assertPassphraseOpensNewest(
   deps: Dependencies,
   outcome = 'Nothing was backed up.',
 ): Promise<void> {
-  if (deps.encryption.kind !== 'passphrase') return;
-  const newest = await newestWithPassphrase(deps);
-  if (newest === undefined || !(await isWrongPassphrase(deps, newest, deps.decryption))) return;
+  const newest = await unopenedNewest(deps, deps.decryption);
+  if (newest === undefined) return;
   throw configErrors.otherPassphrase({
     message: `The passphrase does not open the newest encrypted backup, ${newest.manifest.file}. ${outcome}`,
     next: advise`Correct the passphrase. If you have changed it, also keep the previous one (see "Changing the passphrase" in docs/encryption.md). If the previous one is lost, run ${commandPart('backUp', `create ${deps.name} --new-passphrase`)} once.`,
   });
+}
+
+/** Whether the configured passphrase alone fails to open the newest encrypted backup. False if that is not known. */
+export async function mayBeMistyped(deps: Dependencies): Promise<boolean> {
+  if (deps.encryption.kind !== 'passphrase') return false;
+  const { passphrase } = deps.encryption;
+  return (await unopenedNewest(deps, { passphrase }).catch(() => undefined)) !== undefined;
+}
+
+async function unopenedNewest(deps: Dependencies, secrets: DecryptionSecrets) {
+  if (deps.encryption.kind !== 'passphrase') return undefined;
+  const newest = await newestWithPassphrase(deps);
+  return newest && (await isWrongPassphrase(deps, newest, secrets)) ? newest : undefined;
 }
 
 /**

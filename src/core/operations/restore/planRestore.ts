@@ -29,7 +29,7 @@ import { isOtherFileCode } from '../../backups/otherFiles';
 import { isDamageCode, verifySource } from '../verifySource';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
-import { withSafetyEncryption } from './safetyEncryption';
+import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 
 /** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
@@ -48,16 +48,6 @@ export interface PlanOptions {
 
 /** The part of a plan that comes from reading the source. */
 type SourceReport = Pick<RestorePlan, 'content' | 'fingerprint'> & { damage?: RestorePlanItem };
-
-/** Returns warnings about the keys that the safety backup is encrypted for. */
-export async function keyWarnings({
-  encryptor,
-  encryption,
-}: ClusterDependencies): Promise<RestorePlanItem[]> {
-  if (encryption.kind !== 'openpgp') return [];
-  const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
-  return warnings.map(({ code, message, next }) => warning(code, message, next));
-}
 
 /** @param consequence a sentence about what happens to the cluster that is changed */
 export function otherClusterWarning(cluster: string, consequence: string): RestorePlanItem {
@@ -124,7 +114,7 @@ async function readAndCompare(
   }
   const cluster =
     options.safetyBackup && damage === undefined ? await withSafetyEncryption(deps, source) : deps;
-  if (options.safetyBackup) items.push(...(await keyWarnings(cluster)));
+  if (options.safetyBackup) items.push(...(await safetyEncryptionWarnings(cluster, manifest)));
   const systemPlan = await planBySystem(
     source,
     cluster,

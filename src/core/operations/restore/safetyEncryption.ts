@@ -1,9 +1,13 @@
 import type { StoredSource } from '../storedSource';
 import type { ClusterDependencies } from '../../ports';
+import { mayBeMistyped } from '../backup/passphraseCheck';
+import { warning } from '../../planLines';
+import type { PlanLine } from '../../plan';
+import type { Manifest } from '../../model';
 
 /**
- * Returns the cluster as its safety backup needs it. A cluster without encryption, as on a new machine, gets that of the
- * backup that is restored. In all other cases the result is `deps` itself.
+ * Returns the cluster as its safety backup needs it. It gets the encryption of the backup that is restored if it has none,
+ * as on a new machine, or if its passphrase may be mistyped. In all other cases the result is `deps` itself.
  *
  * @param decryption the secrets that open the source
  */
@@ -14,9 +18,40 @@ export async function withSafetyEncryption(
 ): Promise<ClusterDependencies> {
   const { passphrase, previousPassphrases, privateKeys } = decryption;
   const hasSecret = (passphrase ?? previousPassphrases ?? privateKeys) !== undefined;
-  if (deps.encryption.kind !== 'none' || !hasSecret) return deps;
+  if (!hasSecret || (await keepsOwnEncryption(deps, passphrase))) return deps;
   const encryption = await deps.encryptor.encryptionOf(await source.open(), decryption);
   if (encryption.kind === 'none') return deps;
   const repositories = deps.repositories?.withEncryption(encryption);
   return { ...deps, encryption, decryption, repositories };
+}
+
+/** @param given the passphrase for the source */
+async function keepsOwnEncryption(deps: ClusterDependencies, given: string | undefined) {
+  const { encryption } = deps;
+  if (encryption.kind !== 'passphrase') return encryption.kind !== 'none';
+  return encryption.passphrase === given || !(await mayBeMistyped(deps));
+}
+
+/**
+ * Returns warnings about the keys or the passphrase that the safety backup is encrypted with.
+ *
+ * @param source of the backup that is restored. If that is encrypted, `withSafetyEncryption` has tested the passphrase
+ */
+export async function safetyEncryptionWarnings(
+  deps: ClusterDependencies,
+  source: Pick<Manifest, 'encryption'> | undefined,
+): Promise<PlanLine[]> {
+  const { encryptor, encryption } = deps;
+  if (encryption.kind === 'openpgp') {
+    const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
+    return warnings.map(({ code, message, next }) => warning(code, message, next));
+  }
+  if ((source?.encryption.kind ?? 'none') !== 'none' || !(await mayBeMistyped(deps))) return [];
+  return [
+    warning(
+      'config.otherPassphrase',
+      'The passphrase does not open the newest encrypted backup',
+      'The safety backup is encrypted with it. If it is mistyped, correct it first.',
+    ),
+  ];
 }

@@ -17,16 +17,13 @@ import type {
 import { isActiveChange } from '../../restoreChoices';
 import { defined } from '../../util/defined';
 import { isPossible } from '../planGuards';
-import {
-  keyWarnings,
-  otherClusterWarning,
-  unwritableBackupFolderWarning,
-} from '../restore/planRestore';
+import { otherClusterWarning, unwritableBackupFolderWarning } from '../restore/planRestore';
 import { isLaterState } from './order';
 import { choicesByChange, chooser, namedPaths, selectorsOf } from './selection';
 import { decideChanges, versionsOf } from './threeVersions';
 import type { Comparison } from './threeVersions';
 import { DATA_BACKUP_LABEL, NOW } from './undoResult';
+import { safetyEncryptionWarnings } from '../restore/safetyEncryption';
 
 /** A backup that was read to its end, and is intact. */
 export interface OpenedBackup {
@@ -119,7 +116,7 @@ export async function planUndo(
         'The data that is deleted with an object is backed up first',
         `Undoing this undo does not bring that data back. Restore it from "${safetyBackupName(DATA_BACKUP_LABEL)}".`,
       ),
-    ...(safetyBackup ? await keyWarnings(deps) : []),
+    ...(safetyBackup ? await safetyEncryptionWarnings(deps, from.manifest) : []),
     noRoom,
     noRoom && prepared.deletedData && unsavedDataLine(choices),
   );
