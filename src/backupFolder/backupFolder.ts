@@ -96,7 +96,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
   /** @param isStrict throws if a cluster's folder can't be read, because the requested backup may be in it */
   async function listFound(cluster?: string, isStrict = true): Promise<FoundBackup[]> {
     if (cluster !== undefined) assertValidClusterName(cluster);
-    const isRemembered = await identity.isRemembered();
+    const isRemembered = await identity.isRemembered(cluster);
     const folder = join(root, cluster ?? '');
     const scanAll = async () =>
       scanBackupFolder(
@@ -192,13 +192,13 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     acknowledged: (cluster) => knownIds.acknowledged(cluster),
     undelivered: async (cluster) => readUndelivered(clusterFolder(cluster)),
     writeUndelivered: async (cluster, senders) => {
-      await identity.assertMounted();
+      await identity.assertMounted(cluster);
       await writeUndelivered(clusterFolder(cluster), senders);
     },
     get: async (id) => (await find(id))?.backup,
     begin: (id) => identity.begin(id),
     create: async (name) => {
-      await identity.assertMounted();
+      await identity.assertMounted(name.cluster);
       return FolderWriter.open(root, name, step, async (file) => {
         await identity.remember();
         await knownIds.add(file);
@@ -227,7 +227,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     lock: async (cluster, purpose, kind, to) => {
       assertValidClusterName(cluster);
-      await identity.assertMounted();
+      await identity.assertMounted(cluster);
       const folder = join(root, cluster);
       return lockCluster({ folder, cluster, purpose, clock, staleMs, kind, to });
     },
@@ -244,7 +244,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     findUnmanagedFiles: () => findUnmanagedFiles(root, { endings, settleMs, staleMs }, reader),
     waitingFiles: async (cluster) => {
-      await identity.assertMounted();
+      await identity.assertMounted(cluster);
       let others: Promise<BackupFile[]> | undefined;
       const belongs = (path: string) => isBackup(path, () => (others ??= list(cluster)));
       const find = () =>
@@ -261,7 +261,7 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
     },
     cleanUp: async (only) => {
       try {
-        await identity.assertMounted();
+        await identity.assertMounted(only);
         await mkdir(root, { recursive: true, mode: FOLDER_MODE });
         const clusters = await listClusterFolders(root);
         const selected = clusters.filter((cluster) => only === undefined || cluster === only);

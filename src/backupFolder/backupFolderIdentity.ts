@@ -5,7 +5,7 @@ import { encodeTime, ulid } from 'ulid';
 import * as z from 'zod';
 import { defined } from '../core/util/defined';
 import { FileLimitError, readSmallText, withFileTimeout } from './fs/smallFile';
-import { errnoOf, backupFolderError, backupFolderErrors } from './errors';
+import { errnoOf, backupFolderError, backupFolderErrors, notMountedAdvice } from './errors';
 import { FOLDER_MODE, renameSynced, writeNewFile } from './fs/files';
 import { IDENTITY_FILE, TEMP_SUFFIX } from './names';
 import { newOwner } from './locks/processOwner';
@@ -44,14 +44,15 @@ export class BackupFolderIdentity {
   /**
    * Call this before reading or writing the backup folder.
    *
+   * @param cluster for the advice
    * @throws `vault.notMounted` if a known backup folder with backups is no longer in the folder
    */
-  async assertMounted(): Promise<void> {
-    await this.isRemembered();
+  async assertMounted(cluster?: string): Promise<void> {
+    await this.isRemembered(cluster);
   }
 
   /** Like `assertMounted`, and returns whether `remember` has nothing to do. */
-  async isRemembered(): Promise<boolean> {
+  async isRemembered(cluster?: string): Promise<boolean> {
     const ids = (await this.known?.ids(this.root)) ?? [];
     if (ids.length === 0) return false;
     const id = await this.read();
@@ -62,7 +63,10 @@ export class BackupFolderIdentity {
     const state = id === undefined ? 'missing' : `a different ${noun} than before`;
     throw backupFolderErrors.notMounted({
       message: `The ${noun} ${this.root} is ${state}: a disk or a share may not be mounted. It contained backups earlier.`,
-      ...defined({ next: this.locationAdvice }),
+      ...defined({
+        next:
+          this.locationAdvice ?? (cluster === undefined ? undefined : notMountedAdvice(cluster)),
+      }),
     });
   }
 

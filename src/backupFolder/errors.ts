@@ -6,6 +6,12 @@ import {
   type ClusterBackupError,
 } from '../core/errors';
 import { FileLimitError } from './fs/smallFile';
+import type { Advice } from '../core/advice';
+
+export function notMountedAdvice(cluster: string): Advice {
+  const create = commandPart('backUp', `create ${cluster} --new-backup-folder`);
+  return advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${create}${cliOnly(', or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'refill')}.`;
+}
 
 /** Errors of the backup folder. See docs/backup-folder.md. */
 export const backupFolderErrors = errorTable('vault', {
@@ -76,7 +82,7 @@ export const backupFolderErrors = errorTable('vault', {
    */
   notMounted: {
     category: 'refused',
-    next: advise`Mount it and try again. Nothing was written. To create a new backup folder there instead, run ${commandPart('backUp', 'create')}${cliOnly(' with --new-backup-folder, or "Back Up Now…" in the editor')}. If it is lost and has copies, run ${commandPart('refill', 'refill')}.`,
+    next: notMountedAdvice('CLUSTER'),
   },
   /** The manifest exists, but its file does not. */
   missingFile: {
@@ -185,6 +191,7 @@ export function backupFolderError(
   const kind = reason?.kind ?? 'failed';
   return backupFolderErrors[kind === 'denied' ? denied : kind]({
     message: `${action} failed at ${path}: ${why}${code === undefined ? '' : ` (${code})`}.`,
+    ...(code === 'ENOTDIR' && { next: 'Correct the path, or move that file away.' }),
     cause: error,
   });
 }

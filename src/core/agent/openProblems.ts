@@ -8,7 +8,7 @@ export type ClusterNotice = Omit<AgentEvent, 'cluster' | 'at'>;
 
 /** How a `recovered` notification names the problems that remain, by their event. */
 const STILL_OPEN: Readonly<Record<string, (items: readonly string[]) => string | undefined>> = {
-  failed: () => 'a backup is missing',
+  failed: () => 'backups fail',
   missed: () => 'a backup is missing',
   damaged: ({ length }) => `${length} damaged`,
   vanished: ({ length }) => `${length} vanished`,

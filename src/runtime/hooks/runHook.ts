@@ -12,6 +12,7 @@ import { proxyPasswords } from '../../network/proxy';
 import type { AgentConfiguration } from '../setup/agentConfiguration';
 import { runHookCommand } from './hookCommand';
 import { callWebhook } from './webhook';
+import { nextStepOf } from './webhookFormats';
 
 export interface RunHookOptions {
   configuration: Pick<AgentConfiguration, 'find' | 'secretVariables'>;
@@ -135,5 +136,6 @@ export function hookEnvironment(
     CLUSTER_BACKUP_VERDICT_BACKUP_ID: event.verdict?.backupId ?? '',
     CLUSTER_BACKUP_SOLVES: event.solves?.join(' ') ?? '',
     CLUSTER_BACKUP_MESSAGE: messageText(event.text),
+    CLUSTER_BACKUP_NEXT: messageText(nextStepOf(event) ?? ''),
   };
 }

@@ -73,6 +73,7 @@ function webhookSettings(
   const endpoint = {
     address: url.origin,
     where: `The webhook at ${url.origin}`,
+    inSentence: `the webhook at ${url.origin}`,
     headers: {
       'user-agent': `cluster-backup/${VERSION}`,
       ...basicAuthHeader('authorization', url),

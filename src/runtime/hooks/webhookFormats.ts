@@ -101,10 +101,10 @@ function ntfyUrgency({ kind, verdict }: AgentEvent): [priority: string, emoji: s
  * characters, and the 4,096 bytes above which ntfy makes a message an attachment.
  */
 function readableText(event: AgentEvent): string {
-  const { text, happened = text, error, at } = event;
+  const { text, happened = text, at } = event;
   const verdict = event.verdict && withoutRepeatedError(event.verdict, event);
   const reasons = verdict?.reasons.map((reason) => reason.text).filter(Boolean) ?? [];
-  const next = [error?.next, verdict?.reasons[0]?.next].find(Boolean);
+  const next = nextStepOf(event);
   const lines = [
     shortened(happened, 800),
     verdict && shortened(['Verdict:', verdictHeadline(verdict), ...reasons].join(' '), 500),
@@ -112,6 +112,11 @@ function readableText(event: AgentEvent): string {
     `Time: ${at}`,
   ];
   return lines.filter(Boolean).join('\n');
+}
+
+/** The error's own step comes first, because the verdict's would fail for the same reason. */
+export function nextStepOf({ error, verdict }: AgentEvent): string | undefined {
+  return [error?.next, verdict?.reasons[0]?.next].find(Boolean);
 }
 
 function shortened(text: string, maxBytes: number): string {

@@ -89,9 +89,9 @@ describe('The identity marker of a backup folder, on the command line', function
     await rename(at.backupFolder, other);
     const refused = await at.run(['create', 'prod']);
     assert.equal(refused.code, 3);
-    assert.match(refused.err, /--new-backup-folder/);
+    const [, printed = ''] = /"cluster-backup (.*? --new-backup-folder)"/.exec(refused.err) ?? [];
     assert.ok(!existsSync(at.backupFolder));
-    const begun = await at.run(['create', 'prod', '--new-backup-folder']);
+    const begun = await at.run(printed.split(' '));
     assert.equal(begun.code, 0, begun.err);
     assert.equal((await at.run(['create', 'prod'])).code, 0);
     assert.equal((await ids()).length, 2);

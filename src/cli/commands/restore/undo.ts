@@ -122,7 +122,7 @@ async function confirmAndUndo(
     assertNoneChosen(
       plan,
       plan.possible ? ['cannot'] : ['cannot', 'conflict'],
-      'The plan shows the reason for each. Choose objects with --only or --except, and overwrite a conflict with --overwrite.',
+      `The plan shows the reason for each. Choose objects with --only or --except${chosenWith(plan, 'conflict').length > 0 ? ', and overwrite a conflict with --overwrite' : ''}.`,
     );
     if (plan.possible) out.note('To undo, run the same command without --dry-run.');
     return;

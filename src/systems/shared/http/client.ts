@@ -258,6 +258,7 @@ export class HttpClient {
     };
     const errorContext: ConnectionErrorContext = {
       where: settings.where,
+      inSentence: settings.inSentence,
       signal: request.signal,
       timeouts,
       proxy: settings.proxy,

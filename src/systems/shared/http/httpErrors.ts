@@ -89,6 +89,8 @@ export const httpErrors = errorTable('http', {
 export interface ConnectionErrorContext {
   /** E.g. `Consul "prod" at https://10.0.0.1:8501`. */
   where: string;
+  /** As in `HttpSettings`. */
+  inSentence?: string | undefined;
   signal: AbortSignal;
   /** Bytes of the body received so far, if the body has started. */
   received?: number;
@@ -181,20 +183,22 @@ export function proxyUnreachableError(
 ): ClusterBackupError {
   if (isClusterBackupError(cause)) return cause;
   const proxy = `proxy ${proxyText(url)}`;
-  const reason = classifyError(cause, { where: `The ${proxy}`, timeouts }, `the ${proxy}`);
+  const reason = classifyError(cause, {
+    where: `The ${proxy}`,
+    inSentence: `the ${proxy}`,
+    timeouts,
+  });
   const message = `${where} could not be reached. ${reason.message}`;
   const trust =
     reason.code === 'http.tlsUntrusted' ? "Set NODE_EXTRA_CA_CERTS to the proxy's CA file. " : '';
   return httpErrors.unreachable({ message, next: trust + advice, cause });
 }
 
-/** @param inSentence `where`, if it does not begin a sentence */
 function classifyError(
   error: unknown,
   context: Omit<ConnectionErrorContext, 'signal'>,
-  inSentence = context.where,
 ): ClusterBackupError {
-  const { where, timeouts } = context;
+  const { where, inSentence = where, timeouts } = context;
   const code = codeOf(error);
   const withCause = { cause: error };
   if (UNTRUSTED_CODES.has(code)) {

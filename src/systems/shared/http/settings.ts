@@ -44,6 +44,8 @@ export interface HttpSettings {
   connections?: number;
   /** For messages, e.g. `Consul "prod" at https://10.0.0.1:8501`. */
   where: string;
+  /** `where` in the middle of a sentence, if that differs. */
+  inSentence?: string | undefined;
 }
 
 /** A server as a cluster type or a webhook describes it. */
@@ -53,6 +55,7 @@ interface HttpEndpoint {
   /** A unix socket to connect to instead. It is never reached through a proxy. */
   socketPath?: string | undefined;
   where: string;
+  inSentence?: string;
   headers?: Record<string, string>;
   tls?: TlsSettings | undefined;
   /** In seconds, as in the configuration. */
@@ -68,7 +71,7 @@ interface HttpEndpoint {
  * @throws `http.badProxy`
  */
 export function httpSettings(endpoint: HttpEndpoint, env: Environment): HttpSettings {
-  const { socketPath, where, headers = {}, tls, proxyRules, sendsNoHtml } = endpoint;
+  const { socketPath, where, inSentence, headers = {}, tls, proxyRules, sendsNoHtml } = endpoint;
   const { connect, headers: response, idle } = endpoint.timeouts;
   const url = new URL(endpoint.address);
   const proxy =
@@ -79,7 +82,7 @@ export function httpSettings(endpoint: HttpEndpoint, env: Environment): HttpSett
     headers,
     timeouts: { connect: connect * 1000, headers: response * 1000, idle: idle * 1000 },
     where,
-    ...defined({ socketPath, tls, proxy, sendsNoHtml }),
+    ...defined({ inSentence, socketPath, tls, proxy, sendsNoHtml }),
   };
 }
 

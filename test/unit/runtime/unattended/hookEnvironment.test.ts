@@ -35,6 +35,7 @@ describe('the environment of a hook', () => {
       CLUSTER_BACKUP_BACKUP_ID: '',
       CLUSTER_BACKUP_ERROR_CODE: 'http.unreachable',
       CLUSTER_BACKUP_MESSAGE: 'The backup of "prod" failed.',
+      CLUSTER_BACKUP_NEXT: 'Look.',
     });
   });
 
