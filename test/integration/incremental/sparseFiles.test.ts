@@ -114,8 +114,20 @@ describe('Restoring sparse files through the engine', () => {
     assert.deepEqual(found, [true, true, true]);
   });
 
-  it('fills the holes if the node can’t run the image', async () => {
+  it('does not count a chosen file as freed while it has another name', async () => {
+    await onDisk('put a 100 0');
+    const fits = !(await lacksSpace(oneFile, `${folder}/a`));
+    await onDisk('ln a second');
+    const found = await lacksSpace(oneFile, `${folder}/a`);
+    await onDisk('rm second');
+    assert.deepEqual([fits, found], [true, true]);
+  });
+
+  it('fills the holes if the node can’t run the image, and says so in the plan', async () => {
     configure({ image: 'shell:1' });
+    const copy = given(VOLUME, { rename: { [VOLUME]: 'filled' } });
+    const { items } = await site.fixture.plan(oneFile, site.cluster, copy);
+    assert.match(items.find(({ code }) => code === 'swarm.holesFilled')?.detail ?? '', /shell:1/);
     await assertCopied('filled');
     assert.ok((await mebibytesOf('filled')) > 40);
   });

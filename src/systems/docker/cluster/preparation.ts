@@ -17,8 +17,8 @@ export class Preparation {
   readonly routes = new Map<string, Promise<HelperMount[] | undefined>>();
   /** The contents that replace folders through the engine, by their folders in the archive. */
   readonly listings = new Map<string, Listing>();
-  /** By engine: whether a helper can write sparse files. */
-  readonly keepsHoles = new Map<string, Promise<boolean>>();
+  /** By engine: why no helper can write sparse files, or undefined if one can. */
+  readonly sparseProblems = new Map<string, Promise<string | undefined>>();
   /** As `SparseFiles.sizes`, by the folders of the contents whose holes are kept. */
   readonly sparseSizes = new Map<string, ReadonlySet<number>>();
 }

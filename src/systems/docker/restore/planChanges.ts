@@ -93,11 +93,11 @@ async function planSelection(
     helpers,
     context,
   );
-  const { changes, input, cachedReads, data, blockers } = await planned.finally(() =>
+  const { changes, input, cachedReads, data, spaceLines } = await planned.finally(() =>
     helpers.close(),
   );
   const items = [
-    ...blockers,
+    ...spaceLines,
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
@@ -182,16 +182,18 @@ async function buildPlan(
   const changes = planObjects(finalInput);
   const planning = emptyPlanning(finalInput);
   const data = plannedData(changes, planning, live);
+  const sparse = new SparseWriters(swarm, restic, context);
   const blockers = await measurePlaces(data.places, localChanges(changes, planning), {
     ...comparison,
     source: finalInput.source,
     files: content.counts['File'] ?? Infinity,
     targets,
-    sparse: new SparseWriters(swarm, restic, context),
+    sparse,
     disks: new Disks(swarm, restic, context.signal),
     signal: context.signal,
   });
-  return { changes, input: finalInput, cachedReads, data, blockers };
+  const spaceLines = [...blockers, ...sparse.lines];
+  return { changes, input: finalInput, cachedReads, data, spaceLines };
 }
 
 /** Looks for the images of the containers that may be created. */

@@ -133,8 +133,12 @@ export function describeEntryDifferences(saved: EntryState, now: EntryState): st
     return [`type: ${TYPES[now.type]} now, ${TYPES[saved.type]} in the backup`];
   }
   const isSame = saved.size === now.size && saved.sum === now.sum;
+  const sizes =
+    saved.size === now.size
+      ? 'other bytes of the same size'
+      : `${now.size} bytes now, ${saved.size} in the backup`;
   return [
-    ...(isSame ? [] : [`content: ${now.size} bytes now, ${saved.size} in the backup`]),
+    ...(isSame ? [] : [`content: ${sizes}`]),
     ...FIELDS.filter((field) => saved[field] !== now[field]),
   ];
 }

@@ -9,6 +9,8 @@ import { ensureHelperImage } from '../incremental/backup/helperImage';
 import { withResticOn } from '../incremental/backup/resticHelper';
 import type { NodeRestic } from '../incremental/restore/nodeRestic';
 import { SparseFile } from './sparseFile';
+import { warning } from '../../../../core/planLines';
+import type { PlanLine } from '../../../../core/plan';
 
 /** What the upload of a content needs to keep the holes of its files. */
 export interface SparseWriter {
@@ -21,6 +23,9 @@ export interface SparseWriter {
 
 /** Decides for each content whether a helper writes its sparse files. Otherwise the engine fills their holes. */
 export class SparseWriters {
+  /** By node. */
+  private readonly warnings = new Map<string, PlanLine>();
+
   constructor(
     private readonly swarm: DockerConnections,
     private readonly restic: NodeRestic,
@@ -34,14 +39,23 @@ export class SparseWriters {
    * @returns whether holes are kept
    */
   async prepare(on: NodeEngine, folder: string, sizes: ReadonlySet<number> | undefined) {
-    const { keepsHoles, sparseSizes } = this.swarm.preparation;
+    const { sparseProblems, sparseSizes } = this.swarm.preparation;
     sparseSizes.delete(folder);
     if (sizes === undefined || sizes.size === 0) return false;
-    const probing = keepsHoles.get(on.engine.where) ?? this.probe(on);
-    keepsHoles.set(on.engine.where, probing);
-    if (!(await probing)) return false;
-    sparseSizes.set(folder, sizes);
-    return true;
+    const probing = sparseProblems.get(on.engine.where) ?? this.findProblem(on);
+    sparseProblems.set(on.engine.where, probing);
+    const problem = await probing;
+    if (problem === undefined) sparseSizes.set(folder, sizes);
+    else {
+      const title = `Sparse files need their full size on ${on.node}`;
+      this.warnings.set(on.node, warning('swarm.holesFilled', title, problem));
+    }
+    return problem === undefined;
+  }
+
+  /** Says where `prepare` found that holes are filled. */
+  get lines(): PlanLine[] {
+    return [...this.warnings.values()];
   }
 
   /** Returns what the plan has prepared. */
@@ -53,10 +67,12 @@ export class SparseWriters {
     return sizes && { sizes, withShell, signal };
   }
 
-  private async probe(on: NodeEngine): Promise<boolean> {
+  private async findProblem(on: NodeEngine): Promise<string | undefined> {
     const { signal, log } = this.context;
+    if (isPodman(on)) return 'Podman fills their holes with zeros.';
     // With remapped users, a helper can't enter every folder that the engine writes to.
-    if (isPodman(on) || String(on.info['SecurityOptions']).includes('name=userns')) return false;
+    if (String(on.info['SecurityOptions']).includes('name=userns'))
+      return 'An engine with userns-remap fills their holes with zeros.';
     try {
       const host = await this.restic.hostOn(on);
       await ensureHelperImage(host, this.context);
@@ -67,11 +83,11 @@ export class SparseWriters {
         await file.write(sample);
         await file.end();
       });
-      return true;
+      return undefined;
     } catch (error) {
       throwIfCancelled(signal);
-      log.info(`The holes of sparse files are filled on ${on.node}. ${messageOf(error)}`);
-      return false;
+      log.info(`No helper can write sparse files on ${on.node}. ${messageOf(error)}`);
+      return `Their holes are filled with zeros, because the node can't pull or run the image ${this.restic.image}. To keep the holes, load that image there, and plan again.`;
     }
   }
 }

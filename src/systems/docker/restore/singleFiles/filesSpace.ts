@@ -28,14 +28,16 @@ export async function measureFiles(
   { disks, sparse, signal }: { disks: Disks; sparse: SparseWriters; signal: AbortSignal },
 ): Promise<Space | Unknown> {
   const active = new Map(changes.filter(isActiveChange).map((change) => [change.id, change]));
+  const origins = new Set<string>();
   const written = [...saved.files].flatMap(([path, entry]) => {
     const change = active.get(fileId(id, path, entry.type === 'directory'));
     if (change === undefined) return [];
-    // A further name counts like its file, because the existing one is counted as freed.
-    const state =
-      entry.type === 'hardlink'
-        ? (saved.files.get(entry.link) ?? saved.origins.get(entry.link))
-        : entry;
+    const origin = entry.type === 'hardlink' ? entry.link : path;
+    // Only the first name of a file needs space.
+    const state = origins.has(origin)
+      ? undefined
+      : (saved.files.get(origin) ?? saved.origins.get(origin));
+    origins.add(origin);
     return { path, size: state?.size ?? 0, savedBytes: state?.savedBytes };
   });
   const sizes = written.flatMap(({ size, savedBytes }) => (savedBytes === undefined ? [] : size));
@@ -56,9 +58,14 @@ export async function measureFiles(
   const rough = spaceWith(new Map());
   // A file that a program has open keeps its space.
   if (stopping === undefined || rough.growth <= disk.free) return rough;
-  const existing = new Map(written.map(({ path }) => [path, live.files.get(path)?.size ?? 0]));
+  const existing = new Map(
+    written.flatMap(({ path }) => {
+      const file = live.files.get(path);
+      return file ? [[path, file.size] as const] : [];
+    }),
+  );
   try {
-    return spaceWith(await disks.allocatedTo(on, store, existing));
+    return spaceWith(await disks.freedByEach(on, store, existing));
   } catch (error) {
     throwIfCancelled(signal);
     return unknownBecause(error);

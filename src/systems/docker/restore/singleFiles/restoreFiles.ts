@@ -137,6 +137,7 @@ export async function planFiles(
     conflictPolicies: replaces ? ['replace', 'skip'] : ['skip', 'replace'],
     items: [
       ...stoppedForFilesLines(planned),
+      ...volumes.sparse.lines,
       info('swarm.rest', 'All other files stay as they are'),
       ...items,
     ],

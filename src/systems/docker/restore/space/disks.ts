@@ -82,30 +82,36 @@ export class Disks {
   }
 
   /**
-   * Corrects the sizes of files that take less space, because they have holes. Only where the disk can be seen.
+   * Returns the space that deleting each file frees, in this order. That is less than its size if it has holes, and
+   * nothing while it has another name. Where the disk can't be seen, the sizes are returned.
    *
-   * @param sizes by relative names, with one character for each byte
+   * @param sizes of existing files, by relative names with one character for each byte
    */
-  async allocatedTo(
+  async freedByEach(
     on: NodeEngine,
     store: Store,
     sizes: ReadonlyMap<string, number>,
   ): Promise<ReadonlyMap<string, number>> {
-    const names = [...sizes].flatMap(([name, size]) => (size > BLOCK_BYTES ? name : []));
+    const names = [...sizes.keys()];
     if (names.length === 0) return sizes;
-    const correct = async (entries: AsyncIterable<Pick<UsedEntry, 'name' | 'allocated'>>) => {
-      const corrected = new Map(sizes);
-      for await (const { name, allocated } of entries)
-        if (allocated < (sizes.get(name) ?? 0)) corrected.set(name, allocated);
-      return corrected;
+    const measure = async (entries: AsyncIterable<UsedEntry>) => {
+      const found = new Map<string, UsedEntry>();
+      for await (const entry of entries) if (sizes.has(entry.name)) found.set(entry.name, entry);
+      const isLastName = lastNameTest();
+      return new Map(
+        names.map((name) => {
+          const entry = found.get(name);
+          return [name, entry && !entry.isFolder && isLastName(entry) ? entry.allocated : 0];
+        }),
+      );
     };
     const path = await this.localPathOf(on, store);
     const include = names.length > MAX_LISTED_NAMES ? undefined : names;
     return (
       (path === undefined
         ? undefined
-        : await correct(statLocal(path, names)).catch(() => undefined)) ??
-      (await this.inHelper(on, store, (shell) => correct(this.listInHelper(shell, include)))) ??
+        : await measure(statLocal(path, names)).catch(() => undefined)) ??
+      (await this.inHelper(on, store, (shell) => measure(this.listInHelper(shell, include)))) ??
       sizes
     );
   }
@@ -148,18 +154,14 @@ export class Disks {
         yield { ...one, isFolder: one.type === 'directory' };
   }
 
-  /** A file is freed with its last name. */
   private async addUp(entries: AsyncIterable<UsedEntry>, isDeleted: IsDeleted): Promise<Usage> {
-    const names = new Map<string, number>();
+    const isLastName = lastNameTest();
     const freed = { bytes: 0, inodes: 0 };
-    for await (const { name, isFolder, allocated, inode, links } of entries) {
+    for await (const entry of entries) {
       throwIfCancelled(this.signal);
-      if (!isDeleted(name, isFolder)) continue;
-      const deleted = (names.get(inode) ?? 0) + 1;
-      if (isFolder || deleted >= links) {
-        freed.bytes += allocated;
-        freed.inodes++;
-      } else names.set(inode, deleted);
+      if (!isDeleted(entry.name, entry.isFolder) || !isLastName(entry)) continue;
+      freed.bytes += entry.allocated;
+      freed.inodes++;
     }
     return freed;
   }
@@ -191,6 +193,17 @@ export class Disks {
     });
     return found;
   }
+}
+
+/** A file is freed with its last name. The result is called once for each name that is deleted. */
+function lastNameTest(): (entry: UsedEntry) => boolean {
+  const names = new Map<string, number>();
+  return ({ isFolder, inode, links }) => {
+    const deleted = (names.get(inode) ?? 0) + 1;
+    if (isFolder || deleted >= links) return true;
+    names.set(inode, deleted);
+    return false;
+  };
 }
 
 function shallow(store: Store): HelperMount {

@@ -242,7 +242,7 @@ async function freedBy(
     if (target?.status.state !== 'exists') return nothing;
     const { dir: folder, base } = posix.parse(target.realPath);
     const name = entryNameOf(base);
-    const sizes = await disks.allocatedTo(on, { folder }, new Map([[name, target.status.size]]));
+    const sizes = await disks.freedByEach(on, { folder }, new Map([[name, target.status.size]]));
     return { bytes: inBlocks(sizes.get(name) ?? 0), inodes: 1 };
   }
   const isDeleted = (name: string, isFolder: boolean) =>

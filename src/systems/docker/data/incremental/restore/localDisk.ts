@@ -1,4 +1,5 @@
 /** Looks at the disks of an engine that runs on this machine. */
+import type { Stats } from 'node:fs';
 import { lstat, opendir, stat, statfs } from 'node:fs/promises';
 import { hostname, release } from 'node:os';
 import { posix } from 'node:path';
@@ -62,8 +63,17 @@ export interface UsedEntry {
 
 /** @throws if this user may not see one of the files */
 export async function* statLocal(path: string, names: Iterable<string>) {
-  for (const name of names)
-    yield { name, allocated: (await lstat(bytesOf(path, name))).blocks * 512 };
+  for (const name of names) yield usedEntryOf(name, await lstat(bytesOf(path, name)));
+}
+
+function usedEntryOf(name: string, found: Stats): UsedEntry {
+  return {
+    name,
+    isFolder: found.isDirectory(),
+    allocated: found.blocks * 512,
+    inode: String(found.ino),
+    links: found.nlink,
+  };
 }
 
 function bytesOf(path: string, name: string): Buffer {
@@ -77,14 +87,7 @@ export async function* listLocal(path: string, below = ''): AsyncGenerator<UsedE
     const name = posix.join(below, child.name);
     const found = await lstat(bytesOf(path, name)).catch(() => undefined);
     if (found?.dev !== dev) continue;
-    const isFolder = found.isDirectory();
-    yield {
-      name,
-      isFolder,
-      allocated: found.blocks * 512,
-      inode: String(found.ino),
-      links: found.nlink,
-    };
-    if (isFolder) yield* listLocal(path, name);
+    yield usedEntryOf(name, found);
+    if (found.isDirectory()) yield* listLocal(path, name);
   }
 }
