@@ -11,15 +11,33 @@ import { wantedPlaces } from '../../data/site/claimUsers';
 import type { NamespaceRecords } from '../../data/site/records';
 import { volumeId } from '../../archive/storedData';
 import { asHeld, isHalfFilled, isHeld } from '../../objects/marks';
-import { CLAIM_RESOURCE } from '../../objects/known';
+import { CLAIM_RESOURCE, CLAIMS, VOLUMES } from '../../objects/known';
+import { isBound } from '../../data/chosenClaims';
+import { claimOfVolume } from '../resources/volumes';
+import { textAt } from '../../../shared/jsonValues';
 
 const UNKNOWN_CODE = 'marksUnknown';
+const WAY_OUT = 'Restore that volume too, and replace it.';
 
 /** The claims on which a pod starts when this step is written. */
 export function startedPlaces(step: Step): string[] {
   const starts =
     isWritten(step) && !isHeld(step.wanted) && endOf(step.status && step.wanted) === undefined;
   return starts ? wantedPlaces(step.wanted) : [];
+}
+
+/** The claim that gets a disk when this step is written. Pods that wait for the claim then start. */
+function boundPlace(step: Step): string | undefined {
+  const { ref, live, wanted } = step;
+  if (!isWritten(step)) return undefined;
+  const isBinding =
+    ref.resource === CLAIMS
+      ? !isBound(live)
+      : ref.resource === VOLUMES.id && textAt(live, 'status', 'phase') !== 'Bound';
+  const claim = ref.resource === CLAIMS ? ref : claimOfVolume(wanted);
+  return isBinding && claim
+    ? volumeId({ namespace: claim.namespace ?? '', claim: claim.name })
+    : undefined;
 }
 
 /**
@@ -34,6 +52,7 @@ export async function guardStarts(
   { accept }: Pick<RestoreChoices, 'accept'>,
 ): Promise<PlannedData> {
   const using = steps.filter((step) => startedPlaces(step).length > 0);
+  const bound = steps.flatMap((step) => boundPlace(step) ?? []);
   for (const step of steps.filter(isWritten)) {
     const isUser = users.some(({ id }) => id === pathOf(step.ref));
     if (!isUser && !(step.live && isHeld(step.live))) continue;
@@ -42,7 +61,7 @@ export async function guardStarts(
   }
   const namespaces = new Set([
     ...using.map(({ ref }) => ref.namespace ?? ''),
-    ...places.map(({ id }) => id.split('/')[1] ?? ''),
+    ...[...places.map(({ id }) => id), ...bound].map((id) => id.split('/')[1] ?? ''),
   ]);
   if (namespaces.size === 0) return { places, users, records: [] };
   const { records, denied } = await store.find(cluster.signal, [...namespaces]);
@@ -71,7 +90,17 @@ export async function guardStarts(
     refuse(
       step,
       'halfRestored',
-      `It would start on ${mark.id}, which is half restored. Restore that volume too, and replace it.`,
+      `It would start on ${mark.id}, which is half restored. ${WAY_OUT}`,
+    );
+  }
+  for (const step of steps) {
+    const id = boundPlace(step);
+    if (id === undefined || !staying.some((mark) => mark.id === id)) continue;
+    step.acceptable = false;
+    refuse(
+      step,
+      'halfRestored',
+      `Pods could then start on ${id}, which is half restored. ${WAY_OUT}`,
     );
   }
   return { places, users, records };

@@ -11,7 +11,7 @@ import type { JsonObject } from '../../../shared/jsonValues';
 import type { KubernetesObject } from '../../objects/object';
 import { pathOf } from '../../objects/paths';
 import type { ObjectRef } from '../../objects/paths';
-import { isBeingDeleted, Refusal, uidOf } from '../../cluster/cluster';
+import { isBeingDeleted, Refusal, uidOf, orRefusal } from '../../cluster/cluster';
 import { isUnfinished } from '../mark';
 import type { Planning } from '../planning';
 import { isOpen, note, omit } from '../step';
@@ -77,6 +77,8 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
     // A claim on another volume has other data, so that stays a difference, unless it is filled or had to get a new one.
     const needsOld = ref !== undefined && !isCopy && !wantsNew && step.isFilled !== true;
     if (needsOld && !(await isGone(ref, live, planning))) return;
+    if (ref !== undefined && !isCopy && !wantsNew && step.isFilled === true)
+      await awaitOldVolume(step, ref, planning);
     wanted['spec'] = {
       ...omitKeys(spec, 'volumeName'),
       ...pickKeys(objectAt(live, 'spec'), 'volumeName'),
@@ -122,11 +124,28 @@ export async function adaptClaim(step: Step, planning: Planning): Promise<void> 
 
 /** A missing volume that a provisioner has made. Its disk is gone, or belongs to another cluster. */
 function isReplaceable(volume: Step | undefined): boolean {
-  return (
-    !volume?.live &&
-    textAt(volume?.object, 'metadata', 'annotations', 'pv.kubernetes.io/provisioned-by') !==
-      undefined
-  );
+  return !volume?.live && isProvisioned(volume?.object);
+}
+
+function isProvisioned(volume: KubernetesObject | undefined): boolean {
+  return textAt(volume, 'metadata', 'annotations', 'pv.kubernetes.io/provisioned-by') !== undefined;
+}
+
+/** A claim that was made again names no volume. If volumes are made by hand and none is free, it can only get its old one. */
+async function awaitOldVolume(step: Step, ref: ObjectRef, planning: Planning): Promise<void> {
+  const { live } = step;
+  if (live === undefined || volumeOfClaim(live) !== undefined) return;
+  const volume = await planning.read({ ref, resource: VOLUMES });
+  if (volume === undefined || volume instanceof Refusal || isProvisioned(volume)) return;
+  const classOf = (object: KubernetesObject) => textAt(object, 'spec', 'storageClassName') ?? '';
+  const wasOwn =
+    pathOf(claimOfVolume(volume) ?? ref) === pathOf(step.ref) && !isBeingDeleted(volume);
+  if (!wasOwn || classOf(volume) !== classOf(live) || !isReleasedFrom(volume, live)) return;
+  const isFree = (one: KubernetesObject) =>
+    classOf(one) === classOf(live) && textAt(one, 'status', 'phase') === 'Available';
+  const free = await orRefusal(planning.cluster.list(VOLUMES, undefined, isFree));
+  if (free instanceof Refusal || free.length > 0) return;
+  step.needs.push(planning.stepAt(ref) ?? planning.addExisting({ ref, resource: VOLUMES }, volume));
 }
 
 /** A missing volume is not restored for a claim that waits for any volume. */
@@ -147,7 +166,9 @@ export async function adaptVolume(step: Step, planning: Planning): Promise<void>
   const found = ref && (await planning.read({ ref, resource: CLAIM_RESOURCE }));
   const existing = found instanceof Refusal || isBeingDeleted(found) ? undefined : found;
   const claim = existing ?? (planned && isOpen(planned) ? planned.wanted : undefined);
-  const isClaimed = claim !== undefined && volumeOfClaim(claim)?.name === step.ref.name;
+  const isAwaited = existing !== undefined && planned?.needs.includes(step) === true;
+  const isClaimed =
+    claim !== undefined && (volumeOfClaim(claim)?.name === step.ref.name || isAwaited);
   step.meanwhile = { [POLICY]: 'Retain' };
 
   if (live === undefined) {
