@@ -42,6 +42,7 @@ export async function safetyEncryptionWarnings(
   source: Pick<Manifest, 'encryption'> | undefined,
 ): Promise<PlanLine[]> {
   const { encryptor, encryption } = deps;
+  if (encryption.kind === 'none') return [];
   if (encryption.kind === 'openpgp') {
     const warnings = (await encryptor.warnings?.({ ...encryption, evenExpired: true })) ?? [];
     return warnings.map(({ code, message, next }) => warning(code, message, next));
