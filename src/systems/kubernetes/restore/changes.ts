@@ -88,10 +88,12 @@ function changeOf(step: Step, names: Selectable, canUndo: boolean): PlannedChang
 
 /** The results of the chosen objects that are not written. A blocked one makes the restore incomplete. */
 export function unwrittenResults(changes: readonly PlannedChange[]): ChangeResult[] {
-  return changes.flatMap(({ id, chosen, action, reason }): ChangeResult[] => {
+  return changes.flatMap(({ id, kind, chosen, action, reason }): ChangeResult[] => {
     if (!chosen || action === 'create' || action === 'update') return [];
     if (action === 'cannot') return [{ id, result: 'notReached', ...defined({ message: reason }) }];
-    const message = action === 'conflict' ? 'It differs from the backup, and was kept.' : undefined;
+    const kept =
+      kind === 'volume' ? 'Its files were kept.' : 'It differs from the backup, and was kept.';
+    const message = action === 'conflict' ? kept : undefined;
     return [{ id, result: 'left', ...defined({ message }) }];
   });
 }

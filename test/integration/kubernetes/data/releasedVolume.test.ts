@@ -63,16 +63,18 @@ describe('A released volume that was made by hand, @repeatable', () => {
     const claim = claimOf(NAME, 'web', NAME, { volumeName: volume });
     Object.assign(claim.metadata, { annotations: { [FILLING]: 'true' } });
     await cluster.create(claim);
-    const resultOf = async (choices: RestoreChoices) => {
-      const { action, code } = changeOf(await planRestore(site, withVolume, choices), volume);
+    const resultOf = async (from: SiteBackup, choices: RestoreChoices) => {
+      const { action, code } = changeOf(await planRestore(site, from, choices), volume);
       return action === 'cannot' ? code : action;
     };
     const found = [
-      await resultOf(only(`cluster/persistentvolumes/${volume}`)),
-      await resultOf({ ...only(`namespace:${NAME}`), conflict: 'replace' }),
+      await resultOf(withVolume, only(`cluster/persistentvolumes/${volume}`)),
+      await resultOf(withVolume, { ...only(`namespace:${NAME}`), conflict: 'replace' }),
+      // Like a safety backup, it lacks the volume's object.
+      await resultOf(backup, { ...only(`volume:${NAME}`), conflict: 'replace' }),
     ];
     await deleteAndWait(cluster, CLAIM);
-    assert.deepEqual(found, ['halfRestored', 'update']);
+    assert.deepEqual(found, ['halfRestored', 'update', 'update']);
   });
 
   it('stays released for a pending claim that was made again, if another is free', async () => {

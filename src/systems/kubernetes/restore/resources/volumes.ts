@@ -18,6 +18,7 @@ import { isOpen, note, omit } from '../step';
 import type { SourceObject, Step } from '../step';
 import { CLAIMS, VOLUMES, CLAIM_RESOURCE } from '../../objects/known';
 import { FILLING } from '../../objects/marks';
+import { isBound } from '../../data/chosenClaims';
 
 /*
  * The cluster releases a volume whose `claimRef` has a UID that is gone, and then applies its reclaim policy. So a
@@ -131,21 +132,27 @@ function isProvisioned(volume: KubernetesObject | undefined): boolean {
   return textAt(volume, 'metadata', 'annotations', 'pv.kubernetes.io/provisioned-by') !== undefined;
 }
 
-/** A claim that was made again names no volume. If volumes are made by hand and none is free, it can only get its old one. */
-async function awaitOldVolume(step: Step, ref: ObjectRef, planning: Planning): Promise<void> {
+/** A claim that was made again stays pending while it can only get its old volume, and that is released. */
+async function awaitOldVolume(step: Step, old: ObjectRef, planning: Planning): Promise<void> {
   const { live } = step;
-  if (live === undefined || volumeOfClaim(live) !== undefined) return;
-  const volume = await planning.read({ ref, resource: VOLUMES });
-  if (volume === undefined || volume instanceof Refusal || isProvisioned(volume)) return;
+  if (live === undefined || isBound(live)) return;
+  const named = volumeOfClaim(live);
+  const located = { ref: named ?? old, resource: VOLUMES };
+  const volume = await planning.read(located);
+  if (volume === undefined || volume instanceof Refusal || isBeingDeleted(volume)) return;
+  const owner = claimOfVolume(volume);
+  if (!owner || pathOf(owner) !== pathOf(step.ref) || !isReleasedFrom(volume, live)) return;
+  if (named === undefined && (await mayGetOther(live, volume, planning))) return;
+  step.needs.push(planning.stepAt(located.ref) ?? planning.addExisting(located, volume));
+}
+
+async function mayGetOther(claim: KubernetesObject, old: KubernetesObject, { cluster }: Planning) {
   const classOf = (object: KubernetesObject) => textAt(object, 'spec', 'storageClassName') ?? '';
-  const wasOwn =
-    pathOf(claimOfVolume(volume) ?? ref) === pathOf(step.ref) && !isBeingDeleted(volume);
-  if (!wasOwn || classOf(volume) !== classOf(live) || !isReleasedFrom(volume, live)) return;
+  if (isProvisioned(old) || classOf(old) !== classOf(claim)) return true;
   const isFree = (one: KubernetesObject) =>
-    classOf(one) === classOf(live) && textAt(one, 'status', 'phase') === 'Available';
-  const free = await orRefusal(planning.cluster.list(VOLUMES, undefined, isFree));
-  if (free instanceof Refusal || free.length > 0) return;
-  step.needs.push(planning.stepAt(ref) ?? planning.addExisting({ ref, resource: VOLUMES }, volume));
+    classOf(one) === classOf(claim) && textAt(one, 'status', 'phase') === 'Available';
+  const free = await orRefusal(cluster.list(VOLUMES, undefined, isFree));
+  return free instanceof Refusal || free.length > 0;
 }
 
 /** A missing volume is not restored for a claim that waits for any volume. */
