@@ -113,7 +113,7 @@ export class Output {
     return JSON.stringify(
       value,
       (_, v: unknown) =>
-        typeof v === 'string' ? this.mask(v) : withRenderedAdvice(v, this.adviceText),
+        typeof v === 'string' ? this.mask(v) : withRenderedAdvice(withoutBrief(v), this.adviceText),
       2,
     );
   }
@@ -217,4 +217,11 @@ export class Output {
   private mask(text: string): string {
     return redact(text, this.secrets);
   }
+}
+
+/** An error's `brief` is only for the editor. Documents also contain data from clusters, which stays as it is. */
+function withoutBrief(value: unknown): unknown {
+  if (typeof value !== 'object' || value === null || !('brief' in value)) return value;
+  const { brief: _, ...rest } = value;
+  return ['code', 'category', 'message', 'next'].every((key) => key in rest) ? rest : value;
 }
