@@ -109,6 +109,8 @@ export default class CountingReporter extends Mocha.reporters.Spec {
     const counts = collectCounts(runner);
     runner.once(Mocha.Runner.constants.EVENT_RUN_END, () => {
       writeCounts(counts);
+      // A failed test may have left a server open, which would keep the step from ending.
+      if (counts.failed > 0) setTimeout(() => process.exit(), 30_000).unref();
     });
   }
 }
