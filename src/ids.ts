@@ -16,6 +16,7 @@ export const commands = {
   acknowledgeLoss: 'clusterBackup.cluster.acknowledge',
   testNotification: 'clusterBackup.cluster.testNotification',
   showOverview: 'clusterBackup.overview.show',
+  showProtection: 'clusterBackup.cluster.showProtection',
   showState: 'clusterBackup.cluster.showState',
   editPolicy: 'clusterBackup.policy.edit',
   startSchedules: 'clusterBackup.schedules.start',

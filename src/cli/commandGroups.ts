@@ -15,6 +15,10 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       summary: 'find a cluster, test it, and add it to the configuration',
       load: async () => (await import('./commands/setup/init')).initCommand,
     },
+    status: {
+      summary: 'show whether you could restore, and what is protected',
+      load: async () => (await import('./commands/setup/status')).statusCommand,
+    },
     clusters: {
       summary: 'list the clusters, their health and their last backup',
       load: async () => (await import('./commands/setup/clusters')).clustersCommand,
@@ -140,7 +144,7 @@ export const COMMAND_GROUPS: Readonly<Record<string, Record<string, ListedComman
       load: async () => (await import('./commands/backup/delete')).deleteCommand,
     },
     acknowledge: {
-      summary: 'accept that backups have vanished',
+      summary: 'accept that backups or data are gone',
       load: async () => (await import('./commands/backup/acknowledge')).acknowledgeCommand,
     },
     pin: {

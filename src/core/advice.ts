@@ -1,5 +1,6 @@
 /** What advice can ask for. The editor has a command for each action. */
 export const ADVICE_ACTIONS = [
+  'acknowledge',
   'backUp',
   'chooseFolders',
   'copy',

@@ -3,6 +3,7 @@ import { adviceSchema } from './adviceSchema';
 import { copyLockSchema } from './copies/copyLock';
 import { incrementalDataSchema } from './incremental/incrementalData';
 import { maskSharePasswords } from './util/redact';
+import { inventorySchema } from './inventory';
 
 const isoTime = z.iso.datetime({ offset: true });
 const sha256 = z.string().regex(/^[0-9a-f]{64}$/);
@@ -122,6 +123,8 @@ export const manifestSchema = z.object({
         text: z.string(),
         next: z.string(),
         advice: adviceSchema,
+        /** The places that it is about, if it has any. */
+        ids: z.array(z.string()).min(1).optional(),
       }),
     )
     .min(1)
@@ -162,6 +165,8 @@ export const manifestSchema = z.object({
       }),
     )
     .optional(),
+  /** What the cluster had. Absent in safety backups, imports, backups of single objects, and for types without places. */
+  inventory: inventorySchema.optional(),
   /** The snapshots that contain the data of an incremental backup. */
   incremental: incrementalDataSchema.optional(),
   verification: verificationSchema.optional(),

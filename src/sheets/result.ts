@@ -22,6 +22,7 @@ import { hostedStateDisplay } from './hosted';
 import { sizeFacts } from './rows/sizeFacts';
 import { dataReadText } from './rows/dataVerification';
 import { sizeOf } from '../core/backups/sizes';
+import { inventoryReasons } from '../core/protection/protection';
 
 const note = (title: string): Notice => ({ tone: 'info', badge: 'Note', title });
 const durationFact = (duration?: string): Fact => [
@@ -80,6 +81,10 @@ export function newBackupSheet(
         ...nextStep(resumeAdvice(cluster)),
       },
       ...gaps.map((gap): Notice => ({ tone: 'warning', title: gap.text, ...pickNextStep(gap) })),
+      ...inventoryReasons(manifest, cluster)
+        // The notes name the images that were left out on request.
+        .filter(({ code }) => code !== 'imageNotSaved')
+        .map((one): Notice => ({ tone: 'warning', title: one.text, ...pickNextStep(one) })),
       undecided && { tone: 'warning', ...undecided },
       notUnderstoodNotice(manifest.verification?.notUnderstood),
       ...notes.map(note),

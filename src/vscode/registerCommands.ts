@@ -99,6 +99,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.showOverview]: clusterCommand(async (s, a) =>
     (await import('./overview/overviewPanel')).showOverview(s, a),
   ),
+  [commands.showProtection]: clusterCommand(async (s, a) =>
+    (await import('./status/protectionPanel')).showProtection(s, a),
+  ),
   [commands.showState]: clusterCommand(async (s, a) =>
     a !== undefined && ('error' in a || 'backup' in a)
       ? (await import('./status/explainProblem')).explainProblem(s, a)

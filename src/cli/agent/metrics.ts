@@ -72,6 +72,21 @@ const GAUGES: readonly Metric[] = [
     value: ({ incomplete }) => incomplete,
   },
   {
+    name: 'protected',
+    help: 'Number of volumes, folders, namespaces and other objects that are protected, as in "status".',
+    value: ({ verdict }) => verdict.protection?.protected,
+  },
+  {
+    name: 'left_out',
+    help: 'Number of such objects that are excluded or acknowledged.',
+    value: ({ verdict }) => verdict.protection?.leftOut,
+  },
+  {
+    name: 'unprotected',
+    help: 'Number of such objects that are not protected.',
+    value: ({ verdict }) => verdict.protection?.unprotected,
+  },
+  {
     name: 'problem',
     help: '1 if a problem prevents the agent from backing up the cluster.',
     value: ({ problem }) => Number(problem !== undefined),

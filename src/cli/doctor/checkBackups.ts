@@ -7,6 +7,7 @@ import { verdictNotice } from '../../sheets/verdict';
 import { ageText, counted, truncatedListText } from '../../text/figures';
 import type { JudgedBackups } from '../lookup/clusterVerdict';
 import type { CheckFinding } from './check';
+import { LASTING } from '../../core/protection/reasons';
 
 const STATES = {
   restorable: 'ok',
@@ -59,11 +60,13 @@ export function checkBackups(
     'unfinishedRestore',
     'onlyCopy',
     'overdue',
+    'emptied',
+    'unmounted',
     ...(hasAllData(backup, cluster) ? [] : ['incomplete', 'halfRestored', 'partial']),
   ];
   const problem = reasons.find(({ code }) => failing.includes(code));
   if (problem !== undefined) return finding('bad', `. ${problem.text}`, problem.next);
-  const gaps = reasons.filter(({ code }) => code === 'gap');
+  const gaps = reasons.filter(({ code }) => LASTING.has(code));
   if (gaps.length > 0)
     return finding('warning', `. ${gaps.map(({ text }) => text).join(' ')}`, gaps[0]?.next);
   if (cluster.policy?.schedules !== undefined) return finding('ok', ', on schedule.');

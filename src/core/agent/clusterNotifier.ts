@@ -13,6 +13,7 @@ import { copyScheduleOf } from '../schedule/copyVerificationDue';
 import type { ClusterMemory } from './clusterMemory';
 import type { ClusterNotice, OpenProblems } from './openProblems';
 import type { AgentEvent } from './ports';
+import { LASTING } from '../protection/reasons';
 
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
@@ -132,7 +133,10 @@ export class ClusterNotifier {
   }
 
   /** Reports a verdict that got worse, unless other notifications have reported its reasons. The first is no change. */
-  verdictFound({ state, reasons }: Verdict): void {
+  verdictFound({ state, reasons, protection = [] }: Verdict): void {
+    const lost = protection.filter(
+      ({ reason: r }) => r?.code === 'emptied' || r?.code === 'unmounted',
+    );
     const entry = this.memory.all.get('knownVerdict');
     const known = entry?.type === 'verdict' ? entry.state : state;
     const isUnsure = this.problems.get('verdict')?.isUnsure === true;
@@ -140,12 +144,18 @@ export class ClusterNotifier {
     if (state === 'restorable') {
       if (known === state && !isUnsure) this.problems.forget('verdict');
       else this.problems.solve(['verdict'], `"${this.name}" is restorable again.`);
+    } else if (lost.length > 0) {
+      // Also while the verdict is at risk for another reason.
+      const items = lost.map(({ id }) => id);
+      const text = `Data of "${this.name}" is missing.`;
+      const isNews = this.problems.unreported('verdict', items).length > 0;
+      this.problems.open('verdict', { kind: 'verdictWorse', text }, { items, isNews });
     } else if (isUnsure || (VERDICT_RANKS[state] > VERDICT_RANKS[known] && isUnreported)) {
       const text = `The verdict of "${this.name}" got worse.`;
       this.problems.open('verdict', { kind: 'verdictWorse', text }, { isNews: true });
-    } else if (reasons.some(({ code }) => code === 'foldersUndecided' || code === 'gap')) {
+    } else if (reasons.some(({ code }) => code === 'foldersUndecided' || LASTING.has(code))) {
       // Such a cluster may never have been restorable, and only the user can change that.
-      const text = `Backups of "${this.name}" lack ${reasons.some(({ code }) => code === 'gap') ? 'a part of the cluster' : 'folders'}.`;
+      const text = `Backups of "${this.name}" lack ${reasons.some(({ code }) => LASTING.has(code)) ? 'a part of the cluster' : 'folders'}.`;
       this.problems.open('verdict', { kind: 'verdictWorse', text });
     }
     this.verdictSent(state);

@@ -11,8 +11,9 @@ import type { CopySchedule } from '../schedule/copyVerificationDue';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { RetentionStop } from '../retention/guards';
 import type { PolicyStatus } from '../policy/policyStatus';
-import type { Clock, FolderDecisions, Log } from '../ports';
+import type { Clock, Log } from '../ports';
 import type { MemoryStore, OpenProblem } from './clusterMemory';
+import type { Selection } from '../protection/selection';
 
 /** A cluster that the agent manages. */
 export interface AgentCluster {
@@ -24,7 +25,7 @@ export interface AgentCluster {
   file?: string;
   /** Unless they make backups in the backup folder. */
   schedulesMake?: 'platformBackups' | 'exports';
-  folderDecisions?: FolderDecisions;
+  selection?: Selection;
   /** Why the cluster's entry can't be read now. The last readable entry stays in use. */
   problem?: Pick<ErrorInfo, 'code' | 'message' | 'next'>;
   /** The entry was never read completely. The cluster is only listed and reported; nothing runs for it. */

@@ -43,11 +43,11 @@ export class VerdictTracker {
   ) {}
 
   get current(): Verdict {
-    const { name, key, policy, schedulesMake, unreachable, folderDecisions } = this.cluster();
+    const { name, key, policy, schedulesMake, unreachable, selection } = this.cluster();
     const list = unreachable ? this.unreadable(unreachable) : this.list;
     if (list === undefined) return { state: 'unknown', reasons: [] };
     const judged = { name, key, policy: schedulesMake === 'exports' ? undefined : policy };
-    return verdictOf(list, { ...judged, folderDecisions }, this.deps.clock.now());
+    return verdictOf(list, { ...judged, selection }, this.deps.clock.now());
   }
 
   get report(): VerdictReport {

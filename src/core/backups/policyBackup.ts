@@ -1,8 +1,8 @@
-import { undecidedFoldersOf } from '../mountedFolders/undecided';
+import { undecidedFoldersOf, type UndecidedFolder } from '../mountedFolders/undecided';
 import { isOtherFileCode } from './otherFiles';
 import { defined } from '../util/defined';
 import type { BackupFile } from '../model';
-import type { FolderPath } from '../ports';
+import type { Inventory } from '../inventory';
 import { addedBytesOf, sizeOf } from './sizes';
 
 /** The facts about a backup that a policy needs. Plain data. */
@@ -43,8 +43,9 @@ export interface PolicyBackup {
   /** The clusters whose unfinished restores need the backup. */
   neededBy?: readonly string[];
   gaps?: NonNullable<BackupFile['manifest']['gaps']>;
+  inventory?: Inventory;
   /** The mounted folders that the backup lacks, because the user had not decided on them. */
-  undecidedFolders?: readonly FolderPath[];
+  undecidedFolders?: readonly UndecidedFolder[];
   /** The platform could not finish the backup, so its scheduled time still needs one. */
   failed?: true;
   /** The manifest exists without its file. */
@@ -97,7 +98,7 @@ export function toPolicyBackup({ manifest, state }: BackupFile): PolicyBackup {
     ...(isOtherFile && { isOtherFile }),
     ...(checked !== undefined && { checked: Date.parse(checked) }),
     missing: state === 'missing',
-    ...defined({ incomplete, gaps, halfRestored, neededBy }),
+    ...defined({ incomplete, gaps, halfRestored, neededBy, inventory: manifest.inventory }),
     ...(undecidedFolders.length > 0 && { undecidedFolders }),
     bytes,
     ...(manifest.incremental && {
@@ -196,4 +197,9 @@ export function isCompleteBackup({
 /** Whether search and history read a backup: it is in the backup folder, or a copy replaces its missing file. */
 export function isReadable({ missing, copies, copyOnly }: PolicyBackup): boolean {
   return copyOnly === undefined && (!missing || copies !== undefined);
+}
+
+/** `backup 01M7… from 2026-05-04T02:00:00.000Z`. */
+export function backupName({ id, created, undated }: PolicyBackup): string {
+  return `backup ${id}${undated ? '' : ` from ${new Date(created).toISOString()}`}`;
 }

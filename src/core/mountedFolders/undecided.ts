@@ -3,11 +3,20 @@ import { counted, listText, truncatedListText } from '../../text/figures';
 import type { Manifest } from '../model';
 import type { FolderDecisions, FolderPath } from '../ports';
 
-/** Returns the folders that a backup lacks because the user had not decided on them. Each path is listed once. */
-export function undecidedFoldersOf({ folders = [] }: Pick<Manifest, 'folders'>): FolderPath[] {
-  const undecided = folders.filter((folder) => folder.undecided !== undefined);
-  const byPath = new Map(undecided.map(({ path, isFile }) => [path, isFile === true]));
-  return [...byPath].map(([path, isFile]) => ({ path, ...(isFile && { isFile }) }));
+/** A path that a backup lacks on some nodes, because the user had not decided on it. */
+export interface UndecidedFolder extends FolderPath {
+  nodes: string[];
+}
+
+/** Lists each path once. */
+export function undecidedFoldersOf({ folders = [] }: Pick<Manifest, 'folders'>): UndecidedFolder[] {
+  const byPath = new Map<string, UndecidedFolder>();
+  for (const { node, path, isFile, undecided } of folders) {
+    if (undecided === undefined) continue;
+    const nodes = [...(byPath.get(path)?.nodes ?? []), node];
+    byPath.set(path, { path, nodes, ...(isFile && { isFile }) });
+  }
+  return [...byPath.values()];
 }
 
 /** `2 folders`, `1 folder and 1 file`. */
@@ -26,6 +35,34 @@ export function decideAdvice(cluster: string): Advice {
   return advise`Run ${commandPart('chooseFolders', `folders ${cluster}`)} to choose what is backed up.`;
 }
 
+/** Returns the reasons for the folders that a backup lacks, except those that were excluded since. */
+export function folderReasons(
+  { undecidedFolders = [] }: { undecidedFolders?: readonly UndecidedFolder[] },
+  { name, decisions }: { name: string; decisions?: FolderDecisions | undefined },
+  backUp: string,
+) {
+  const open = undecidedFolders.filter((folder) => decisions?.(folder) === undefined);
+  const included = undecidedFolders.filter((folder) => decisions?.(folder) === 'included');
+  const idsOf = (folders: readonly UndecidedFolder[]) =>
+    folders.flatMap(({ path, nodes }) => nodes.map((node) => `folder/${node}${path}`));
+  return [
+    {
+      ids: idsOf(open),
+      code: 'foldersUndecided' as const,
+      label: `${foldersText(open)} not backed up`,
+      text: `Backups lack ${foldersText(open)} that you have not decided on: ${pathsText(open)}.`,
+      ...nextStep(decideAdvice(name)),
+    },
+    {
+      ids: idsOf(included),
+      code: 'foldersPending' as const,
+      label: `${foldersText(included)} not backed up yet`,
+      text: `The backup was made before you included ${pathsText(included)}.`,
+      next: backUp,
+    },
+  ];
+}
+
 /** Returns the warning for a new backup that lacks undecided folders. Its first sentence can stand alone. */
 export function undecidedWarning(
   manifest: Pick<Manifest, 'cluster' | 'folders'>,
@@ -36,28 +73,4 @@ export function undecidedWarning(
     title: `The backup of "${manifest.cluster}" lacks ${foldersText(folders)} that you have not decided on. Not backed up: ${pathsText(folders)}.`,
     ...nextStep(decideAdvice(manifest.cluster)),
   };
-}
-
-/** Returns the verdict's reasons for the folders that its backup lacks, except those that were excluded since. */
-export function folderReasons(
-  { undecidedFolders = [] }: { undecidedFolders?: readonly FolderPath[] },
-  { name, folderDecisions }: { name: string; folderDecisions?: FolderDecisions | undefined },
-  backUp: string,
-) {
-  const open = undecidedFolders.filter((folder) => folderDecisions?.(folder) === undefined);
-  const included = undecidedFolders.filter((folder) => folderDecisions?.(folder) === 'included');
-  return [
-    open.length > 0 && {
-      code: 'foldersUndecided' as const,
-      label: `${foldersText(open)} not backed up`,
-      text: `Backups lack ${foldersText(open)} that you have not decided on: ${pathsText(open)}.`,
-      ...nextStep(decideAdvice(name)),
-    },
-    included.length > 0 && {
-      code: 'foldersPending' as const,
-      label: `${foldersText(included)} not backed up yet`,
-      text: `The backup was made before you included ${pathsText(included)}.`,
-      next: backUp,
-    },
-  ];
 }

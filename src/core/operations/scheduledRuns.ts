@@ -20,6 +20,7 @@ import { assertPassphraseOpensNewest } from './backup/passphraseCheck';
 import { cleanUpKilledBackup, finishInterrupted } from './interruptedRuns';
 import type { CheckResult } from './verify/verifyBackup';
 import { runWithLock } from './optionalWrite';
+import { inventoryReasons } from '../protection/protection';
 
 /** A run of a schedule. */
 export interface ScheduledRun extends Pick<BackupChoices, 'mode' | 'scope'> {
@@ -149,7 +150,10 @@ async function makeScheduledBackup(
   const { id, file, bytes, incomplete } = backup.manifest;
   const lacks = incomplete === undefined ? '' : `, INCOMPLETE. ${flawsText(backup.manifest)}`;
   context.log.info(`${deps.name}: made ${file} (${bytes} bytes, id ${id})${lacks}`);
-  for (const { text, next } of backup.manifest.gaps ?? [])
+  for (const { text, next } of [
+    ...(backup.manifest.gaps ?? []),
+    ...inventoryReasons(backup.manifest, deps.name),
+  ])
     context.log.warn(`${deps.name}: ${text} ${next}`);
   const undecided = undecidedWarning(backup.manifest);
   if (undecided !== undefined) context.log.warn(`${undecided.title} ${undecided.next}`);

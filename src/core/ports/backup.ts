@@ -5,6 +5,7 @@ import type { EncryptionRequest } from './encryption';
 import type { Repositories } from './repositories';
 import type { SnapshotReport } from './snapshot';
 import type { Standstill } from './places';
+import type { FoundInventory } from '../inventory';
 
 /** The choices as an adapter gets them. */
 export interface BackupRequest extends BackupChoices {
@@ -45,6 +46,8 @@ export interface BackupSource {
   halfRestored?: string[];
   coverage?: Manifest['coverage'];
   gaps?: Manifest['gaps'];
+  /** Lists what the cluster has. Called after the stream has ended, and only if `isCompared`. */
+  inventory?(report: SnapshotReport): Promise<FoundInventory>;
   /**
    * The IDs of objects that a consistent backup read while something may have written to them, each with a note. The
    * backup still counts as complete. May grow until the stream has ended.

@@ -5,6 +5,7 @@ import type { HostedBackups, HostedRetention } from './hosted';
 import type { RunContext } from './run';
 import type { Undoer } from './undo';
 import type { Recovery } from './quorumRecovery';
+import type { SelectionRule } from '../inventory';
 
 /** A way in which a system can be backed up. */
 export interface BackupModeInfo {
@@ -25,6 +26,8 @@ export interface BackupPartInfo {
   title: string;
   description: string;
   byDefault: boolean;
+  /** A backup without this default part is still one of the whole cluster. Its inventory names what it lacks. */
+  isExtra?: boolean;
   /** It is only backed up if the backup is encrypted. */
   encrypted?: boolean;
 }
@@ -61,6 +64,8 @@ export interface Capabilities {
     /** Asks the cluster what that backup would do, and changes nothing. */
     plan(connections: unknown, request: BackupRequest, context: RunContext): Promise<BackupPlan>;
   };
+  /** Returns the fields of a cluster's entry that limit what is backed up. */
+  selection?: (connection: unknown) => SelectionRule[];
   /** Backups contain the folders that the cluster mounts. */
   folders?: MountedFolders;
   /** The cluster's objects are shown in the tree. */

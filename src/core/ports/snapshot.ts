@@ -1,4 +1,5 @@
 import type { Manifest } from '../model';
+import type { Inventory } from '../inventory';
 
 /** A table row: record type, how many, how many bytes. */
 export interface RecordStat {
@@ -20,6 +21,8 @@ export interface SnapshotReport {
   manifestVersion?: Manifest['version'];
   /** What a partial or incomplete backup says about itself, for the manifest of an imported file. */
   leftOut?: Pick<Manifest, 'scope' | 'incomplete' | 'gaps' | 'folders' | 'halfRestored'>;
+  /** How much each completely stored place has, by its ID. */
+  amounts?: Inventory['stored'];
   /** The data that is in repositories. The checker has not read it. */
   incremental?: Manifest['incremental'];
   /** The servers of the cluster, if the snapshot names them. */

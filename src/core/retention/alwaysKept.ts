@@ -3,6 +3,8 @@ import type { Requirement } from '../backups/restorable';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { lastRestored } from './guards';
 import { isCompleteBackup, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+import { lastGoodOfPlaces } from '../protection/lastGood';
+import { truncatedListText } from '../../text/figures';
 
 /**
  * Returns the backups you would restore from: the one that the verdict rests on, and the newest that is complete and
@@ -36,10 +38,12 @@ function lastBeforeGaps<T extends PolicyBackup>(
   });
 }
 
+export const LAST_OF_PLACE = 'lastOfPlace';
+
 const isUnread = ({ incremental, checked }: PolicyBackup) =>
   incremental !== undefined && checked === undefined;
 
-/** Returns the backups that are kept regardless of the counts: `lastGoodBackups`, the newest whose data was read, `lastBeforeGaps`, those that an unfinished restore needs, and the last restored one. */
+/** Returns the backups that are kept regardless of the counts: `lastGoodBackups`, the newest whose data was read, `lastBeforeGaps`, `lastGoodOfPlaces`, those that an unfinished restore needs, and the last restored one. */
 export function alwaysKeptBackups<T extends PolicyBackup>(
   byAge: readonly T[],
   requirement: Requirement,
@@ -71,6 +75,10 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
     });
   for (const backup of lastBeforeGaps(byAge, requirement, new Date(time))) {
     all.push({ backup, by: 'newestVerified', why: 'kept while newer backups leave something out' });
+  }
+  for (const [backup, ids] of lastGoodOfPlaces(byAge)) {
+    const why = `the last with the contents of ${truncatedListText([...new Set(ids)], 3)}`;
+    all.push({ backup, by: LAST_OF_PLACE, why });
   }
   for (const backup of byAge.filter(({ neededBy }) => neededBy !== undefined))
     all.push({ backup, by: 'unfinishedRestore', why: 'an unfinished restore needs it' });

@@ -1,7 +1,7 @@
 import type { FolderRetention } from '../config/policy';
 import type { PolicyBackup } from '../backups/policyBackup';
 import type { DateFormatter } from '../time/dateText';
-import { alwaysKeptBackups } from './alwaysKept';
+import { alwaysKeptBackups, LAST_OF_PLACE } from './alwaysKept';
 import { byKind } from './kinds';
 import type { BackupKind } from './kinds';
 import { unprotectedBackupsOverLimit } from './limits';
@@ -44,7 +44,7 @@ export function applyPolicy(
 
   const alwaysKept = alwaysKeptBackups(backups, { policy }, now);
   for (const { backup, by, why } of alwaysKept) {
-    if (!isKept(backup)) keep(backup, by, why);
+    if (!isKept(backup) || by === LAST_OF_PLACE) keep(backup, by, why);
   }
 
   const { maxBackups = Infinity } = policy;

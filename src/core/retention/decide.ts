@@ -15,7 +15,7 @@ export interface RetentionDecision {
   /**
    * The reasons to keep the backup: the intervals of schedules, in the policy's order; `scheduled` if the policy has
    * none; `manual` if no schedule made it; `pin`; `newestVerified` (the newest complete, verified backup),
-   * `unfinishedRestore` and `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
+   * `lastOfPlace` (the last with a place that is gone or was emptied); `unfinishedRestore` and `restored` (the last restored one) if there is no other reason; `damaged`, `missing`, `future` or `undated`
    * if it is set aside; `guard` if a guard stops its deletion.
    */
   keptBy: readonly string[];

@@ -10,6 +10,7 @@ import { olderFirst } from '../backups/order';
 import { retentionPolicyOf } from '../config/retentionPolicy';
 import { baseOf, storageOf } from './storage';
 import { isUsable } from '../backups/policyBackup';
+import { lastGoodOfPlaces } from '../protection/lastGood';
 
 /** The size of future backups is the mean of this many recent ones. */
 const SIZE_SAMPLES = 10;
@@ -68,7 +69,12 @@ export function forecastBackupFolder(
     zone: keep.timeZone,
     guarded: { policy: keep },
   } as const;
-  const entries = counted.map((backup) => ({ ...backup, existing: !futureIds.has(backup.id) }));
+  const lastOfPlaces = lastGoodOfPlaces(backups);
+  const entries = counted.map((backup) => ({
+    ...backup,
+    existing: !futureIds.has(backup.id),
+    isLastOfPlace: lastOfPlaces.has(backup),
+  }));
   const lifetimes = computeLifetimes(retentionPolicyOf(keep), entries, span, options);
   const base = baseOf(backups);
   const forecasted = lifetimes.map((one, at): FolderForecastBackup => {

@@ -9,6 +9,7 @@ import { unprotectedBackupsOverLimit } from './limits';
 import { applySchedule, dropReasonOf, manualLimitText, validSchedules } from './scheduleRule';
 import { isCompleteBackup } from '../backups/policyBackup';
 import type { RetentionPolicy } from '../ports';
+import { LAST_OF_PLACE } from './alwaysKept';
 
 /** A reason why a backup is kept. Times are in milliseconds since 1970. */
 interface KeepReason {
@@ -39,6 +40,8 @@ export interface ForecastEntry extends Pick<
   | 'restored'
 > {
   existing: boolean;
+  /** See `lastGoodOfPlaces`. */
+  isLastOfPlace?: boolean;
   /** Kept permanently. It represents its interval like any other backup, and counts for no limit. */
   pinned?: boolean;
   /** The backup's own expiry date, in milliseconds since 1970. */
@@ -134,6 +137,7 @@ function addGuards(backups: readonly Lifetime[], requirement: Requirement): void
   guardNewest(backups, isCompleteBackup);
   guardNewest(backups.filter(isProtection), (backup) => hasAllData(backup, requirement));
   for (const one of backups) if (one.neededBy) guard(one, 'unfinishedRestore', Infinity);
+  for (const one of backups) if (one.isLastOfPlace) guard(one, LAST_OF_PLACE, Infinity);
   const restored = lastRestored(backups);
   if (restored !== undefined) guard(restored, 'restored', Infinity);
 }

@@ -2,19 +2,19 @@ import { pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
-import { folderReasons } from '../mountedFolders/undecided';
-import { missingObjectsText } from '../model';
+import { protectionOf, reasonsOf } from '../protection/protection';
+import type { Protection } from '../protection/protection';
+import { LASTING, type ProtectionCode } from '../protection/reasons';
+import type { Selection } from '../protection/selection';
 import { overdueCopies } from '../policy/copyDue';
 import type { PolicyBackup } from '../backups/policyBackup';
-import type { FolderDecisions } from '../ports';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
 import { undeliveredReasons } from './undelivered';
-import { hasIntactFile, isProtection, lacksParts, newestRestorable } from '../backups/restorable';
-import { missingObjectsOf } from '../backups/halfRestored';
+import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
-import { isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
+import { backupName, isDatedBy, isUsable, isVerified } from '../backups/policyBackup';
 
 /** Whether a cluster could be restored today. */
 export interface Verdict<B extends PolicyBackup = PolicyBackup> {
@@ -23,6 +23,8 @@ export interface Verdict<B extends PolicyBackup = PolicyBackup> {
   backup?: B;
   /** The most important first. Empty if the state is `restorable`. */
   reasons: VerdictReason[];
+  /** All that the cluster has. Set if there is a `backup`. */
+  protection?: Protection[];
 }
 
 export interface VerdictReason {
@@ -36,13 +38,9 @@ export interface VerdictReason {
     | 'unverified'
     | 'onlyCopy'
     | 'rehearsalFailed'
-    | 'incomplete'
+    | ProtectionCode
     | 'unfinishedRestore'
     | 'halfRestored'
-    | 'partial'
-    | 'gap'
-    | 'foldersUndecided'
-    | 'foldersPending'
     | 'undated'
     | 'overdue'
     | 'copyDamaged'
@@ -64,8 +62,7 @@ export interface JudgedCluster {
   /** See `policyKey`. */
   key: string;
   policy?: PolicyConfig | undefined;
-  /** Set if the cluster type has mounted folders. */
-  folderDecisions?: FolderDecisions | undefined;
+  selection?: Selection | undefined;
 }
 
 /** The time that any backup may take before it is overdue. */
@@ -99,7 +96,9 @@ export function verdictOf<B extends PolicyBackup>(
     return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
   }
   const newer = newest === backup || newest?.undated ? undefined : newest;
-  const reasons = applicableEntries([
+  const protection = protectionOf(list.backups, cluster, { backup, newer, backUp });
+  const unprotected = reasonsOf(protection);
+  const reasons = applicableEntries<VerdictReason>([
     unfinished,
     ...list.unknown.filter(isOwnStorage).map(unreadableReason),
     ...lost,
@@ -107,21 +106,14 @@ export function verdictOf<B extends PolicyBackup>(
     onlyCopyReason(backup, cluster, backUp),
     rehearsalReason(backup),
     halfRestoredReason(backup, cluster.name) ?? (newer && halfRestoredReason(newer, cluster.name)),
-    incompleteReason(backup) ?? (newer && incompleteReason(newer)),
-    lacksParts(backup, cluster) && partialReason(backup, backUp),
-    ...folderReasons(backup, cluster, backUp),
+    ...unprotected.filter(({ code }) => !LASTING.has(code)),
     ageReason(backup, cluster, now, backUp),
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
-    // Last, so that a lasting gap hides no new problem.
-    ...(backup.gaps ?? []).map(({ label, text, ...gap }) => ({
-      code: 'gap' as const,
-      label,
-      text,
-      ...pickNextStep(gap),
-    })),
+    // Last, so that they hide no new problem.
+    ...unprotected.filter(({ code }) => LASTING.has(code)),
   ]);
-  return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons };
+  return { state: reasons.length === 0 ? 'restorable' : 'atRisk', backup, reasons, protection };
 }
 
 /** Whether the backup folder has a backup's manifest, but not its file. */
@@ -184,7 +176,7 @@ function missingReason(
     code: 'missing',
     id: newest.id,
     label: 'backup file missing',
-    text: `The file of ${nameOf(newest)} is missing.${others}`,
+    text: `The file of ${backupName(newest)} is missing.${others}`,
     next: lossAdvice(name),
   };
 }
@@ -196,10 +188,10 @@ function lossAdvice(cluster: string): string {
 function damageReason(backup: PolicyBackup, next: string): VerdictReason | undefined {
   if (backup.check !== 'damaged' || backup.missing) return undefined;
   const text = backup.hosted
-    ? `The platform reports that ${nameOf(backup)} can't be restored.`
+    ? `The platform reports that ${backupName(backup)} can't be restored.`
     : backup.incremental
-      ? `Data of ${nameOf(backup)} is damaged or missing. To see what, run "cluster-backup show ${backup.id}".`
-      : `The file of ${nameOf(backup)} is damaged.`;
+      ? `Data of ${backupName(backup)} is damaged or missing. To see what, run "cluster-backup show ${backup.id}".`
+      : `The file of ${backupName(backup)} is damaged.`;
   return { code: 'damaged', id: backup.id, label: 'backup damaged', text, next };
 }
 
@@ -208,7 +200,7 @@ function unverifiedReason(backup: PolicyBackup): VerdictReason {
     code: 'unverified',
     id: backup.id,
     label: 'backup not verified',
-    text: `It is not known whether ${nameOf(backup)} is intact.`,
+    text: `It is not known whether ${backupName(backup)} is intact.`,
     next: backup.hosted
       ? 'Wait until the platform has finished.'
       : `Run "cluster-backup verify ${backup.id}".`,
@@ -222,7 +214,7 @@ function onlyCopyReason(
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
-  const text = `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${nameOf(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
+  const text = `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
   const isLost = backup.missing || backup.copyOnly !== undefined;
   const next = isLost ? `To get it back, run "cluster-backup refill ${name}". ${backUp}` : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, next };
@@ -233,28 +225,8 @@ function rehearsalReason(backup: PolicyBackup): VerdictReason | undefined {
   return {
     code: 'rehearsalFailed',
     label: 'rehearsal failed',
-    text: `The restore rehearsal of ${nameOf(backup)} failed.`,
+    text: `The restore rehearsal of ${backupName(backup)} failed.`,
     next: `To see the reason, run "cluster-backup show ${backup.id}". Then make a new backup and rehearse again.`,
-  };
-}
-
-function incompleteReason(backup: PolicyBackup): VerdictReason | undefined {
-  const missing = missingObjectsOf(backup);
-  if (missing === undefined) return undefined;
-  return {
-    code: 'incomplete',
-    label: 'backup incomplete',
-    text: `Objects are missing from ${nameOf(backup)}. ${missingObjectsText(missing)}`,
-    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
-  };
-}
-
-function partialReason(backup: PolicyBackup, backUp: string): VerdictReason {
-  return {
-    code: 'partial',
-    label: 'parts left out',
-    text: `There is no backup with all parts: ${nameOf(backup)} contains only ${(backup.parts ?? []).join(', ')}.`,
-    next: `${backUp} If these parts are enough, set "parts" in the policy.`,
   };
 }
 
@@ -293,7 +265,7 @@ function copyReasons(
   const damaged = locationsOf({ policy }).flatMap((to): VerdictReason[] => {
     const backup = inFolder.find(({ damagedCopies }) => damagedCopies?.includes(to));
     if (backup === undefined) return [];
-    const text = `The copy of ${nameOf(backup)} at ${locationText(to)} is damaged.`;
+    const text = `The copy of ${backupName(backup)} at ${locationText(to)} is damaged.`;
     return [{ code: 'copyDamaged', label: 'copy damaged', text, next }];
   });
   const missing = overdueCopies(policy?.copies, inFolder, now).map(({ text }): VerdictReason => ({
@@ -303,10 +275,6 @@ function copyReasons(
     next,
   }));
   return [...damaged, ...missing];
-}
-
-function nameOf({ id, created, undated }: PolicyBackup): string {
-  return `backup ${id}${undated ? '' : ` from ${iso(created)}`}`;
 }
 
 function iso(time: number): string {

@@ -1,5 +1,6 @@
 import { ageText } from '../../text/figures';
 import type { Verdict, VerdictReason } from './verdict';
+import type { Protection } from '../protection/protection';
 
 /** A verdict as scripts get it: in `--json`, `/healthz` and notifications. */
 export interface VerdictReport {
@@ -11,6 +12,8 @@ export interface VerdictReport {
   ageSeconds?: number;
   /** The most important first. */
   reasons: Pick<VerdictReason, 'code' | 'text' | 'next'>[];
+  /** How many of the cluster's objects are in each state. Absent if there is no backup to restore from. */
+  protection?: Record<Protection['state'], number>;
 }
 
 export const VERDICT_TITLES: Readonly<Record<Verdict['state'], string>> = {
@@ -20,7 +23,8 @@ export const VERDICT_TITLES: Readonly<Record<Verdict['state'], string>> = {
   unknown: 'Unknown',
 };
 
-export function verdictReport({ state, backup, reasons }: Verdict, now: Date): VerdictReport {
+export function verdictReport(verdict: Verdict, now: Date): VerdictReport {
+  const { state, backup, reasons, protection } = verdict;
   return {
     state,
     ...(backup && { backupId: backup.id }),
@@ -30,6 +34,17 @@ export function verdictReport({ state, backup, reasons }: Verdict, now: Date): V
         ageSeconds: Math.max(0, Math.floor((now.getTime() - backup.created) / 1000)),
       }),
     reasons: reasons.map(({ code, text, next }) => ({ code, text, next })),
+    ...(protection && { protection: protectionCounts(protection) }),
+  };
+}
+
+export function protectionCounts(protection: readonly Protection[]) {
+  const count = (state: Protection['state']) =>
+    new Set(protection.filter((one) => one.state === state).map(({ id }) => id)).size;
+  return {
+    protected: count('protected'),
+    leftOut: count('leftOut'),
+    unprotected: count('unprotected'),
   };
 }
 

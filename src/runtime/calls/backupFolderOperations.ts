@@ -36,6 +36,7 @@ import { isUnsupportedFileCode } from '../../core/backups/otherFiles';
 import { verifyErrors } from '../../core/operations/verifySource';
 import type { IncrementalData } from '../../core/incremental/incrementalData';
 import { assertDataIn, dataOfEncryptedFile } from '../reading/importGuard';
+import { acknowledgePlaces } from '../../core/operations/acknowledgePlaces';
 
 type ExportParams = ActivityParams &
   Omit<BackupRef, 'kind'> & { to: string; decryption?: DecryptionSecrets };
@@ -185,6 +186,18 @@ export function createBackupFolderOperations({ record }: Runtime) {
       for (const id of missing) await backupFolder.remove(id);
       const lost = [...vanished.filter((id) => accepted.has(id)), ...missing];
       if (lost.length > 0) await backupFolder.acknowledge(cluster, lost);
+    },
+
+    /** See `acknowledgePlaces`. */
+    acknowledgePlaces(
+      {
+        backupFolder,
+        ...answer
+      }: Parameters<typeof acknowledgePlaces>[1] & { backupFolder: string },
+      context: RunContext,
+    ) {
+      const folder = openBackupFolder(backupFolderOptions(backupFolder, context.log));
+      return acknowledgePlaces(folder, answer, context);
     },
 
     /** Copies a backup's file out of the backup folder. An incremental backup gets its data, and needs `decryption`. */

@@ -57,14 +57,15 @@ export function judgedCluster(
   cluster: ListedCluster & Pick<ClusterConfig, 'connection'>,
 ): JudgedCluster {
   const policy = schedulesExports(cluster) ? undefined : cluster.policy;
-  const folderDecisions = folderDecisionsOf(cluster);
-  return { name: cluster.name, key: policyKey(cluster), policy, ...defined({ folderDecisions }) };
+  const selection = selectionOf(cluster);
+  return { name: cluster.name, key: policyKey(cluster), policy, ...defined({ selection }) };
 }
 
-/** Returns what a cluster's entry says about its mounted folders, if its type has any. */
-export function folderDecisionsOf({
+/** Returns what a cluster's entry says about the contents of its backups, if its type has such fields. */
+export function selectionOf({
   system,
   connection,
-}: Pick<ClusterConfig, 'system' | 'connection'>): JudgedCluster['folderDecisions'] {
-  return systemById(system)?.capabilities.folders?.decisions(connection);
+}: Pick<ClusterConfig, 'system' | 'connection'>): JudgedCluster['selection'] {
+  const { selection, folders } = systemById(system)?.capabilities ?? {};
+  return selection && { rules: selection(connection), folders: folders?.decisions(connection) };
 }

@@ -18,7 +18,7 @@ import type { PolicyLocation } from '../calls/policyOperations';
 import { backupSourceOf } from '../cluster/clusterEntry';
 import { resolveCluster } from '../cluster/resolvedCluster';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
-import { folderDecisionsOf, schedulesExports, verdictSourcesOf } from '../cluster/verdictSources';
+import { schedulesExports, selectionOf, verdictSourcesOf } from '../cluster/verdictSources';
 import type { AgentConfiguration } from '../setup/agentConfiguration';
 import { ListingGuard } from '../storage/listingGuard';
 import { takeDefects } from '../../backupFolder/copies/unnotifiedDefects';
@@ -102,8 +102,8 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
         if (config && unreachable === undefined && clustersWithBackups.has(cluster.key))
           recordRunnerIfDue?.(config);
         const schedulesMake = config && scheduleResultOf(config);
-        const folderDecisions = config && folderDecisionsOf(config);
-        const more = { unreachable, schedulesMake, folderDecisions, file: config?.file };
+        const selection = config && selectionOf(config);
+        const more = { unreachable, schedulesMake, selection, file: config?.file };
         return { ...cluster, ...defined(more) };
       });
     },

@@ -4,6 +4,7 @@ import { DEFINITION_KINDS } from './archive/layout';
 import { coversPath, liveScopeOf } from './browse/coversPath';
 import { folderDecisions, folderEdits } from './data/folders/decisions';
 import { patternFor } from './objects/folders/pathRules';
+import { selectionRulesOf } from './config/selection';
 
 export const dockerCapabilities = {
   answers: {
@@ -61,8 +62,9 @@ export const dockerCapabilities = {
     {
       id: 'images',
       title: 'Images',
-      description: 'The images that the containers run. They can be large.',
-      byDefault: false,
+      description: 'The images that no registry is known to have. They can be large.',
+      byDefault: true,
+      isExtra: true,
     },
   ],
   contents: {
@@ -92,6 +94,7 @@ export const dockerCapabilities = {
       secret: 'key',
     },
   },
+  selection: selectionRulesOf,
   folders: {
     survey: lazy(async () => (await import('./backup/surveyFolders')).surveyFolders),
     planCode: 'swarm.undecidedFolders',

@@ -2,6 +2,7 @@ import { parseSelector } from '../../core/model';
 import type { Capabilities } from '../../core/ports';
 import { lazy } from '../shared/lazy';
 import { kubernetesContents } from './view/contents';
+import { selectionRulesOf } from './selectionRules';
 
 export const kubernetesCapabilities: Capabilities = {
   incremental: true,
@@ -13,6 +14,7 @@ export const kubernetesCapabilities: Capabilities = {
         'All objects as they are at one moment, and with "incremental" the data of claims.',
     },
   ],
+  selection: selectionRulesOf,
   otherFormats: ['etcd'],
   contents: kubernetesContents,
   answers: {

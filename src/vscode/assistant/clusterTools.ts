@@ -33,6 +33,12 @@ const PLAIN_REASONS: ReadonlySet<VerdictReason['code']> = new Set([
   'foldersUndecided',
   'gap',
   'foldersPending',
+  'selectionWider',
+  'emptied',
+  'unmounted',
+  'notReached',
+  'noFiles',
+  'imageNotSaved',
   'undated',
   'overdue',
 ]);

@@ -10,8 +10,9 @@ import { changesText } from '../../sheets/backup';
 import { bytesText } from '../../text/figures';
 import { sizeOf } from '../../core/backups/sizes';
 import { incrementalSizeText } from '../../sheets/rows/sizeFacts';
+import { inventoryReasons } from '../../core/protection/protection';
 
-type Requirement = Pick<JudgedCluster, 'policy' | 'folderDecisions'>;
+type Requirement = Pick<JudgedCluster, 'policy' | 'selection'>;
 
 /**
  * Returns the marks of a cluster's backups, oldest first. A backup without a known time has no place on a timeline.
@@ -63,8 +64,10 @@ function stateOf(backup: Backup, requirement: Requirement): [MarkStyle, string] 
   if (backup.halfRestored !== undefined) return ['warning', 'half restored'];
   if (backup.incomplete !== undefined) return ['warning', 'incomplete'];
   if (backup.gaps?.[0] !== undefined) return ['warning', backup.gaps[0].label];
-  if (backup.undecidedFolders?.some((one) => requirement.folderDecisions?.(one) !== 'excluded'))
+  if (backup.undecidedFolders?.some((one) => requirement.selection?.folders?.(one) !== 'excluded'))
     return ['warning', 'lacks folders'];
+  const [flaw] = inventoryReasons(backup, '');
+  if (flaw !== undefined) return ['warning', flaw.label];
   if (backup.rehearsed?.isGood === false) return ['warning', 'rehearsal failed'];
   if (!hasIntactFile(backup)) return ['open', hosted ? 'not finished' : 'not verified'];
   return [copyOnly === undefined ? 'good' : 'info', 'restorable'];

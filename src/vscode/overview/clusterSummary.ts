@@ -19,6 +19,7 @@ import { ageText, counted, listText, spanText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
 import { copyTargets } from '../store/copyLocations';
 import { remedyFor } from '../ui/remedies';
+import { protectionSummary } from '../../sheets/protection';
 
 /** A cluster, and all that is known about it. */
 export interface ClusterFindings {
@@ -61,6 +62,7 @@ export function clusterSummary(findings: ClusterFindings, now: Date) {
     .filter(({ title }, at, all) => all.findIndex((one) => one.title === title) === at);
   const facts = applicableEntries([
     restoreFact(findings, now),
+    protectionFact(findings),
     scheduleFact(findings, now),
     copiesFact(findings),
     rehearsalFact(findings, now),
@@ -138,6 +140,18 @@ function restoreFact(findings: ClusterFindings, now: Date): Fact | undefined {
     text: `Restore to ${undated ? 'an unknown time' : timeText(created, now)}`,
     hint: `Show the restore plan of the newest restorable backup${undated ? '' : `, made ${ageText(created, now)}`}`,
     action: { command: commands.restoreBackup, argument: found.argument },
+  };
+}
+
+function protectionFact({ entry, state }: ClusterFindings): Fact | undefined {
+  const { protection = [] } = state.verdict ?? {};
+  // A single snapshot of everything needs no list.
+  if (protection.length < 2) return undefined;
+  return {
+    icon: 'shield',
+    text: protectionSummary(protection),
+    hint: 'Show which volumes, folders and other objects are protected',
+    action: { command: commands.showProtection, argument: { entry } },
   };
 }
 

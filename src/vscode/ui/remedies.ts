@@ -26,6 +26,7 @@ const VERIFY = remedy(commands.verifyBackup, 'Verify', 'verify');
 const COPY = remedy(commands.copyBackups, 'Copy', 'copy');
 const REFILL = remedy(commands.refillFolder, 'Refill from Copies…', 'refill');
 const ACKNOWLEDGE = remedy(commands.acknowledgeLoss, 'Acknowledge…', 'acknowledge');
+const SHOW_WHY = { ...remedy(commands.showProtection, 'Show Why', 'see why'), menu: 'problem' };
 
 /** By the problem's code. What can't be read has an error row with a retry instead. */
 const REMEDIES: Readonly<Record<string, Remedy>> = {
@@ -40,6 +41,16 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   partial: BACK_UP,
   foldersUndecided: CHOOSE_FOLDERS,
   foldersPending: BACK_UP,
+  selectionWider: BACK_UP,
+  gap: SHOW_WHY,
+  emptied: SHOW_WHY,
+  unmounted: SHOW_WHY,
+  notReached: SHOW_WHY,
+  writtenOutside: SHOW_WHY,
+  mountedOver: SHOW_WHY,
+  noFiles: SHOW_WHY,
+  imageNotSaved: SHOW_WHY,
+  unusedExclusion: SHOW_WHY,
   undated: BACK_UP,
   overdue: BACK_UP,
   copyDamaged: COPY,

@@ -1,4 +1,4 @@
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { lostFilesOf } from '../../../core/backups/lostBackups';
 import { locationText } from '../../../core/copies/copyAddress';
 import { fromErrorInfo } from '../../../core/errors';
@@ -10,6 +10,14 @@ import { requireCluster } from '../../configuration';
 import { folderErrorOf, listStoredBackups, unknownTexts } from '../../lookup/allBackups';
 import type { ClusterBackups } from '../../lookup/lookupTypes';
 import { assertCanConfirm, confirmByTyping } from '../../terminal/prompt';
+import { acknowledgePlaces } from './acknowledgePlaces';
+import { cliErrors } from '../../cliErrors';
+
+interface Options {
+  yes?: boolean;
+  always?: boolean;
+  undo?: boolean;
+}
 
 /** A backup whose file is gone, in the `--json` output. Fields may be added, never changed. */
 interface LostBackup {
@@ -23,14 +31,26 @@ export function acknowledgeCommand(program: Command, withCli: WithCli): void {
   program
     .command('acknowledge')
     .description(
-      'accept that backups have vanished from the backup folder, and stop reporting them',
+      'accept that backups have vanished, or that data is gone or not backed up, and stop reporting it',
     )
     .argument('<cluster>', 'name of a cluster of the configuration')
+    .argument('[ids...]', 'IDs as in "status", with * for any text; default: the vanished backups')
+    .addOption(new Option('--always', 'also accept that these are emptied again').conflicts('undo'))
+    .option('--undo', 'report these again')
     .option('--yes', 'do not ask for confirmation')
     .action(
-      withCli<{ yes?: boolean }>(async (cli, [name = ''], { yes }) => {
+      withCli<Options>(async (cli, args, { yes, always, undo }) => {
+        const [name = '', ...places] = args.flat();
         const { out } = cli;
         const config = requireCluster(await cli.configuration(), name);
+        if (places.length > 0) {
+          const how = undo ? 'undo' : always ? 'always' : 'once';
+          return acknowledgePlaces(cli, config, places, { how, yes });
+        }
+        if (always ?? undo) {
+          const next = `To see the IDs, run "cluster-backup status ${name}".`;
+          throw cliErrors.usage({ message: '--always and --undo need at least one ID.', next });
+        }
         const list = await listStoredBackups(cli, config, { locations: 'always', isPatient: true });
         const failure = folderErrorOf(list);
         if (failure !== undefined) throw fromErrorInfo(failure);

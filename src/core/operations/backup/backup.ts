@@ -26,6 +26,7 @@ import { assertPassphraseFollowsRule, assertPassphraseOpensNewest } from './pass
 import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../interruptedRuns';
 import { runWithLock, lockIfPossible } from '../optionalWrite';
 import { writePlain, writePreEncrypted } from './writeContent';
+import { isCompared, nextInventory } from '../../protection/nextInventory';
 
 export interface BackupOptions extends BackupChoices {
   /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
@@ -154,6 +155,10 @@ async function writeAndCommit(
     // A restore into a new cluster needs its safety backup.
     if (options.origin?.kind !== 'safety')
       await guardClusterChange(deps, source, options.newCluster === true, context);
+    const origin = options.origin ?? { kind: 'manual' };
+    const found =
+      isCompared({ origin, scope: options.scope }) && (await source.inventory?.(report));
+    const inventory = found && nextInventory(found, await manifestsOf(deps));
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
     const backup = await writer.commit({
@@ -166,7 +171,7 @@ async function writeAndCommit(
       ...(options.label && { label: options.label }),
       ...(source.origin !== undefined && { source: { ...source.origin } }),
       ...(options.scope !== undefined && { scope: manifestScope(options.scope, definition) }),
-      origin: options.origin ?? { kind: 'manual' },
+      origin,
       created: options.created.toISOString(),
       finished,
       sha256: { content },
@@ -179,6 +184,7 @@ async function writeAndCommit(
       ...defined({ coverage: source.coverage }),
       ...(source.readLive?.length && { readLive: source.readLive }),
       ...(source.folders?.length && { folders: source.folders }),
+      ...(inventory && { inventory }),
       verification: {
         at: finished,
         by: VERSION,
@@ -193,6 +199,10 @@ async function writeAndCommit(
     await writer.abort();
     throw error;
   }
+}
+
+async function manifestsOf({ backupFolder, name }: ClusterDependencies): Promise<Manifest[]> {
+  return (await backupFolder.list(name)).map(({ manifest }) => manifest);
 }
 
 /**
@@ -221,7 +231,7 @@ function manifestScope(
   { capabilities }: SystemDefinition,
 ): NonNullable<Manifest['scope']> {
   const { parts: chosen, only = [] } = scope;
-  const defaultParts = (capabilities.parts ?? []).filter(({ byDefault }) => byDefault);
+  const defaultParts = (capabilities.parts ?? []).filter((one) => one.byDefault && !one.isExtra);
   const isComplete =
     only.length === 0 && defaultParts.every(({ id }) => chosen?.includes(id) !== false);
   return isComplete ? { ...scope, whole: true } : scope;

@@ -1,4 +1,4 @@
-import { listText } from '../../../text/figures';
+import { listText, truncatedListText } from '../../../text/figures';
 import { filesInFolder } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { lacksParts, newestRestorable } from '../../backups/restorable';
@@ -18,6 +18,7 @@ import { hostedAction } from '../backupStorage';
 import { assertPlanUnchanged } from '../planGuards';
 import { withClusterLock } from '../interruptedRuns';
 import { TRASH_DAYS } from './neededData';
+import { lastGoodOfPlaces } from '../../protection/lastGood';
 
 /** Whether a backup is in a backup folder, and not on the platform. */
 export function isInBackupFolder(backup: BackupFile | HostedBackup): backup is BackupFile {
@@ -38,12 +39,14 @@ export function planRemoval(
 ): RemovePlan<BackupFile>[] {
   const ids = new Set(toDelete.map(({ id }) => id));
   const remaining = all.filter(({ id, copyOnly }) => !ids.has(id) && copyOnly === undefined);
+  const lastOfPlaces = [...lastGoodOfPlaces(all)];
   return toDelete.flatMap((stored) => {
     const [backup, ...twins] = filesInFolder(stored);
     if (backup === undefined) return [];
     const { cluster } = backup.manifest;
     const names = twins.map(({ manifest }) => manifest.file);
     const locations = locationsWithCopies(stored);
+    const places = lastOfPlaces.find(([one]) => one.id === stored.id)?.[1];
     const items = applicableLines(
       ...(stored.neededBy ?? []).map((name) =>
         warning(
@@ -67,6 +70,11 @@ export function planRemoval(
         warning(
           'vault.lastRestored',
           'This is the backup from which the cluster was last restored',
+        ),
+      places &&
+        warning(
+          'vault.lastOfPlace',
+          `This is the last backup with the contents of ${truncatedListText(places, 3)}`,
         ),
       twins.length > 0 &&
         info(

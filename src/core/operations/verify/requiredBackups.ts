@@ -9,6 +9,7 @@ import { VERSION } from '../../version';
 import { folderSource } from '../storedSource';
 import { damagedVerification, findStoredDamage } from '../verifySource';
 import { isDatedBy } from '../../backups/policyBackup';
+import { lastGoodOfPlaces } from '../../protection/lastGood';
 
 /** The maximum age of a verification that a prune may rely on. */
 const MAX_VERIFICATION_AGE_MS = 7 * 86_400_000;
@@ -24,7 +25,8 @@ export function requiredBackups(
   now: number,
 ): PolicyBackup[] {
   const byAge = backups.filter((backup) => isDatedBy(backup, now)).reverse();
-  return [...new Set([...byAge.slice(-1), ...lastGoodBackups(byAge, requirement, now)])];
+  const lastGood = [...lastGoodBackups(byAge, requirement, now), ...lastGoodOfPlaces(byAge).keys()];
+  return [...new Set([...byAge.slice(-1), ...lastGood])];
 }
 
 /** Whether a backup's last verification is too old, or was made with a wrong clock. */

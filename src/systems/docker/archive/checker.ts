@@ -18,6 +18,7 @@ import {
   type SwarmSummary,
 } from './layout';
 import { leftOutOf } from './leftOutOf';
+import { amountsOf } from './amountsOf';
 
 const STAT_ROWS: readonly (readonly [string, DefinitionKind])[] = [
   ['Service', 'service'],
@@ -118,6 +119,7 @@ class ReportFacts {
               size: bytesOf(contents),
             },
       ...defined({ leftOut: manifest && leftOutOf(manifest, reader.summary) }),
+      ...(manifest && reader.summary && { amounts: amountsOf(manifest, reader.summary) }),
       servers: this.servers,
       stats,
       totalSize: stats.reduce((sum, row) => sum + row.sum, 0),

@@ -42,9 +42,13 @@ import { nodeSchema } from '../engine/apiSchemas';
 import type { DockerConnections } from '../cluster/connections';
 import { checkClusterType } from '../swarm/withoutSwarm';
 import { isLeaderlessError, sharedHostNameNotes } from '../cluster/nodes';
+import { isPodman } from '../images/engineImages';
 
 /** Everything that is determined before the archive is written. */
-export interface BackupPlan extends Pick<ContentsPlan, 'groups' | 'rules' | 'sizes'> {
+export interface BackupPlan extends Pick<
+  ContentsPlan,
+  'groups' | 'rules' | 'sizes' | 'unusedExclusions'
+> {
   manifest: SwarmManifest;
   definitions: Definition[];
   stacks: { name: string; yaml: string }[];
@@ -59,6 +63,8 @@ export interface BackupPlan extends Pick<ContentsPlan, 'groups' | 'rules' | 'siz
   engineOf: EngineOf;
   /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
+  /** Those engines that can mount a folder without the file systems below it. */
+  shallowEngines: ReadonlyMap<string, DockerEngine>;
   /** The parts that are read from running services. */
   serviceParts: ServiceParts;
   raft: { engine: DockerEngine; path: string } | undefined;
@@ -80,7 +86,8 @@ export async function planBackup(
   const isSafety = request.purpose === 'safety';
   if (!isSafety) await incremental?.repositories.assertReady(incremental.bucket, signal);
   const reached = await connections.reach(signal, log);
-  const parts = requestedParts(scope);
+  // A restore deletes no image, and a comparison reads none.
+  const parts = requestedParts(scope).filter((part) => part !== 'images' || !request.purpose);
   const notes: Note[] = await checkClusterType(connections, reached.main, signal);
   const objects = await readCluster(reached, parts, notes, signal);
   const cluster = await addProjectFiles(objects, { ...request, reached, connections }, context);
@@ -173,6 +180,12 @@ export async function planBackup(
     incremental: isIncremental ? incremental : undefined,
     engineOf: engineLookupOf(from),
     engines,
+    shallowEngines: new Map(
+      reached.all
+        .filter(canMountShallow)
+        .map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
+    ),
+    unusedExclusions: contents.unusedExclusions,
     serviceParts,
     raft,
     version: reached.main.info.ServerVersion,
@@ -197,8 +210,13 @@ async function incrementalProblem(
 }
 
 /** Empty parts are not listed in the manifest, so that released versions can read the backup. */
-function isEmptyPart(part: BackupPart, { dumps }: ServiceParts): boolean {
-  return part === 'dumps' && dumps.length === 0;
+function isEmptyPart(part: BackupPart, { dumps, images }: ServiceParts): boolean {
+  return (part === 'dumps' && dumps.length === 0) || (part === 'images' && images.length === 0);
+}
+
+/** Docker 20.10 ignores the option, and Podman's archives are not made from the mounts. */
+function canMountShallow(on: NodeEngine): boolean {
+  return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 23;
 }
 
 /** Whether the backup would contain only volume settings, and so nothing that was requested. */

@@ -16,6 +16,7 @@ import {
   findUnreadableVolumes,
   parseServices,
   readVolumeSizes,
+  unreachedNodes,
   type EngineOf,
 } from '../inventory/volumes';
 import { contentFolderOf } from '../data/contents';
@@ -45,6 +46,8 @@ export interface ContentsPlan extends LeftOut {
   /** Why the first volume that can't be read fails. */
   firstError: Error | undefined;
   notes: Note[];
+  /** The patterns of the configuration that match nothing. */
+  unusedExclusions: { field: string; pattern: string }[];
 }
 
 /** Plans the part `volumes`. */
@@ -110,6 +113,7 @@ export async function planContents(
     folders,
     firstError: [...failed.values()][0],
     left,
+    unusedExclusions: isWanted ? unusedExclusionsOf(from, folders) : [],
     incomplete: lacking.flatMap((one) => one.incomplete),
     notes: [
       ...leftOutNotes({ left: noted }),
@@ -117,6 +121,23 @@ export async function planContents(
       ...(isWanted ? missingVolumeNotes(chosen, services, left) : []),
     ],
   };
+}
+
+/** While a node is not reached, any pattern may be meant for it. */
+function unusedExclusionsOf(
+  { connections: { connection }, reached, cluster }: FolderCluster,
+  { usedPatterns }: FolderPlan,
+): ContentsPlan['unusedExclusions'] {
+  if (reached.unreached.length + unreachedNodes(reached, cluster.nodes).length > 0) return [];
+  const volumes = cluster.definitions.filter(({ kind }) => kind === 'volume');
+  const matchesVolume = (pattern: string) =>
+    volumes.some(({ name, node = '' }) => isExcluded([pattern], name, node));
+  const unused = (field: string, patterns: string[] = [], isUsed: (one: string) => boolean) =>
+    patterns.filter((one) => !isUsed(one)).map((pattern) => ({ field, pattern }));
+  return [
+    ...unused('excludeVolumes', connection.excludeVolumes, matchesVolume),
+    ...unused('folders.exclude', connection.folders?.exclude, (one) => usedPatterns.includes(one)),
+  ];
 }
 
 function folderEntry(folder: Definition): NonNullable<SwarmManifest['folders']>[number] {

@@ -28,6 +28,8 @@ export interface ServiceParts {
   secrets: ReadonlyMap<string, Buffer>;
   dumps: readonly DumpCommand[];
   images: readonly LocalImage[];
+  /** The names of the images that are neither in the backup nor known to be in a registry. */
+  unsavedImages: readonly string[];
   manifest: Pick<SwarmManifest, 'secrets' | 'dumps' | 'images'>;
   left: SwarmManifest['left'];
   /** Requested dumps that are configured incorrectly. */
@@ -78,6 +80,7 @@ export async function planServiceParts(
     secrets: values,
     dumps,
     images,
+    unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
     tasks,
     misnamed: misnamedDumps(labelled),
     manifest: {

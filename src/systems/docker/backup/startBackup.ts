@@ -16,6 +16,7 @@ import { requestedParts } from '../inventory/scope';
 import type { DockerConnections } from '../cluster/connections';
 import { writeContents } from './writeContents';
 import { containsPlace, withFilesReadAgain, type ArchiveHead, halfRestoredIn } from './stoppedData';
+import { inventoryOf } from './inventory';
 
 /**
  * Reads all definitions, rejects an impossible request, and then streams the archive. However the stream ends, paused
@@ -145,6 +146,7 @@ function streamBackup(
     incomplete,
     halfRestored: halfRestoredIn(plan),
     readLive,
+    inventory: (read) => inventoryOf(connections, plan, read, context),
   };
 }
 

@@ -3,7 +3,7 @@ import type * as z from 'zod';
 import type { HttpReply } from '../../shared/http/reply';
 
 export interface EngineRequest {
-  method?: 'GET' | 'POST' | 'PUT' | 'DELETE';
+  method?: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
   /** Objects, such as `filters`, are sent as JSON. */
   query?: Readonly<Record<string, string | number | boolean | object | undefined>>;
   /** Sent as JSON; bigints are written as integers. */

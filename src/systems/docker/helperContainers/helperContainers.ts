@@ -49,7 +49,7 @@ export class HelperContainers {
    * @throws `swarm.volumeLost` if the volume does not exist, because a container would create it
    */
   create(mount: HelperMount, signal: AbortSignal): Promise<string> {
-    return this.#createWithMounts([mount], signal);
+    return this.createWithMounts([mount], signal);
   }
 
   /** As `create`, for a container with an image of its own, which the caller starts. */
@@ -58,7 +58,7 @@ export class HelperContainers {
     settings: RunnableSettings,
     signal: AbortSignal,
   ): Promise<string> {
-    return this.#createWithMounts(mounts, signal, settings);
+    return this.createWithMounts(mounts, signal, settings);
   }
 
   /** Creates a container that only carries labels for other runs to read. `remove` or `close` removes it. */
@@ -154,7 +154,8 @@ export class HelperContainers {
     await removeLeftovers(this.engine, this.run, log);
   }
 
-  async #createWithMounts(
+  /** As `create`, with several mounts. */
+  async createWithMounts(
     mounts: readonly HelperMount[],
     signal: AbortSignal,
     settings?: RunnableSettings,

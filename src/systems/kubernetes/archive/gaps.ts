@@ -5,6 +5,7 @@ import { counted, truncatedListText } from '../../../text/figures';
 import type { Gap, Header } from './layout';
 import { kubernetesErrors } from '../errors';
 import type { Settings } from '../settings';
+import { volumeId } from './storedData';
 
 /** Names a gap in a manifest. */
 export function gapId({ reason, resource, namespace, name = '', except }: Gap): string {
@@ -17,6 +18,7 @@ export function gapId({ reason, resource, namespace, name = '', except }: Gap): 
 /** With more names, a remedy uses a pattern. */
 const MAX_NAMES = 5;
 const MAX_REASONS = 20;
+const MAX_PLACES = 1000;
 
 const unique = (names: readonly string[]) => [...new Set(names)].sort();
 
@@ -39,11 +41,13 @@ export function describeGaps(
   return [...new Set(gaps.map(({ reason }) => reason))].map((cause) => {
     const own = gaps.filter(({ reason }) => reason === cause);
     const names = truncatedListText(own.map(nameOf));
+    const ids = unique(own.flatMap(placeOf)).slice(0, MAX_PLACES);
     const item = (label: string, text: string, next: string | Advice) => ({
       cause,
       label,
       text,
       ...nextStep(next),
+      ...(ids.length > 0 && { ids }),
     });
     switch (cause) {
       case 'forbidden':
@@ -73,7 +77,7 @@ export function describeGaps(
       case 'dataFailed':
         return item(
           'data not backed up',
-          `The backup lacks the data of ${names}. ${withNames(own, 'detail')}`,
+          `The backup lacks ${own.every((one) => one.isPartial) ? 'files' : 'the data'} of ${names}. ${withNames(own, 'detail')}`,
           withNames(own, 'next'),
         );
       case 'notFound':
@@ -96,6 +100,14 @@ function withNames(gaps: readonly Gap[], field: 'detail' | 'next'): string {
   });
   if (texts.length > MAX_REASONS) named.push('The rest is in summary.json in the backup.');
   return named.join(' ');
+}
+
+/** Returns the ID that a gap has in the list of what is protected. */
+function placeOf({ reason, resource, namespace, name = '' }: Gap): string[] {
+  if (reason === 'claimData') return [volumeId({ namespace: namespace ?? '', claim: name })];
+  if (reason === 'dataFailed') return [resource];
+  if (reason === 'notFound') return [name === '' ? `resource/${resource}` : `namespace/${name}`];
+  return [namespace === undefined ? `resource/${resource}` : `namespace/${namespace}`];
 }
 
 function nameOf({ resource, namespace, name, except }: Gap): string {

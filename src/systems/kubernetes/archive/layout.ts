@@ -47,6 +47,8 @@ const gapSchema = z.object({
   except: z.array(z.string()).optional(),
   /** Of the claim, or of the namespace that was not found. */
   name: z.string().optional(),
+  /** For `dataFailed`: the backup has the files that could be read. */
+  isPartial: z.boolean().optional(),
   /** The server's own words. */
   detail: z.string().optional(),
   next: z.string().optional(),

@@ -7,23 +7,12 @@ import type { Gap, Selection } from './layout';
 import { folderOf, parsePath } from '../objects/paths';
 import type { ObjectRef } from '../objects/paths';
 import type { Settings } from '../settings';
+import { matchesWildcard } from '../../../core/protection/selection';
 
 /** They change all the time, and are never restored. */
 const LEFT_OUT_BY_DEFAULT = ['events', 'events.events.k8s.io', 'leases.coordination.k8s.io'];
 
-/** `*` stands for any characters. */
-export function matches(pattern: string, name: string): boolean {
-  const [first = '', ...parts] = pattern.split('*');
-  const last = parts.pop();
-  if (last === undefined) return pattern === name;
-  let at = first.length;
-  for (const part of parts) {
-    const found = name.indexOf(part, at);
-    if (found < 0) return false;
-    at = found + part.length;
-  }
-  return name.startsWith(first) && name.slice(at).endsWith(last);
-}
+export const matches = matchesWildcard;
 
 export function passes({ include, exclude }: Selection['resources'], name: string): boolean {
   const fits = (pattern: string) => matches(pattern, name);

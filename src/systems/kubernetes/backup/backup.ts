@@ -36,6 +36,7 @@ import { coverageOf, isSelected, namedNamespaces, passes, selectionOf } from '..
 import { NAMESPACES, survey } from '../cluster/survey';
 import type { Survey } from '../cluster/survey';
 import { asStarted } from '../objects/marks';
+import { InventoryCollector } from './inventory';
 
 /** After that many, each resource is read as it is when its turn comes. */
 const ATTEMPTS_AT_ONE_MOMENT = 3;
@@ -80,7 +81,7 @@ export async function startBackup(
   }
 }
 
-type PlannedBackup = Survey & { header: Header };
+type PlannedBackup = Survey & { header: Header; discovery: Discovery };
 
 async function planBackup(
   connections: KubernetesConnections,
@@ -125,7 +126,7 @@ async function planBackup(
   const unlisted = found.unlisted.filter((name) =>
     isSelected(selection, { resource: NAMESPACES.id, name }),
   );
-  return { ...found, lists, unlisted, gaps, moment, header };
+  return { ...found, lists, unlisted, gaps, moment, header, discovery };
 }
 
 function idsOf({ resources }: Discovery): string {
@@ -148,6 +149,7 @@ async function readInto(
   const wanted = new WantedData(connections, request);
   const client = await connections.client();
   const { header, gaps, objectCount } = plan;
+  const inventory = new InventoryCollector(connections.settings, header.selection, plan);
   let read = 0;
   let stored = 0;
   let size = 0;
@@ -167,6 +169,7 @@ async function readInto(
         if (!isSelected(header.selection, ref) || isHelper(object) || isRestoreRecord(object))
           return;
         wanted.note(ref, object);
+        inventory.note(ref, object);
         if (
           purpose === undefined &&
           servesNoVersion(object) &&
@@ -201,6 +204,7 @@ async function readInto(
     halfRestored: wanted.halfRestored,
     notes: [...momentNotes(header), ...wanted.notes],
     gaps: describeGaps(gaps, header, connections.name, connections.settings),
+    inventory: () => Promise.resolve(inventory.finish(wanted.data, gaps, wanted.halfRestored)),
     coverage: [...dataCoverage(wanted.data), ...coverageOf(header.selection, gaps)],
     // A restore must not replace what its safety backup lacks.
     incomplete: unsaved

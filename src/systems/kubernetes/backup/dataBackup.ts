@@ -46,6 +46,8 @@ export class DataBackup {
   constructor(
     private readonly run: DataRun,
     private readonly repositories: Repositories,
+    /** A safety backup has no use for a part of a claim. */
+    private readonly needsAll: boolean,
   ) {}
 
   async save(
@@ -141,11 +143,21 @@ export class DataBackup {
       );
       const message = saved.problems.get(id);
       if (message !== undefined) {
-        await repository.discard(saved.snapshot, context.signal);
         const next = isRoot
           ? 'Check the disk. On NFS, root must be allowed to read all files.'
           : 'The namespace\'s Pod Security level or policy refuses a helper as root. Allow the level "baseline", or set runAsUser of the pod to the owner of the files.';
-        throw kubernetesErrors.helperFailed({ message, next });
+        const hasFiles = saved.contents.some(({ files }) => files > 0);
+        if (this.needsAll || !hasFiles) {
+          await repository.discard(saved.snapshot, context.signal);
+          throw kubernetesErrors.helperFailed({ message, next });
+        }
+        this.gaps.push({
+          reason: 'dataFailed',
+          resource: id,
+          isPartial: true,
+          detail: message,
+          next,
+        });
       }
       const isInUse = (await podsUsing(cluster, volume)).some((pod) =>
         textAt(pod, 'spec', 'nodeName'),

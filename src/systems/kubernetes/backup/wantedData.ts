@@ -74,7 +74,11 @@ export class WantedData {
       ];
     }
     assertContentCount(this.#claims.length + this.#dumps.size, 'claims.exclude');
-    const backup = new DataBackup(await DataRun.open(connections, context), request.repositories);
+    const backup = new DataBackup(
+      await DataRun.open(connections, context),
+      request.repositories,
+      request.purpose !== undefined,
+    );
     const before = await this.#marked(context);
     await backup.save(this.#claims, [...this.#dumps.values()], request.standstill);
     // A restore on another machine may have begun or ended meanwhile.

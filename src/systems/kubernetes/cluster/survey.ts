@@ -33,6 +33,8 @@ export interface Survey {
   lists: PlannedList[];
   /** The namespaces that are read one by one, because the user may not list them. */
   unlisted: string[];
+  /** All namespaces. Undefined if the user may not list them. */
+  namespaces: string[] | undefined;
   gaps: Gap[];
   moment: Header['moment'];
   /** An estimate, which includes excluded namespaces. */
@@ -91,6 +93,7 @@ export async function survey(
   const lists = probes.filter((one) => 'count' in one);
   return {
     lists,
+    namespaces: listed,
     unlisted: listed === undefined ? known : [],
     gaps: [...gaps, ...probes.flatMap((one) => ('status' in one ? gapOf(one, one) : []))],
     moment: first && last && momentBetween(first, last, lists),

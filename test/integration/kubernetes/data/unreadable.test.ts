@@ -77,7 +77,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
       own,
       'mkdir sub; echo mine > sub/file; chown -R 1234 sub; chmod -R go= sub; echo all > public',
     );
-    await inFolder(foreign, 'echo root > closed; chmod 600 closed');
+    await inFolder(foreign, 'echo root > closed; chmod 600 closed; echo all > open');
     await cluster.create(
       restrictedUserOf('own'),
       userOf(OPEN, 'single', {
@@ -132,10 +132,17 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
 
   it('has the other claims, also where the quota has room for only one helper', () => {
     assert.deepEqual(backup.manifest.incremental?.contents.map(({ id }) => id).sort(), [
+      'volume/un-strict/foreign',
       'volume/un-strict/own',
       'volume/un-tight/a',
       'volume/un-tight/b',
     ]);
+  });
+
+  it('has the readable files of a claim with an unreadable one', async () => {
+    const { out } = await cli('cat', backup.manifest.id, `volume/${STRICT}/foreign/open`);
+    assert.equal(out, 'all\n');
+    assert.equal(backup.manifest.inventory?.stored[`volume/${STRICT}/foreign`], undefined);
   });
 
   it('has a repository and a password for each namespace', async () => {

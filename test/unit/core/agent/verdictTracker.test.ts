@@ -68,10 +68,13 @@ describe('the agent, on the verdict', () => {
 
   it('reports undecided folders once, also in its first verdict, and recovers when they are excluded', async () => {
     let decision: 'excluded' | undefined = undefined;
-    world.add('prod', {}, [{ ...NINE, undecidedFolders: [{ path: '/mnt/media' }] }]);
+    world.add('prod', {}, [{ ...NINE, undecidedFolders: [{ path: '/mnt/media', nodes: ['a'] }] }]);
     const listClusters = world.work.clusters.bind(world.work);
     world.work.clusters = async () =>
-      (await listClusters()).map((one) => ({ ...one, folderDecisions: () => decision }));
+      (await listClusters()).map((one) => ({
+        ...one,
+        selection: { rules: [], folders: () => decision },
+      }));
     await world.start();
     await wake();
     assert.deepEqual(told(), ['verdictWorse atRisk']);

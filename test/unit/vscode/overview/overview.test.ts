@@ -70,7 +70,7 @@ describe('the marks of the overview', () => {
       [{ missing: true }, 'bad', 'file missing'],
       [{ check: 'damaged', intactCopy: '/copies' }, 'warning', 'damaged, intact copy'],
       [{ incomplete: ['volume/a'] }, 'warning', 'incomplete'],
-      [{ undecidedFolders: [{ path: '/mnt' }] }, 'warning', 'lacks folders'],
+      [{ undecidedFolders: [{ path: '/mnt', nodes: ['a'] }] }, 'warning', 'lacks folders'],
       [{ rehearsed: { at: 0, isGood: false } }, 'warning', 'rehearsal failed'],
       [{ safety: true }, 'minor', 'safety backup'],
       [{ singleObjects: true }, 'minor', 'partial'],

@@ -8,6 +8,16 @@ import { matchesPatterns } from '../../../objects/folders/pathRules';
 import type { DecidedPath } from './decideFolders';
 import { composeCallOf } from '../../../objects/containers/composeCall';
 
+export function composeFilesOf(containers: readonly Definition[]) {
+  return containers.flatMap(({ value }) => {
+    const call = isTransient(value) ? undefined : composeCallOf(containerLabels(value));
+    if (call?.folder.startsWith('/') !== true) return [];
+    return call.composeFiles
+      .map((file) => ({ project: call.project, path: posix.resolve(call.folder, file) }))
+      .filter(({ path }) => path !== '/');
+  });
+}
+
 /** Names the projects whose Compose files or own folders the configuration excludes. */
 export function exclusionNotes(
   containers: readonly Definition[],
@@ -15,13 +25,7 @@ export function exclusionNotes(
   exclude: readonly string[],
 ): string[] {
   const isExcluded = matchesPatterns(exclude);
-  const files = containers.flatMap(({ value }) => {
-    const call = isTransient(value) ? undefined : composeCallOf(containerLabels(value));
-    if (call?.folder.startsWith('/') !== true) return [];
-    return call.composeFiles
-      .map((file) => ({ project: call.project, path: posix.resolve(call.folder, file) }))
-      .filter(({ path }) => path !== '/' && isExcluded(path, false));
-  });
+  const files = composeFilesOf(containers).filter(({ path }) => isExcluded(path, false));
   const folders = decided.flatMap(({ path, state, isInProject, owner }) =>
     state === 'excluded' && isInProject && owner?.stack !== undefined
       ? { project: owner.stack, path }

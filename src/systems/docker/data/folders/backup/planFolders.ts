@@ -19,17 +19,20 @@ import { isWithin, machinePathOf, type MountedFolder } from '../../../objects/fo
 import { namedPath } from '../../../objects/folders/namedPath';
 import { decideFolders, examine, type DecidedPath } from './decideFolders';
 import { projectOf, userNamesOf, type MountedPath } from './findMounts';
-import { exclusionNotes, linkNote } from './folderNotes';
+import { composeFilesOf, exclusionNotes, linkNote } from './folderNotes';
 import { folderSourceOf, type FolderMachine, type FolderSource } from './folderSource';
 import { examineFormer, formerNote, formerPathsOf } from './formerFolders';
 import { onEachMachine, type FolderCluster, type MachineMounts } from './machines';
 import { storedPathsOf } from './nesting';
+import { usedPatterns } from './usedPatterns';
 
 /** The definition of a folder whose content is backed up. */
 export interface PlannedFolder extends Definition {
   source: FolderSource;
   /** All names under which containers can mount it. */
   paths: string[];
+  /** Its path without symbolic links. */
+  realPath: string;
 }
 
 export function isPlannedFolder(definition: Definition): definition is PlannedFolder {
@@ -43,6 +46,8 @@ export interface FolderPlan extends LeftOut {
   known: NonNullable<Manifest['folders']>;
   undecided: (DecidedPath & { node: string })[];
   notes: string[];
+  /** The patterns of `folders.exclude` that match something. */
+  usedPatterns: string[];
 }
 
 export const NO_FOLDERS: FolderPlan = {
@@ -50,6 +55,7 @@ export const NO_FOLDERS: FolderPlan = {
   known: [],
   undecided: [],
   notes: [],
+  usedPatterns: [],
   left: [],
   incomplete: [],
 };
@@ -88,8 +94,10 @@ export async function planFolders(
     const containers = definitions.filter(
       (one) => one.kind === 'container' && one.node === on.node,
     );
+    const known = [...on.mounted, ...former, ...composeFilesOf(containers)].map(({ path }) => path);
     if (mounted.length + paths.length + former.length === 0) {
-      return { ...NO_FOLDERS, notes: exclusionNotes(containers, [], exclude) };
+      const notes = exclusionNotes(containers, [], exclude);
+      return { ...NO_FOLDERS, notes, usedPatterns: await usedPatterns(exclude, known) };
     }
     const machine = await on.open();
     const decisions = { ...on.decisions, include: [...on.decisions.include, ...paths] };
@@ -97,13 +105,19 @@ export async function planFolders(
     for (const path of paths) decided.push(await examineNamed(machine, on, path, request));
     decided.push(...(await examineFormer(machine, former, decided)));
     const plan = await planMachine(machine, decided, from.connections.cluster.name);
-    return { ...plan, notes: [...exclusionNotes(containers, decided, exclude), ...plan.notes] };
+    const inside = { stored: plan.folders.flatMap((one) => one.paths), paths: machine.paths };
+    return {
+      ...plan,
+      notes: [...exclusionNotes(containers, decided, exclude), ...plan.notes],
+      usedPatterns: await usedPatterns(exclude, known, inside),
+    };
   });
   return {
     folders: plans.flatMap((one) => one.folders),
     known: plans.flatMap((one) => one.known),
     undecided: plans.flatMap((one) => one.undecided),
     notes: plans.flatMap((one) => one.notes),
+    usedPatterns: plans.flatMap((one) => one.usedPatterns),
     left: plans.flatMap((one) => one.left),
     incomplete: plans.flatMap((one) => one.incomplete),
   };
@@ -141,7 +155,7 @@ async function planMachine(
   machine: FolderMachine,
   decided: readonly DecidedPath[],
   cluster: string,
-): Promise<FolderPlan> {
+): Promise<Omit<FolderPlan, 'usedPatterns'>> {
   const { node } = machine;
   const readable = decided.filter((one) => one.state === 'included' && one.error === undefined);
   const stored = storedPathsOf(readable);
@@ -223,6 +237,7 @@ async function plannedFolder(
     ...defined({ stack }),
     value,
     source,
+    realPath,
     paths: [...new Set([path, realPath, ...aliases])],
   };
 }

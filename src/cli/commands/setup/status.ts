@@ -1,0 +1,58 @@
+import type { Command } from 'commander';
+import { acknowledgeAdvice } from '../../../core/protection/reasons';
+import type { Protection } from '../../../core/protection/protection';
+import { defined } from '../../../core/util/defined';
+import { verdictReport, type VerdictReport } from '../../../core/verdict/verdictReport';
+import { protectionSheet } from '../../../sheets/protection';
+import type { WithCli } from '../../cli';
+import { assertAllClustersValid, requireCluster } from '../../configuration';
+import { EXIT } from '../../cliErrors';
+import { judgeCluster } from '../../lookup/clusterVerdict';
+
+/** A cluster in the `--json` output. Fields may be added, never changed. */
+interface StatusDocument {
+  name: string;
+  verdict: VerdictReport;
+  protection: ReturnType<typeof protectionDocument>[];
+}
+
+export function statusCommand(program: Command, withCli: WithCli): void {
+  program
+    .command('status')
+    .description('show whether you could restore, what is protected, and what to do if not')
+    .argument('[cluster]', 'name of a cluster of the configuration; default: all')
+    .action(
+      withCli(async (cli, [name]) => {
+        const { out } = cli;
+        const configuration = await cli.configuration();
+        const clusters =
+          name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
+        const judged = await Promise.all(
+          clusters.map(async (one) => ({ name: one.name, ...(await judgeCluster(cli, one)) })),
+        );
+        const now = cli.services.clock.now();
+        const documents = judged.map(({ name: cluster, verdict }, at): StatusDocument => {
+          const { protection = [] } = verdict;
+          if (at > 0) out.text('\n');
+          out.sheet(protectionSheet(cluster, verdict, now));
+          const gone = protection.flatMap(({ id, isGone }) => (isGone ? id : []));
+          if (gone.length > 0) {
+            const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
+            out.text(`\nIf you have deleted what is no longer found, run ${command}.\n`);
+          }
+          if (verdict.state !== 'restorable') cli.outcome.exit = EXIT.incomplete;
+          const report = verdictReport(verdict, now);
+          return { name: cluster, verdict: report, protection: protection.map(protectionDocument) };
+        });
+        out.document({ clusters: documents });
+        if (clusters.length === 0)
+          out.note(`There are no clusters in ${configuration.file}. ${configuration.hint}`.trim());
+        if (name === undefined) assertAllClustersValid(out, configuration);
+      }),
+    );
+}
+
+function protectionDocument({ id, state, backupId, amount, isGone, reason }: Protection) {
+  const { files, bytes } = amount ?? {};
+  return { id, state, ...defined({ backupId, files, bytes, isGone, reason: reason?.code }) };
+}

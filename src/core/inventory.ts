@@ -1,0 +1,74 @@
+import * as z from 'zod';
+
+const count = z.number().int().nonnegative();
+const ids = z.array(z.string());
+
+const amountSchema = z.object({
+  /** Files and links. For a project or a namespace, its objects. */
+  files: count,
+  bytes: count,
+  /** For a folder: where its file system is mounted, if that is known. */
+  mount: z.string().optional(),
+  /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
+  isTransient: z.boolean().optional(),
+});
+
+/** A field of the configuration that limits what is backed up. */
+const selectionRuleSchema = z.object({
+  field: z.string(),
+  patterns: ids,
+  /** Only what the patterns match is backed up. Otherwise, that is left out. */
+  isInclude: z.boolean().optional(),
+});
+
+const lackSchema = z.object({
+  id: z.string(),
+  /** A `LackCause`. Later versions may have others. */
+  cause: z.string(),
+  /** Paths, or the name of a node. */
+  detail: z.string().optional(),
+});
+
+const lossSchema = amountSchema.extend({
+  id: z.string(),
+  /** A `LossCause`. Later versions may have others. */
+  cause: z.string(),
+  /** When the last backup with its contents was made. The amounts are those of that backup. */
+  at: z.iso.datetime({ offset: true }),
+});
+
+/** What a cluster had when it was backed up, by IDs such as `volume/node1/data`. */
+export const inventorySchema = z.object({
+  stored: z.record(z.string(), amountSchema),
+  /** What the configuration leaves out. */
+  excluded: ids.optional(),
+  /** What the backup could not store. `incomplete`, `gaps` and `folders` of the manifest name more. */
+  lacking: z.array(lackSchema).optional(),
+  selection: z.array(selectionRuleSchema).optional(),
+  /** What an earlier backup has, and this one does not. Each backup passes these on, until they are back or acknowledged. */
+  lost: z.array(lossSchema).optional(),
+  /** The causes that the user has acknowledged permanently. Each backup passes these on. */
+  acknowledged: z.array(lackSchema.omit({ detail: true })).optional(),
+});
+
+export type Inventory = z.infer<typeof inventorySchema>;
+export type Amount = z.infer<typeof amountSchema>;
+export type SelectionRule = z.infer<typeof selectionRuleSchema>;
+export type Lack = z.infer<typeof lackSchema>;
+export type Loss = z.infer<typeof lossSchema>;
+
+export type LackCause =
+  'notReached' | 'writtenOutside' | 'mountedOver' | 'noFiles' | 'imageNotSaved' | 'unusedExclusion';
+export type LossCause = 'emptied' | 'unmounted' | 'gone';
+
+/** The part of an inventory that a cluster type reports. */
+export interface FoundInventory extends Pick<Inventory, 'stored' | 'excluded' | 'selection'> {
+  lacking?: (Lack & { cause: LackCause })[];
+  /** Whether the configuration leaves something out, also if it no longer exists. */
+  isExcluded(id: string): boolean;
+}
+
+/** The ID under which a pattern of the configuration is reported. */
+export function patternId(field: string, pattern: string): string {
+  return `${field}/${pattern.replace(/^\//, '')}`;
+}

@@ -1,0 +1,198 @@
+import { listText } from '../../text/figures';
+import { pickNextStep } from '../advice';
+import { missingObjectsOf } from '../backups/halfRestored';
+import { backupName, type PolicyBackup } from '../backups/policyBackup';
+import { lacksParts, type Requirement } from '../backups/restorable';
+import type { Amount, Inventory } from '../inventory';
+import { missingObjectsText } from '../model';
+import { folderReasons } from '../mountedFolders/undecided';
+import { defined } from '../util/defined';
+import { lossesOf, newestInventoried } from './lastGood';
+import { lackReason, lossReason, type KeptLoss, type ProtectionReason } from './reasons';
+import { hasPattern, widerFields, type Selection } from './selection';
+
+/** One thing that a cluster has, and whether it could be restored. */
+export interface Protection {
+  /** `volume/node1/data`, `namespace/shop`. `cluster` is all that is not listed on its own. */
+  id: string;
+  state: 'protected' | 'leftOut' | 'unprotected';
+  /** The ID of the last backup that has its contents. */
+  backupId?: string;
+  amount?: Amount;
+  /** Newer backups do not have it, so the backup is kept for it. */
+  isGone?: true;
+  /** Set if it is not protected. */
+  reason?: ProtectionReason;
+  /** The cause that the user can acknowledge, or has acknowledged permanently. */
+  cause?: string;
+}
+
+export interface ProtectedCluster extends Requirement {
+  name: string;
+  selection?: Selection | undefined;
+}
+
+interface Judged {
+  /** The backup to restore from. */
+  backup: PolicyBackup;
+  /** A newer one that can't be used for that. */
+  newer?: PolicyBackup | undefined;
+  /** The step that makes a backup. */
+  backUp: string;
+}
+
+export const CLUSTER_ID = 'cluster';
+
+/**
+ * Compares what a cluster had at its backups with what they protect. It never asks the cluster.
+ *
+ * @returns what is not protected first, with the most important reason first; an ID can have several reasons
+ */
+export function protectionOf(
+  backups: readonly PolicyBackup[],
+  cluster: ProtectedCluster,
+  judged: Judged,
+): Protection[] {
+  const { backup } = judged;
+  const { stored = {}, excluded = [] } = backup.inventory ?? {};
+  const { acknowledged = [] } = newestInventoried(backups)?.inventory ?? {};
+  const losses = lostPlaces(backups, cluster.name, backup);
+  const problems = [
+    ...losses.filter(({ reason }) => reason !== undefined),
+    ...missingPlaces(cluster, judged),
+    ...lackingPlaces(backup.inventory, acknowledged, cluster),
+    ...(backup.gaps ?? []).flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
+      unprotected(ids, { code: 'gap', label, text, ...pickNextStep(gap) }),
+    ),
+  ];
+  const listed = new Set(problems.map(({ id }) => id));
+  const kept = (id: string, amount?: Amount): Protection => ({
+    id,
+    state: 'protected',
+    backupId: backup.id,
+    ...defined({ amount }),
+  });
+  const rest = [
+    ...losses.filter(({ isGone }) => isGone),
+    kept(CLUSTER_ID),
+    ...Object.keys(stored)
+      .sort()
+      .map((id) => kept(id, stored[id])),
+    ...excluded.map((id): Protection => ({ id, state: 'leftOut' })),
+  ];
+  return [
+    ...problems,
+    ...rest.filter(({ id }) => !listed.has(id)),
+    ...acknowledged.map(({ id, cause }): Protection => ({ id, state: 'leftOut', cause })),
+  ];
+}
+
+/** Returns each reason once, the most important first. */
+export function reasonsOf(protection: readonly Protection[]): ProtectionReason[] {
+  return [...new Set(protection.flatMap(({ reason }) => reason ?? []))];
+}
+
+/** Returns the reasons in one backup's inventory, as they were when it was made or last acknowledged. */
+export function inventoryReasons(
+  { inventory }: { inventory?: Inventory | undefined },
+  name: string,
+): ProtectionReason[] {
+  const { lost = [], acknowledged = [] } = inventory ?? {};
+  const losses = lost.map((loss) => ({ loss, keptIn: `from ${loss.at}` }));
+  return reasonsOf([
+    ...emptiedPlaces(losses, name),
+    ...lackingPlaces(inventory, acknowledged, { name }),
+  ]);
+}
+
+/** Whether `acknowledge` ends its reason, or releases its backup. */
+export function canAcknowledge({ cause, state }: Protection): boolean {
+  return cause !== undefined && state !== 'leftOut';
+}
+
+function unprotected(ids: readonly string[], reason: ProtectionReason): Protection[] {
+  return ids.map((id) => ({ id, state: 'unprotected', reason }));
+}
+
+function lostPlaces(
+  backups: readonly PolicyBackup[],
+  cluster: string,
+  { inventory }: PolicyBackup,
+): Protection[] {
+  const losses = lossesOf(backups).map(({ loss, backup }) => ({ loss, keptIn: backup?.id }));
+  const gone = losses
+    .filter(({ loss, keptIn }) => loss.cause === 'gone' && keptIn !== undefined)
+    .filter(({ loss }) => inventory?.stored[loss.id] === undefined)
+    .map((one): Protection => ({ ...entryOf(one), state: 'protected', isGone: true }));
+  return [...emptiedPlaces(losses, cluster), ...gone];
+}
+
+function emptiedPlaces(losses: readonly KeptLoss[], cluster: string): Protection[] {
+  return (['unmounted', 'emptied'] as const).flatMap((code) => {
+    const own = losses.filter(({ loss }) => loss.cause === code);
+    if (own.length === 0) return [];
+    const reason = lossReason(code, own, cluster);
+    return own.map((one): Protection => ({ ...entryOf(one), state: 'unprotected', reason }));
+  });
+}
+
+function entryOf({ loss: { id, files, bytes, cause }, keptIn }: KeptLoss) {
+  return { id, amount: { files, bytes }, cause, ...defined({ backupId: keptIn }) };
+}
+
+/** What a backup should have had, or what the configuration has asked for since. */
+function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Judged): Protection[] {
+  const { rules, folders } = cluster.selection ?? {};
+  const wider = backup.inventory && rules ? widerFields(backup.inventory, rules) : [];
+  const partial: ProtectionReason = {
+    code: 'partial',
+    label: 'parts left out',
+    text: `There is no backup with all parts: ${backupName(backup)} contains only ${(backup.parts ?? []).join(', ')}.`,
+    next: `${backUp} If these parts are enough, set "parts" in the policy.`,
+  };
+  return [
+    ...(incompletePlaces(backup) ?? (newer && incompletePlaces(newer)) ?? []),
+    ...unprotected(lacksParts(backup, cluster) ? [CLUSTER_ID] : [], partial),
+    ...folderReasons(backup, { name: cluster.name, decisions: folders }, backUp).flatMap(
+      ({ ids, ...reason }) => unprotected(ids, reason),
+    ),
+    ...unprotected(wider.length > 0 ? [CLUSTER_ID] : [], {
+      code: 'selectionWider',
+      label: 'more selected than backed up',
+      text: `The backup lacks what you have since selected with ${listText(wider.map((one) => `"${one}"`))}.`,
+      next: backUp,
+    }),
+  ];
+}
+
+function incompletePlaces(backup: PolicyBackup): Protection[] | undefined {
+  const missing = missingObjectsOf(backup);
+  if (missing === undefined) return undefined;
+  return unprotected(missing, {
+    code: 'incomplete',
+    label: 'backup incomplete',
+    text: `Objects are missing from ${backupName(backup)}. ${missingObjectsText(missing)}`,
+    next: `To see the reason, run "cluster-backup show ${backup.id}". Fix it, and back up again.`,
+  });
+}
+
+function lackingPlaces(
+  inventory: Inventory | undefined,
+  acknowledged: NonNullable<Inventory['acknowledged']>,
+  { name, selection }: ProtectedCluster,
+): Protection[] {
+  const lacks = (inventory?.lacking ?? [])
+    .filter(({ id, cause }) => !acknowledged.some((one) => one.id === id && one.cause === cause))
+    .filter(
+      ({ id, cause }) => cause !== 'noFiles' || !inventory?.lost?.some((one) => one.id === id),
+    )
+    .filter(
+      ({ id, cause }) =>
+        cause !== 'unusedExclusion' || !selection || hasPattern(selection.rules, id),
+    );
+  return [...new Set(lacks.map(({ cause }) => cause))].flatMap((cause) => {
+    const own = lacks.filter((one) => one.cause === cause);
+    const reason = lackReason(cause, own, name);
+    return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
+  });
+}

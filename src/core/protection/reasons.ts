@@ -1,0 +1,140 @@
+import { shellWord } from '../../text/escape';
+import { bytesText, counted, truncatedListText } from '../../text/figures';
+import { advise, commandPart, nextStep, type Advice, type NextStep } from '../advice';
+import type { Lack, LackCause, Loss } from '../inventory';
+
+export type ProtectionCode =
+  | 'incomplete'
+  | 'partial'
+  | 'gap'
+  | 'foldersUndecided'
+  | 'foldersPending'
+  | 'selectionWider'
+  | 'emptied'
+  | 'unmounted'
+  | LackCause;
+
+/** Why something is not protected, and the action that ends it. Several places can share one. */
+export interface ProtectionReason extends NextStep {
+  code: ProtectionCode;
+  /** A few words for a row. */
+  label: string;
+  text: string;
+}
+
+/** With more IDs, a command uses a pattern or refers to `status`. */
+const MAX_NAMED = 5;
+
+/** The command that says "this is intended". */
+export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advice {
+  const name = shellWord(cluster);
+  if (ids.length <= MAX_NAMED)
+    return [commandPart('acknowledge', `acknowledge ${name} ${ids.map(shellWord).join(' ')}`)];
+  const listed = { text: ` with the IDs from "cluster-backup status ${name}"`, editorText: '' };
+  return advise`${commandPart('acknowledge', `acknowledge ${name} ID…`)}${listed}`;
+}
+
+interface LackWords {
+  label: string;
+  /** What comes before the list of IDs. */
+  text: string;
+  fix: string;
+}
+
+const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
+  notReached: {
+    label: 'node not reached',
+    text: 'Data on nodes without a configured engine is not backed up',
+    fix: 'Add the engines of these nodes to "engines", and back up again.',
+  },
+  writtenOutside: {
+    label: 'data outside of volumes',
+    text: 'Programs write files outside of their volumes and mounted folders, which are not backed up',
+    fix: 'Copy the files into a volume, mount it at their path, and back up again.',
+  },
+  mountedOver: {
+    label: 'data outside of volumes',
+    text: 'Other volumes are mounted inside these, and their files are not backed up',
+    fix: 'Copy the files into a volume that is backed up, mount it at their path, and back up again.',
+  },
+  noFiles: {
+    label: 'volume without files',
+    text: 'These are in use, but have no files, so their programs may write elsewhere',
+    fix: 'Mount them at the path where the programs write, and back up again.',
+  },
+  imageNotSaved: {
+    label: 'image not backed up',
+    text: 'These images are not in the backup, and no registry is known to have them',
+    fix: 'Back up with the part "images", also in the "parts" of the policy.',
+  },
+  unusedExclusion: {
+    label: 'exclusion matches nothing',
+    text: 'These patterns of the configuration match nothing',
+    fix: 'Correct or remove them.',
+  },
+};
+
+/** The codes of the reasons that last until the user changes the cluster or its configuration. */
+export const LASTING: ReadonlySet<string> = new Set(['gap', ...Object.keys(LACK_WORDS)]);
+
+const UNKNOWN_LACK: LackWords = {
+  label: 'not backed up',
+  text: 'A newer version of Cluster Backup could not back up',
+  fix: 'Use that version to see the reason.',
+};
+
+/** @param lacks all have this cause */
+export function lackReason(
+  cause: string,
+  lacks: readonly Lack[],
+  cluster: string,
+): ProtectionReason {
+  const isKnown = Object.hasOwn(LACK_WORDS, cause);
+  const { label, text, fix } = isKnown ? LACK_WORDS[cause as LackCause] : UNKNOWN_LACK;
+  const names = lacks.map(({ id, detail }) => {
+    if (cause === 'unusedExclusion') return detail ?? id;
+    return detail === undefined ? id : `${id} (${detail})`;
+  });
+  const ids = lacks.map(({ id }) => id);
+  return {
+    code: isKnown ? (cause as LackCause) : 'gap',
+    label,
+    text: `${text}: ${truncatedListText(names)}.`,
+    ...nextStep(advise`${fix} If this is intended, run ${acknowledgeAdvice(cluster, ids)}.`),
+  };
+}
+
+/** A place that has lost its contents, and the ID of the last backup that has them. */
+export interface KeptLoss {
+  loss: Loss;
+  keptIn: string | undefined;
+}
+
+export function lossReason(
+  code: 'emptied' | 'unmounted',
+  losses: readonly KeptLoss[],
+  cluster: string,
+): ProtectionReason {
+  const names = losses.map(({ loss: { id, mount, files, bytes } }) => {
+    const had = bytes > 0 ? ` (had ${counted(files, 'file')}, ${bytesText(bytes)})` : '';
+    return id + (code === 'unmounted' ? ` (was on the disk at ${mount ?? ''})` : had);
+  });
+  const backups = [...new Set(losses.flatMap(({ keptIn }) => keptIn ?? []))];
+  const kept =
+    backups.length === 0
+      ? 'No backup with the earlier contents is left.'
+      : `The earlier contents are kept in the backup ${truncatedListText(backups, 3)}.`;
+  const [label, lost, fix] =
+    code === 'unmounted'
+      ? ['disk not mounted', 'No longer on its disk', 'Mount the disk, restart its containers']
+      : ['data was emptied', 'Empty, or nearly so', 'Mount the disk or restore the contents'];
+  const ids = [...new Set(losses.map(({ loss }) => loss.id))];
+  return {
+    code,
+    label,
+    text: `${lost}: ${truncatedListText(names)}. ${kept}`,
+    ...nextStep(
+      advise`${fix}, and back up again. If this was intended, run ${acknowledgeAdvice(cluster, ids)}.`,
+    ),
+  };
+}

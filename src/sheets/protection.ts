@@ -1,0 +1,76 @@
+import { pickNextStep } from '../core/advice';
+import { canAcknowledge, CLUSTER_ID, type Protection } from '../core/protection/protection';
+import type { Notice, Row, Sheet, Table, Tone } from '../core/sheet';
+import { applicableEntries } from '../core/sheet';
+import type { Verdict } from '../core/verdict/verdict';
+import { protectionCounts, verdictHeadline, verdictReport } from '../core/verdict/verdictReport';
+import { bytesText, counted } from '../text/figures';
+import { verdictTone } from './verdict';
+
+const STATES: Readonly<Record<Protection['state'], { text: string; tone: Tone }>> = {
+  unprotected: { text: 'not protected', tone: 'warning' },
+  protected: { text: 'protected', tone: 'good' },
+  leftOut: { text: 'left out', tone: 'info' },
+};
+
+/** `12 protected, 1 left out`. */
+export function protectionSummary(protection: readonly Protection[]): string {
+  const counts = protectionCounts(protection);
+  const states = ['unprotected', 'protected', 'leftOut'] as const;
+  return applicableEntries(
+    states.map((state) => counts[state] > 0 && `${counts[state]} ${STATES[state].text}`),
+  ).join(', ');
+}
+
+/** The page of a cluster, and `status`: the verdict, each reason with its step, and all that the cluster has. */
+export function protectionSheet(cluster: string, verdict: Verdict, now: Date): Sheet {
+  const { reasons, protection = [] } = verdict;
+  const tone = verdictTone(verdict);
+  return {
+    title: cluster,
+    verdict: { tone, title: verdictHeadline(verdictReport(verdict, now)) },
+    notices: reasons.map((one): Notice => ({ tone, title: one.text, ...pickNextStep(one) })),
+    tables: [protection.length > 0 && protectionTable(protection)],
+  };
+}
+
+export function protectionTable(protection: readonly Protection[]): Table {
+  return {
+    id: 'protection',
+    title: 'What the cluster had at its last backup',
+    noun: ['object', 'objects'],
+    columns: [{ title: 'ID' }, { title: 'State' }, { title: 'Details' }],
+    rows: protection.map((one): Row => {
+      const details = detailsOf(one, protection.length);
+      return {
+        cells: [{ text: one.id, as: 'code' }, STATES[one.state], details],
+        actions: [canAcknowledge(one) && { id: 'acknowledge', on: one.id, title: 'Acknowledge…' }],
+      };
+    }),
+  };
+}
+
+function detailsOf(one: Protection, entries: number): string {
+  const { id, state, reason, isGone, backupId = '', amount, cause } = one;
+  if (reason !== undefined) return reason.label;
+  if (isGone) return `no longer found; backup ${backupId} is kept for it`;
+  if (state === 'leftOut') {
+    if (cause === undefined) return 'excluded by the configuration';
+    return cause === 'emptied' ? 'acknowledged: may be emptied' : 'acknowledged';
+  }
+  if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
+  if (amount === undefined) return '';
+  if (/^(stack|namespace)\//.test(id)) return counted(amount.files, 'object');
+  if (/^(dump|image)\//.test(id)) return bytesText(amount.bytes);
+  return amount.files === 0
+    ? 'empty'
+    : `${counted(amount.files, 'file')}, ${bytesText(amount.bytes)}`;
+}
+
+/** Says what acknowledging these entries does. */
+export function acknowledgeConsequence(chosen: readonly Protection[]): string {
+  const backups = new Set(chosen.flatMap(({ backupId }) => backupId ?? []));
+  return backups.size === 0
+    ? 'Backups still lack this, but it is no longer reported.'
+    : `Retention may now delete the last ${backups.size === 1 ? 'backup' : 'backups'} with the earlier contents.`;
+}

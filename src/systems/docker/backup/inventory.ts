@@ -1,0 +1,70 @@
+import { patternId, type Amount, type FoundInventory } from '../../../core/inventory';
+import type { RunContext, SnapshotReport } from '../../../core/ports';
+import type { DockerConnections } from '../cluster/connections';
+import { selectionRulesOf } from '../config/selection';
+import { findMountPoints } from '../data/folders/backup/mountPoints';
+import { matchesPatterns } from '../objects/folders/pathRules';
+import type { BackupPlan } from './backupPlan';
+import { isExcluded } from './leftOut';
+import { findOutsideData } from './outsideData';
+
+type Lacks = NonNullable<FoundInventory['lacking']>;
+
+/** Lists what the cluster has, once the backup has read it. */
+export async function inventoryOf(
+  connections: DockerConnections,
+  plan: BackupPlan,
+  { amounts = {} }: SnapshotReport,
+  context: RunContext,
+): Promise<FoundInventory> {
+  const { connection } = connections;
+  const { manifest } = plan;
+  const stored: Record<string, Amount> = { ...stacksOf(plan), ...amounts };
+  const hasData = manifest.parts.includes('volumes');
+  const [mounts, outside] = await Promise.all([
+    findMountPoints(connections, plan, context),
+    hasData ? findOutsideData(plan.engines, stored, context) : [],
+  ]);
+  for (const [id, mount] of mounts) if (stored[id]) stored[id] = { ...stored[id], mount };
+  const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
+    [kind, node, name].filter((part) => part !== undefined).join('/');
+  const data = manifest.left.filter(({ kind }) => ['volume', 'folder', 'node'].includes(kind));
+  const isExcludedPath = matchesPatterns(connection.folders?.exclude ?? []);
+  return {
+    stored,
+    selection: selectionRulesOf(connection),
+    excluded: data.filter((one) => one.reason === 'notChosen' && !one.undecided).map(idOf),
+    lacking: [
+      ...data
+        .filter(({ reason }) => reason === 'notReached')
+        .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),
+      ...outside,
+      ...plan.serviceParts.unsavedImages.map((name) => ({
+        id: `image/${name}`,
+        cause: 'imageNotSaved' as const,
+      })),
+      ...plan.unusedExclusions.map(({ field, pattern }): Lacks[number] => ({
+        id: patternId(field, pattern),
+        cause: 'unusedExclusion',
+        detail: `"${pattern}" in "${field}"`,
+      })),
+    ],
+    isExcluded(id) {
+      const [kind, node = '', ...names] = id.split('/');
+      if (kind === 'folder') return isExcludedPath(`/${names.join('/')}`, true);
+      return (
+        kind === 'volume' && isExcluded(connection.excludeVolumes ?? [], names.join('/'), node)
+      );
+    },
+  };
+}
+
+/** A project that is down still has its volumes, but no containers and no Compose files. */
+function stacksOf({ definitions }: BackupPlan): Record<string, Amount> {
+  const stacks: Record<string, Amount> = {};
+  for (const { kind, stack } of definitions) {
+    if (stack === undefined || (kind !== 'container' && kind !== 'service')) continue;
+    (stacks[`stack/${stack}`] ??= { files: 0, bytes: 0 }).files++;
+  }
+  return stacks;
+}

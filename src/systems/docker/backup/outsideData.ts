@@ -1,0 +1,140 @@
+import { posix } from 'node:path';
+import * as z from 'zod';
+import { mapLimited } from '../../../backupFolder/fs/files';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import type { Inventory, Lack } from '../../../core/inventory';
+import type { RunContext } from '../../../core/ports';
+import { truncatedListText } from '../../../text/figures';
+import { definitionId } from '../archive/layout';
+import { findOwnContainerIds } from '../cluster/ownContainer';
+import { containerSchema, type ListedContainer } from '../engine/apiSchemas';
+import { callEngine } from '../engine/callEngine';
+import type { DockerEngine } from '../engine/engine';
+import { statPath } from '../engine/pathStat';
+import { isHelperContainer } from '../helperContainers/helperContainers';
+import { isWithin } from '../objects/folders/folder';
+
+type Outside = Lack & { cause: 'writtenOutside' };
+
+const TIMEOUT_SECONDS = 60;
+const CONCURRENCY = 2;
+/** How many new files of a container are looked at. */
+const SAMPLE = 20;
+/** Fewer and smaller files are usually made at the container's start. */
+const NOTABLE = { files: SAMPLE, bytes: 1_000_000 };
+const ADDED = 1;
+
+/** Temporary files, caches, logs, settings and installed programs. */
+const NO_DATA = new RegExp(
+  [
+    '^/(tmp|run|dev|proc|sys|etc|bin|sbin|lib|lib64)/',
+    '^/var/(tmp|run|lock|log|cache|spool/cron|lib/(apt|dpkg|rpm|nginx))/',
+    '^/usr/(local/)?(bin|sbin|lib|lib64|libexec|share(?!/elasticsearch/data|/opensearch/data)|include|etc)/',
+    '/(\\.?cache|\\.npm|__pycache__|node_modules|tmp|temp|logs?)/',
+    '\\.(pid|sock|lock|log|pyc)$|_history$',
+  ].join('|'),
+);
+const DATABASE_FILE = /\/(PG_VERSION|ibdata1|WiredTiger)$|\.(rdb|aof|db|sqlite3?)$/;
+
+const listSchema = z.array(containerSchema.extend({ SizeRw: z.number().nullish() }));
+const changesSchema = z.array(z.object({ Path: z.string(), Kind: z.number() })).nullish();
+
+/**
+ * Finds the running containers that have data in their own file system, which no backup contains. Call it after all
+ * pauses, because the engine locks a container while it lists the changes.
+ */
+export async function findOutsideData(
+  engines: ReadonlyMap<string, DockerEngine>,
+  stored: Inventory['stored'],
+  { signal, log }: RunContext,
+): Promise<Outside[]> {
+  const own = await findOwnContainerIds();
+  const request = {
+    purpose: 'list the files that containers wrote',
+    signal,
+    timeout: TIMEOUT_SECONDS,
+  };
+  const unknown = (subject: string) => (error: unknown) => {
+    throwIfCancelled(signal);
+    log.warn(`It is not known whether ${subject} data outside of volumes: ${messageOf(error)}`);
+    return [];
+  };
+  const onNodes = [...engines].map(async ([node, engine]) => {
+    const all = await callEngine(
+      engine,
+      (docker) => docker.listContainers({ size: true }),
+      request,
+      listSchema,
+    ).catch(unknown(`the containers on ${node} have`));
+    const written = all.filter(
+      ({ Id, SizeRw, Labels }) => SizeRw && !isHelperContainer(Labels) && !own.includes(Id),
+    );
+    const found = await mapLimited(written, CONCURRENCY, async (container) => {
+      const id = idOf(container, node);
+      const hasEmptyPlace = placesOf(container, node).some((place) => stored[place]?.files === 0);
+      const folders = await dataFoldersOf(engine, container, hasEmptyPlace, request).catch(
+        unknown(`${id} has`),
+      );
+      const detail = truncatedListText(folders, 3).slice(0, 300);
+      return folders.length === 0 ? [] : [{ id, cause: 'writtenOutside', detail } as const];
+    });
+    return found.flat();
+  });
+  const all = (await Promise.all(onNodes)).flat();
+  return [...new Map(all.map((one) => [one.id, one])).values()];
+}
+
+/** A task has a new name after each update of its service. */
+function idOf({ Labels, Names, Id }: ListedContainer, node: string): string {
+  const service = Labels?.['com.docker.swarm.service.name'];
+  if (service !== undefined) return definitionId('service', service);
+  return definitionId(
+    'container',
+    Names?.find((name) => !name.includes('/', 1))?.slice(1) ?? Id,
+    node,
+  );
+}
+
+/** The IDs of the volumes and folders that a container can write to. */
+function placesOf({ Mounts }: ListedContainer, node: string): string[] {
+  return (Mounts ?? [])
+    .filter(({ RW }) => RW !== false)
+    .map(({ Name, Source }) =>
+      Name ? definitionId('volume', Name, node) : `folder/${node}${Source ?? ''}`,
+    );
+}
+
+/** @param hasEmptyPlace any file counts, because the container's volume may be mounted at a wrong path */
+async function dataFoldersOf(
+  engine: DockerEngine,
+  { Id, Mounts }: ListedContainer,
+  hasEmptyPlace: boolean,
+  request: { purpose: string; signal: AbortSignal; timeout: number },
+): Promise<string[]> {
+  const changes = await callEngine(
+    engine,
+    (docker) => docker.getContainer(Id).changes(),
+    request,
+    changesSchema,
+  );
+  const parents = new Set(changes?.map(({ Path }) => posix.dirname(Path)));
+  const targets = (Mounts ?? []).flatMap(({ Destination }) => Destination ?? []);
+  const added = (changes ?? [])
+    .flatMap(({ Path, Kind }) => (Kind === ADDED && !parents.has(Path) ? Path : []))
+    .filter((path) => !NO_DATA.test(path) && !targets.some((target) => isWithin(path, target)))
+    .sort((a, b) => Number(DATABASE_FILE.test(b)) - Number(DATABASE_FILE.test(a)));
+  const files: string[] = [];
+  let bytes = 0;
+  for (const path of added.slice(0, SAMPLE)) {
+    const stat = await statPath(engine, Id, path, request.signal);
+    if (stat?.isFile !== true || stat.size === 0) continue;
+    files.push(path);
+    bytes += stat.size;
+  }
+  const isData =
+    hasEmptyPlace ||
+    bytes >= NOTABLE.bytes ||
+    added.length > NOTABLE.files ||
+    files.some((path) => DATABASE_FILE.test(path));
+  return isData ? [...new Set(files.map((path) => posix.dirname(path)))] : [];
+}

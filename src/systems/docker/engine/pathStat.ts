@@ -1,0 +1,25 @@
+import * as z from 'zod';
+import { tryParse } from '../../../core/util/catchErrors';
+import type { DockerEngine } from './engine';
+import { unlessNotFound } from './errors';
+
+/** `PathStat` of moby's `api/types/container`. `mode` is Go's, whose upper bits are the type. */
+const statSchema = z.object({ size: z.number(), mode: z.number(), mtime: z.string() });
+const TYPE_BITS = 0x8f28_0000;
+
+export type PathStat = z.infer<typeof statSchema> & { isFile: boolean };
+
+/** Looks at a path in a container, without following a link at its end. Returns undefined if nothing is there. */
+export async function statPath(
+  engine: DockerEngine,
+  container: string,
+  path: string,
+  signal: AbortSignal,
+): Promise<PathStat | undefined> {
+  const request = { method: 'HEAD', query: { path }, purpose: 'look at files', signal } as const;
+  const reply = await unlessNotFound(engine.stream(`/containers/${container}/archive`, request));
+  reply?.body.resume();
+  const json = Buffer.from(reply?.headers['x-docker-container-path-stat'] ?? '', 'base64');
+  const stat = statSchema.safeParse(tryParse((): unknown => JSON.parse(json.toString()))).data;
+  return stat && { ...stat, isFile: (stat.mode & TYPE_BITS) === 0 };
+}

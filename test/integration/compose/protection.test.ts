@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { ComposeMachine } from './support/composeMachine';
+
+const SHOP = `services:
+  web:
+    image: shell:1
+    command: sleep 1000
+    stop_grace_period: 0s
+    volumes: ['./photos:/photos', 'cache:/cache', 'data:/data']
+volumes: { cache: {}, data: {} }
+`;
+
+const statusSchema = z.object({
+  clusters: z.tuple([
+    z.object({
+      verdict: z.object({ reasons: z.array(z.object({ code: z.string(), next: z.string() })) }),
+      protection: z.array(z.object({ id: z.string(), state: z.string() })),
+    }),
+  ]),
+});
+
+describe('What is protected on a machine with Compose', () => {
+  let machine: ComposeMachine;
+  let at: CliWorkspace;
+  const configure = (more: object = {}) =>
+    at.configure({
+      shop: { system: 'docker', host: machine.engine.host, policy: { manualCount: 1 }, ...more },
+    });
+  const status = async () =>
+    statusSchema.parse(JSON.parse((await at.run(['status', '--json'])).out)).clusters[0];
+  const codes = async () => (await status()).verdict.reasons.map(({ code }) => code);
+  const backUp = (...args: string[]) => at.run(['create', 'shop', ...args]);
+  const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
+  const onMachine = (script: string) => machine.engine.inside('sh', '-ec', script);
+
+  /** Runs the `acknowledge` of the first reason, as it is printed. */
+  async function acknowledge(): Promise<void> {
+    const next = (await status()).verdict.reasons[0]?.next ?? '';
+    const [, command = ''] = /"cluster-backup (acknowledge [^"]*)"/.exec(next) ?? [];
+    const { code, err } = await at.run([...command.split(' '), '--yes']);
+    assert.equal(code, 0, err);
+  }
+
+  beforeEach(async () => {
+    machine = await ComposeMachine.make();
+    await machine.write({ 'shop/photos/a.jpg': 'a' });
+    await machine.up('shop', SHOP);
+    await inWeb('echo rows > /data/table; echo x > /cache/x');
+    at = new CliWorkspace(join(machine.site.folder, 'cli'));
+    await rm(at.folder, { recursive: true, force: true });
+    await configure();
+  });
+  afterEach(() => machine.remove());
+
+  it('lists each place, and follows the exclusions of the configuration', async () => {
+    await configure({ excludeVolumes: ['shop_cache', 'cache'], folders: { exclude: ['a/b'] } });
+    const { code, err } = await backUp();
+    assert.equal(code, 4);
+    assert.match(err, /match nothing: "cache" in "excludeVolumes", "a\/b" in "folders.exclude"/);
+    await configure({ excludeVolumes: ['shop_cache'] });
+    const { verdict, protection } = await status();
+    assert.deepEqual(verdict.reasons, []);
+    assert.deepEqual(
+      protection.map(({ id, state }) => `${id} ${state}`),
+      [
+        'cluster protected',
+        `folder/node1${machine.path('shop/photos')} protected`,
+        'image/shell:1 protected',
+        'stack/shop protected',
+        'volume/node1/shop_data protected',
+        'volume/node1/shop_cache leftOut',
+      ],
+    );
+    await configure();
+    assert.deepEqual(await codes(), ['selectionWider']);
+    await backUp('--no-part', 'images');
+    assert.deepEqual(await codes(), ['imageNotSaved']);
+  });
+
+  it('keeps the last backup of an emptied volume and of a project that is down', async () => {
+    const first = (await backUp('--quiet')).out.trim();
+    await inWeb('rm /data/table');
+    assert.match((await backUp()).err, /Empty, or nearly so: volume\/node1\/shop_data/);
+    await machine.compose('shop', ['down']);
+    await backUp();
+    const { out } = await at.run(['prune', 'shop', '--yes']);
+    assert.match(out, new RegExp(`${first}.*keep.*contents of volume/node1/shop_data`));
+    assert.match(out, /keep.*contents of stack\/shop/);
+    await acknowledge();
+    assert.match((await at.run(['status'])).out, /acknowledge shop stack\/shop/);
+    await at.json(['acknowledge', 'shop', 'stack/*', '--yes']);
+    assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
+  });
+
+  it('notices a lost mount although a program has filled the mount point', async () => {
+    const photos = machine.path('shop/photos');
+    await onMachine(`mount -t tmpfs disk ${photos}; echo b > ${photos}/b.jpg`);
+    await backUp().finally(() => onMachine(`umount ${photos}`));
+    assert.equal((await backUp()).code, 4);
+    assert.deepEqual(await codes(), ['unmounted']);
+  });
+
+  it('names data in the file system of a container, but no temporary files', async () => {
+    await inWeb('mkdir -p /tmp /app; echo t > /tmp/a.db; echo s > /app/settings');
+    assert.equal((await backUp()).code, 0);
+    await inWeb('echo rows > /app/shop.sqlite');
+    assert.match((await backUp()).err, /container\/node1\/shop-web-1 \(\/app\)/);
+    await acknowledge();
+    assert.equal((await backUp()).code, 0);
+  });
+});

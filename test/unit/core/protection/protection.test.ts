@@ -1,0 +1,164 @@
+import assert from 'node:assert/strict';
+import { backupsOf } from '../../../../src/core/backups/backup';
+import type { SelectionRule } from '../../../../src/core/inventory';
+import { planRemoval } from '../../../../src/core/operations/prune/deleteBackup';
+import { nextInventory } from '../../../../src/core/protection/nextInventory';
+import { widerFields } from '../../../../src/core/protection/selection';
+import { verdictOf } from '../../../../src/core/verdict/verdict';
+import { verdictReport } from '../../../../src/core/verdict/verdictReport';
+import { listOf } from '../../../support/backupList';
+import { damaged, made, NOW } from '../backups/files';
+import { SimulatedCluster } from './simulatedCluster';
+
+const ID = 'folder/a/photos';
+const filesOf = (...sizes: number[]) => new Map(sizes.map((size, at) => [String(at), size]));
+const PHOTOS = filesOf(1e6, 1e6);
+
+describe('A place that loses its contents', () => {
+  let cluster: SimulatedCluster;
+  const backUpWith = (...sizes: number[]) => {
+    cluster.places.set(ID, { files: filesOf(...sizes), hasDisk: false });
+    cluster.backUp();
+  };
+
+  beforeEach(() => {
+    cluster = new SimulatedCluster();
+    cluster.places.set(ID, { files: PHOTOS, hasDisk: false });
+    cluster.backUp();
+  });
+
+  it('is named with the backup that has them, and with the command that ends the reason', () => {
+    const good = cluster.backups[0]?.manifest.id ?? '';
+    backUpWith();
+    const [reason] = cluster.verdict.reasons;
+    assert.match(reason?.text ?? '', new RegExp(`${ID} \\(had 2 files, 2.* MB\\).*${good}`));
+    assert.match(reason?.next ?? '', /"cluster-backup acknowledge prod folder\/a\/photos"/);
+    assert.match(cluster.prune().join(), /the last with the contents of folder\/a\/photos/);
+  });
+
+  it('stays emptied while new data grows, even beyond the old size', () => {
+    for (let size = 0; size < 3e6; size += 1e5) backUpWith(size);
+    cluster.prune();
+    assert.deepEqual(cluster.codes, ['emptied']);
+    assert.ok(cluster.keeps(ID, PHOTOS));
+  });
+
+  it('is not reported if it shrinks slowly, whichever backups are pruned', () => {
+    for (let size = 2e6; size > 10; size /= 2) {
+      backUpWith(size);
+      cluster.prune();
+    }
+    assert.deepEqual(cluster.codes, []);
+  });
+
+  it('is reported again after an acknowledgement, unless that was permanent', () => {
+    const emptyAgain = () => {
+      backUpWith(1e6);
+      backUpWith();
+      return cluster.codes;
+    };
+    backUpWith();
+    cluster.acknowledge(ID);
+    assert.deepEqual([cluster.codes, emptyAgain()], [[], ['emptied']]);
+    cluster.acknowledge(ID, 'always');
+    assert.deepEqual(emptyAgain(), []);
+    cluster.acknowledge(ID, 'undo');
+    assert.deepEqual(emptyAgain(), ['emptied']);
+  });
+
+  it('keeps an earlier backup if the last one with the contents is damaged', () => {
+    backUpWith(1e6);
+    cluster.backups = cluster.backups.map((one, at) => (at === 0 ? damaged(one) : one));
+    for (let day = 0; day < 100; day++) backUpWith();
+    cluster.prune();
+    assert.ok(cluster.keeps(ID, PHOTOS));
+  });
+
+  it('gives a warning before its last backup is deleted by hand', () => {
+    cluster.places.delete(ID);
+    cluster.backUp();
+    const all = backupsOf(cluster.backups);
+    const [plan] = planRemoval(all.slice(1), all, {}, NOW);
+    assert.deepEqual(
+      plan?.items.map(({ code }) => code),
+      ['vault.lastOfPlace'],
+    );
+  });
+});
+
+describe('The first inventory after an upgrade', () => {
+  it('misses an empty folder that the older backup lists', () => {
+    const { manifest } = made(24, { folders: [{ node: 'a', path: '/photos' }] });
+    const found = { stored: { [ID]: { files: 0, bytes: 0 } }, isExcluded: () => false };
+    const { lost = [] } = nextInventory(found, [manifest]);
+    assert.deepEqual(
+      lost.map(({ id, at }) => [id, at]),
+      [[ID, manifest.created]],
+    );
+  });
+});
+
+describe('The list of what is protected', () => {
+  const judge = (more: Parameters<typeof made>[1]) =>
+    verdictOf(listOf(backupsOf([made(1, more)])), { name: 'prod', key: '' }, NOW);
+
+  it('has one entry for a cluster type without places', () => {
+    assert.deepEqual(verdictReport(judge({}), NOW).protection, {
+      protected: 1,
+      leftOut: 0,
+      unprotected: 0,
+    });
+  });
+
+  it('gives the verdict its reasons, each once', () => {
+    const lacking = ['node/b', 'volume/b/data'].map((id) => ({ id, cause: 'notReached' }));
+    const { protection = [], reasons } = judge({
+      incomplete: ['volume/a/db'],
+      inventory: { stored: { [ID]: { files: 1, bytes: 1 } }, excluded: ['volume/a/tmp'], lacking },
+    });
+    assert.deepEqual(
+      protection.map(({ id, state }) => `${id} ${state}`),
+      [
+        'volume/a/db unprotected',
+        'node/b unprotected',
+        'volume/b/data unprotected',
+        'cluster protected',
+        `${ID} protected`,
+        'volume/a/tmp leftOut',
+      ],
+    );
+    assert.deepEqual(
+      reasons.map(({ code }) => code),
+      ['incomplete', 'notReached'],
+    );
+  });
+
+  it('is not green for a cause that only a newer version knows', () => {
+    const lacking = [{ id: ID, cause: 'constructor' }];
+    assert.equal(judge({ inventory: { stored: {}, lacking } }).state, 'atRisk');
+  });
+});
+
+describe('A selection', () => {
+  const exclude = (...patterns: string[]) => [{ field: 'f', patterns }];
+  const include = (...patterns: string[]) => [{ field: 'f', patterns, isInclude: true }];
+  const cases: [SelectionRule[], SelectionRule[], boolean][] = [
+    [exclude('a', 'b'), exclude('a'), true],
+    [exclude('a'), [], true],
+    [exclude('a'), exclude('a', '!a/b'), true],
+    [exclude('tmp1'), exclude('tmp*', 'b'), false],
+    [exclude('typo'), [], false],
+    [include('a'), include('a', 'b'), true],
+    [include('a'), [], true],
+    [include('team-*'), include('team-a'), false],
+    [[], exclude('a'), false],
+  ];
+
+  it('is wider only if it asks for something that the backup left out', () => {
+    const lacking = [{ id: 'f/typo', cause: 'unusedExclusion' }];
+    for (const [selection, now, isWider] of cases) {
+      const wider = widerFields({ stored: {}, selection, lacking }, now);
+      assert.deepEqual(wider, isWider ? ['f'] : [], JSON.stringify([selection, now]));
+    }
+  });
+});
