@@ -8,7 +8,9 @@ const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 /** The limit applies to this many consecutive days in UTC, whatever the schedule is, because storage is billed by month. */
 export const LIMIT_DAYS = 30;
-const DEFAULT_LIMIT = '5GB';
+const SMALLEST_DEFAULT_LIMIT = 5e9;
+/** A verification is due before its interval has passed, so a monthly one can fall into `LIMIT_DAYS` twice. */
+const DEFAULT_PASSES = 2;
 
 const findingSchema = z.object({
   at: z.number(),
@@ -66,8 +68,8 @@ export type KnownCopy = z.infer<typeof knownCopySchema>;
 
 export interface CopySchedule {
   every: string;
-  /** Bytes in `LIMIT_DAYS`. */
-  limit: number;
+  /** Bytes in `LIMIT_DAYS`, if the user has set a limit. See `limitOf`. */
+  limit: number | undefined;
   /** Bytes per second. */
   rate: number;
 }
@@ -78,9 +80,17 @@ export function copyScheduleOf(
   target: CopyTarget,
 ): CopySchedule | undefined {
   if (verify === undefined) return undefined;
-  const limit = bytesOfSize(target.downloadLimit ?? verify.downloadLimit ?? DEFAULT_LIMIT);
+  const size = target.downloadLimit ?? verify.downloadLimit;
+  const limit = size === undefined ? undefined : bytesOfSize(size);
   const rate = (verify.rate ?? DEFAULT_MB_PER_SECOND) * 1e6;
   return limit === 0 ? undefined : { every: verify.every, limit, rate };
+}
+
+/** Returns the bytes that may be downloaded in `LIMIT_DAYS`. The default grows with what the location stores. */
+export function limitOf({ limit }: Pick<CopySchedule, 'limit'>, checks: CopyChecks): number {
+  if (limit !== undefined) return limit;
+  const stored = sum([...checks.copies, ...(checks.repositories ?? [])].map(({ bytes }) => bytes));
+  return Math.max(SMALLEST_DEFAULT_LIMIT, DEFAULT_PASSES * stored);
 }
 
 export interface CopyVerificationPlan {
@@ -103,12 +113,13 @@ export interface CopyVerificationPlan {
  * that has waited longest. No copy passes one that waits, or small copies would keep a large one waiting forever.
  */
 export function planCopyVerification(
-  { every, limit }: Pick<CopySchedule, 'every' | 'limit'>,
+  schedule: Pick<CopySchedule, 'every' | 'limit'>,
   checks: CopyChecks,
   date: Date,
 ): CopyVerificationPlan {
   const now = date.getTime();
-  const interval = parseInterval(every, 'backupFolder');
+  const limit = limitOf(schedule, checks);
+  const interval = parseInterval(schedule.every, 'backupFolder');
   const everyMs = interval === undefined ? Infinity : addInterval(date, interval).getTime() - now;
   const period = everyMs * DUE_FRACTION;
   // A time in the future is from a wrong clock, and does not count.
@@ -123,7 +134,7 @@ export function planCopyVerification(
   const queue = fitting
     .filter((copy) => dueAt(copy) <= now)
     .sort((a, b) => past(a.verified) - past(b.verified) || b.created - a.created);
-  let left = limit - downloadedBytes(checks, date);
+  let left = leftOfLimit(schedule, checks, date);
   const due = queue.filter(({ bytes }) => (left -= bytes) >= 0);
 
   const readable = fitting.filter(({ problem }) => problem === undefined);
@@ -158,6 +169,15 @@ export function withDownload(
 ): CopyChecks['downloaded'] {
   const day = dayOf(date.getTime());
   return { ...recentDownloads(checks, date), [day]: (checks.downloaded[day] ?? 0) + bytes };
+}
+
+/** Returns the bytes that may still be downloaded. */
+export function leftOfLimit(
+  schedule: Pick<CopySchedule, 'limit'>,
+  checks: CopyChecks,
+  date: Date,
+): number {
+  return limitOf(schedule, checks) - downloadedBytes(checks, date);
 }
 
 /** Returns the bytes that count towards the limit. */

@@ -1,6 +1,11 @@
 import { bytesText, counted, truncatedListText } from '../../../text/figures';
 import { formatIntervalText } from '../../time/interval';
-import { LIMIT_DAYS, isLasting, planCopyVerification } from '../../schedule/copyVerificationDue';
+import {
+  LIMIT_DAYS,
+  isLasting,
+  limitOf,
+  planCopyVerification,
+} from '../../schedule/copyVerificationDue';
 import type { CopyChecks, CopySchedule, KnownCopy } from '../../schedule/copyVerificationDue';
 import { locationText } from '../../copies/copyAddress';
 
@@ -32,7 +37,8 @@ export function copyCheckRemarks(
   now: Date,
 ): CopyCheckRemark[] {
   const { waiting, tooLarge, overdue, neededLimit } = planCopyVerification(schedule, checks, now);
-  const limit = `the download limit of ${bytesText(schedule.limit)} in ${LIMIT_DAYS} days`;
+  const limitBytes = limitOf(schedule, checks);
+  const limit = `the download limit of ${bytesText(limitBytes)} in ${LIMIT_DAYS} days`;
   const every = formatIntervalText(schedule.every);
   const verifyAll = `To verify all copies now, run "cluster-backup verify --copies ${cluster}".`;
   const remarks: CopyCheckRemark[] = [];
@@ -63,7 +69,7 @@ export function copyCheckRemarks(
     `Set "downloadLimit" to more than ${bytesText(needed)}. ${verifyAll}`,
   );
   if (waiting.some((copy) => overdue.includes(copy))) {
-    const next = `Set "downloadLimit" to more than ${bytesText(Math.max(neededLimit, schedule.limit))}, or verify less often. ${verifyAll}`;
+    const next = `Set "downloadLimit" to more than ${bytesText(Math.max(neededLimit, limitBytes))}, or verify less often. ${verifyAll}`;
     add('limitTooSmall', overdue, `not verified ${every}: ${limit} is too small.`, next);
   } else {
     const next = `Start the agent, or run "cluster-backup verify --due ${cluster}".`;

@@ -1,7 +1,7 @@
 import type { Readable } from 'node:stream';
 import { hasCode, toErrorInfo, type ErrorInfo } from '../../errors';
 import type { RunContext } from '../../ports';
-import { downloadedBytes } from '../../schedule/copyVerificationDue';
+import { leftOfLimit } from '../../schedule/copyVerificationDue';
 import type { CopyChecks, CopySchedule } from '../../schedule/copyVerificationDue';
 import type { KnownCopy, KnownRepository } from '../../schedule/copyVerificationDue';
 import { sha256Of, throttleSource } from '../streams';
@@ -145,8 +145,7 @@ export class DataVerification {
     const { schedule } = this.run;
     if (read.has(file.name)) return true;
     if (schedule !== undefined) {
-      const used = downloadedBytes(this.checks, this.context.clock.now());
-      if (used + file.bytes > schedule.limit) return false;
+      if (file.bytes > leftOfLimit(schedule, this.checks, this.context.clock.now())) return false;
       await this.run.count(file.bytes);
     }
     let isIntact = false;

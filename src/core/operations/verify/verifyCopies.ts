@@ -9,8 +9,8 @@ import type { ErrorInfo } from '../../errors';
 import type { BackupFile, Verification } from '../../model';
 import type { BackupFolder, BackupFolderProblem, RunContext } from '../../ports';
 import {
-  downloadedBytes,
   isLasting,
+  leftOfLimit,
   planCopyVerification,
   withDownload,
 } from '../../schedule/copyVerificationDue';
@@ -228,8 +228,7 @@ class LocationRun {
     const started = context.clock.now();
     const bytes = known.bytes - (this.data?.largestFile(known) ?? 0);
     // The files of a repository may have used up what was planned for this copy.
-    if (deps.schedule && downloadedBytes(this.checks, started) + bytes > deps.schedule.limit)
-      return;
+    if (deps.schedule && bytes > leftOfLimit(deps.schedule, this.checks, started)) return;
     // In advance, so that a process that is killed again and again keeps to the limit.
     await this.count(bytes, started);
     let read = 0;

@@ -250,10 +250,12 @@ describe('the verification of copies', () => {
       copyScheduleOf(
         { verify: { every: '1d', downloadLimit: ofPolicy } },
         { to: TO, downloadLimit },
-      )?.limit;
+      ) ?? { limit: 'off' };
     assert.deepEqual(
-      [limitOf(), limitOf('0'), limitOf('0', '1.5 TB'), limitOf('1GB', '0')],
-      [5e9, undefined, 1.5e12, undefined],
+      [limitOf(), limitOf('0'), limitOf('0', '1.5 TB'), limitOf('1GB', '0')].map(
+        ({ limit }) => limit,
+      ),
+      [undefined, 'off', 1.5e12, 'off'],
     );
   });
 });
