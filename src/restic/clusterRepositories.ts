@@ -9,6 +9,7 @@ import type { NodeRepository, Repositories, RunContext, ClusterDependencies } fr
 import { missingObjectsOf } from '../core/backups/halfRestored';
 import { resticErrors } from './errors';
 import { withFiles, withStore } from './files';
+import { removeDeadLocks } from './locks';
 import { newPassword, readPassword, storePassword } from './passwords';
 import { addressIn, listRepositories, newRef, placeOf, readRecord, writeRecord } from './places';
 import type { RepositoryPlace } from './places';
@@ -21,10 +22,10 @@ import type { ReadingOptions } from './read/dataReader';
 import { review } from './upkeep/verifyData';
 import { freeSpace } from './upkeep/freeSpace';
 import { takeInventory } from './upkeep/inventory';
-import { findForeignSnapshots } from './upkeep/foreignSnapshots';
+import { claimNamedSnapshots, newTag } from './upkeep/ownSnapshots';
 import { lastFindings } from './upkeep/records';
 import { isSuspect, repair } from './upkeep/repair';
-import { configChecksum, removeLeftovers } from './storedFiles';
+import { configChecksum, removeUnfinished } from './storedFiles';
 import { EXPOSED_TEXT, newRepositoryAdvice } from '../core/incremental/advice';
 
 type Cluster = Pick<
@@ -45,8 +46,8 @@ export class ClusterRepositories implements Repositories {
   private readonly backups: string;
   /** The existing repositories that the running backup adds to. */
   private readonly opened = new Set<string>();
-  /** The addresses of those, and of new ones. */
-  private readonly written: string[] = [];
+  /** Those, and the new ones. */
+  private readonly written: Repository[] = [];
 
   /** @param state the user's state folder */
   constructor(
@@ -108,12 +109,13 @@ export class ClusterRepositories implements Repositories {
         if (findings.needs === 'review' && 'made' in outcome && !isPartialScope(outcome.made.scope))
           await lastFindings.write(place, { ...findings, needs: undefined });
       }
+      // A helper that was killed has left its lock.
+      for (const repository of failure === undefined ? [] : written)
+        await removeDeadLocks({ place: repository.place, open: () => repository }, context.signal);
       if ('error' in outcome) return;
       for (const ref of outcome.made.incremental?.repositories ?? [])
         await takeInventory(placeOf(this.backups, ref), context.signal);
-      // A helper that was killed has left its lock.
-      for (const address of failure === undefined ? [] : written)
-        await withFiles(address, (files) => removeLeftovers(files, context.signal));
+      if (written.length > 0) await claimNamedSnapshots(this.cluster, context.signal);
       // A restore must not wait for this.
       if (outcome.made.origin.kind === 'safety') return;
       if ((await listRepositories(this.backups)).length > 0)
@@ -147,15 +149,15 @@ export class ClusterRepositories implements Repositories {
     const { signal } = context;
     const place = placeOf(this.backups, ref);
     const repository = new Repository(place, await this.passwordOf(place, context), this.state);
-    await withFiles(place.address, (files) => removeLeftovers(files, signal));
+    await removeUnfinished(place, signal);
+    // Each backup begins by cleaning up after interrupted runs.
+    await removeDeadLocks({ place, open: () => repository }, signal, true);
     if (await isSuspect(place, signal))
       await repair(repository, await this.review(ref.name, '', context), context);
     this.opened.add(ref.name);
-    this.written.push(place.address);
+    this.written.push(repository);
     const earlier = await this.contentsIn(ref, signal);
-    const named = earlier.map(({ snapshot }) => snapshot);
-    await findForeignSnapshots(place, { named, isWriting: true }, context);
-    return new ResticNodeRepository(ref, earlier, repository);
+    return new ResticNodeRepository(ref, earlier, repository, await newTag(place));
   }
 
   /** The passphrase of a backup must also open its repository, so the password is stored again after a change. */
@@ -190,10 +192,9 @@ export class ClusterRepositories implements Repositories {
     await shareContents(place.folder);
     const config = await configChecksum(place, signal);
     await lastFindings.write(place, { config, files: [], snapshots: [] });
-    await findForeignSnapshots(place, { named: [], isWriting: true }, context);
     await writeRecord(this.backups, ref);
-    this.written.push(place.address);
-    return new ResticNodeRepository(ref, [], repository);
+    this.written.push(repository);
+    return new ResticNodeRepository(ref, [], repository, await newTag(place));
   }
 
   private async contentsIn(ref: RepositoryRef, signal: AbortSignal): Promise<DataContent[]> {

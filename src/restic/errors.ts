@@ -32,6 +32,11 @@ export const resticErrors = errorTable('restic', {
     category: 'failed',
     next: 'Pull or load the image on that machine, or name another one with "incremental": { "image": "…" }.',
   },
+  /** Another restic has locked the repository: that of a user, or of another backup folder. */
+  locked: {
+    category: 'failed',
+    next: 'Try again when that restic has ended. If it was killed, its lock is deleted after 30 minutes.',
+  },
   /** restic has failed, or its result is not what it reported. */
   failed: {
     category: 'failed',

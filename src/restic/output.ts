@@ -23,6 +23,7 @@ export function lineSplitter(onLine: (line: string) => void): (chunk: Buffer) =>
 export function reasonOf(line: string): string {
   const { data } = exitErrorSchema.safeParse(tryParse((): unknown => JSON.parse(line)));
   const text = (data?.message ?? line)
+    .replace(/\nstorage ID \w+\nthe `unlock` command.*/, '')
     .replace(/\s+/g, ' ')
     .trim()
     .replace(/^Fatal: |\.$/g, '');

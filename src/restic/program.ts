@@ -7,6 +7,7 @@ import { lineSplitter, reasonOf, versionProblem } from './output';
 
 const VERSION_TIMEOUT_MS = 60_000;
 const NO_REPOSITORY_EXIT_CODE = 10;
+export const LOCKED_EXIT_CODE = 11;
 
 /** @throws `restic.missing` */
 export async function assertResticInstalled(signal: AbortSignal): Promise<void> {
@@ -36,6 +37,7 @@ export interface ResticRun {
   purpose: string;
   cwd?: string | undefined;
   input?: AsyncIterable<Buffer> | undefined;
+  onStart?: ((pid: number) => void) | undefined;
   onErrorLine?: ((line: string) => void) | undefined;
   signal: AbortSignal;
 }
@@ -51,6 +53,7 @@ export async function* runRestic(run: ResticRun): AsyncGenerator<Buffer> {
   throwIfCancelled(signal);
   const env = { ...ownEnvironment(), ...run.env };
   const child = spawn('restic', args, { env, cwd: run.cwd, signal, windowsHide: true });
+  if (child.pid !== undefined) run.onStart?.(child.pid);
   let reason = '';
   let inputError: Error | undefined;
   const readErrors = lineSplitter((line) => {
@@ -79,6 +82,7 @@ export async function* runRestic(run: ResticRun): AsyncGenerator<Buffer> {
     if (inputError !== undefined) throw inputError;
     if (code === 0) return;
     const message = `restic could not ${purpose}: ${reason || 'it was ended'}.`;
+    if (code === LOCKED_EXIT_CODE) throw resticErrors.locked({ message });
     throw resticErrors[code === NO_REPOSITORY_EXIT_CODE ? 'noRepository' : 'failed']({ message });
   } finally {
     child.kill();

@@ -1,11 +1,13 @@
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isRemote, locationText } from '../core/copies/copyAddress';
 import { accessTo } from './access';
+import { markProcess } from './locks';
 import { lineSplitter } from './output';
 import type { RepositoryPlace } from './places';
 import { runRestic, type ResticRun } from './program';
 
-type Options = Omit<ResticRun, 'args' | 'env'>;
+type Options = Omit<ResticRun, 'args' | 'env' | 'onStart'>;
 
 /** A repository with its password, for this machine's restic. */
 export class Repository {
@@ -23,12 +25,20 @@ export class Repository {
     const cache = isRemote(address)
       ? [`--cache-dir=${join(this.state, 'restic-cache')}`, '--cleanup-cache']
       : ['--no-cache'];
+    let marked: ReturnType<typeof markProcess> | undefined;
     yield* runRestic({
       ...options,
+      onStart: (pid) => {
+        if (!args.includes('--no-lock'))
+          marked = markProcess(this.place, { host: hostname(), pid, where: 'here' });
+      },
       purpose: `${options.purpose} ${locationText(address)}`,
       args: ['--json', ...cache, ...access.args, ...args],
       env: { ...access.env, RESTIC_CACERT: access.caFile, RESTIC_PASSWORD: this.password },
     });
+    await (
+      await marked
+    )?.(options.signal);
   }
 
   /** Runs a command to its end. */

@@ -6,7 +6,7 @@ import { isRemote } from '../core/copies/copyAddress';
 import { sha256Of, throttleSource } from '../core/operations/streams';
 import type { CopiedFile } from '../core/ports';
 import { INCOMING_FOLDER } from './addFile';
-import { withFiles, type RepositoryFiles } from './files';
+import { filesInFolder, withFiles, type RepositoryFiles } from './files';
 import type { RepositoryPlace } from './places';
 
 const LASTING_FILE = /^(config|(data\/[0-9a-f]{2}|index|keys|passwords|snapshots)\/[0-9a-f]{64})$/;
@@ -72,8 +72,9 @@ export function configChecksum({ address }: RepositoryPlace, signal: AbortSignal
   return withFiles(address, async (files) => sha256Of(await files.read('config', signal), signal));
 }
 
-/** Under the cluster's lock, restic's locks and unfinished files are left over from a killed run. */
-export async function removeLeftovers(files: RepositoryFiles, signal: AbortSignal): Promise<void> {
-  for (const folder of ['locks', INCOMING_FOLDER])
-    for (const { name } of await files.list(folder, signal)) await files.remove(name, signal);
+/** Under the cluster's lock, our unfinished files are left over from a killed run. */
+export async function removeUnfinished({ folder }: RepositoryPlace, signal: AbortSignal) {
+  const files = filesInFolder(folder);
+  for (const { name } of await files.list(INCOMING_FOLDER, signal))
+    await files.remove(name, signal);
 }

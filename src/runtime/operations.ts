@@ -51,7 +51,7 @@ import { createSearchOperations } from './calls/searchOperations';
 import { createBackupFolderOperations } from './calls/backupFolderOperations';
 import { backupFolderOptions } from './storage/backupFolderOptions';
 import { createIncrementalSetupOperations } from './calls/incrementalSetupOperations';
-import { freeUnusedData, keepDataForTrash } from './storage/unusedData';
+import { claimData, freeUnusedData, keepDataForTrash } from './storage/unusedData';
 
 export type { ActivityParams } from './calls/runtime';
 export type { OperationsOptions } from './messages/workerMessages';
@@ -186,6 +186,10 @@ export function createOperations(options: OperationsOptions) {
     async remove(params: RemoveParams, context: RunContext) {
       const { plans, cluster, backupFolder: location, discard, decryption = {} } = params;
       const backupFolder = await openFolderOrCopies(location, context.log);
+      const names = plans.flatMap(({ backup }) =>
+        isInBackupFolder(backup) ? backup.manifest.cluster : [],
+      );
+      for (const name of new Set(names)) await claimData({ backupFolder, name }, context);
       for (const [done, plan] of plans.entries()) {
         throwIfCancelled(context.signal);
         context.progress({ phase: 'Deleting', done, total: plans.length });
@@ -208,9 +212,6 @@ export function createOperations(options: OperationsOptions) {
         const id = done === 0 ? params.activityId : undefined;
         await record({ kind: 'delete', id, cluster: of, subject }, context, run, () => backupId);
       }
-      const names = plans.flatMap(({ backup }) =>
-        isInBackupFolder(backup) ? backup.manifest.cluster : [],
-      );
       const deps = { backupFolder, encryptor: await loadEncryptor(), decryption: {} };
       for (const name of new Set(names)) {
         await forgetDeletedBackups({ ...deps, name }, context.log);

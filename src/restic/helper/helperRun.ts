@@ -4,9 +4,10 @@ import { readSmallFile } from '../../backupFolder/fs/smallFile';
 import { isRemote } from '../../core/copies/copyAddress';
 import type { HelperShell } from '../../core/ports';
 import { accessTo, type ResticAccess } from '../access';
+import { markProcess } from '../locks';
 import { lineSplitter } from '../output';
 import type { Repository } from '../repository';
-import { CA_FILE, RESTIC_SCRIPT, TUNNEL_ARGS } from './helperScripts';
+import { CA_FILE, RESTIC_SCRIPT, STARTING, TUNNEL_ARGS } from './helperScripts';
 
 /** Long enough to transfer restic's five open packs at half a megabit per second. */
 export const STALL_MINUTES = 30;
@@ -24,18 +25,34 @@ export async function runInHelper(
   { repository, shell }: { repository: Repository; shell: HelperShell },
   { args, onLine, serve, signal }: HelperRun,
 ): Promise<number> {
-  const { address } = repository.place;
+  const { place } = repository;
+  const { address } = place;
   const access = await prepareAccess(address, shell, signal);
   const env = { ...access.env, RESTIC_PASSWORD: repository.password, RESTIC_PROGRESS_FPS: '2' };
   const input = new PassThrough();
   for (const [name, value] of Object.entries(env)) input.write(`${name}=${value}\n`);
   input.write('\n');
   const command = ['sh', '-c', RESTIC_SCRIPT, 'sh', ...access.args, ...args];
-  const running = await shell({ command, input, onErrorOutput: lineSplitter(onLine), signal });
+  let restic: { host: string; pid: number } | undefined;
+  let marked: ReturnType<typeof markProcess> | undefined;
+  const onErrorOutput = lineSplitter((line) => {
+    if (restic !== undefined || !line.startsWith(STARTING)) return onLine(line);
+    const [pid, host = ''] = line.slice(STARTING.length).split(' ');
+    restic = { host, pid: Number(pid) };
+    if (!args.includes('--no-lock'))
+      marked = markProcess(place, { ...restic, where: isRemote(address) ? 'node' : 'cutOff' });
+  });
+  const running = await shell({ command, input, onErrorOutput, signal });
   if (isRemote(address)) running.output.resume();
   else serve(connectionOf(running.output, input));
   await finished(running.output).finally(() => running.output.destroy());
-  return (await running.end()).code;
+  const { code } = await running.end();
+  if (restic === undefined || marked === undefined) return code;
+  await (
+    await marked
+  )(signal);
+  if (code !== 0) await markProcess(place, { ...restic, where: 'cutOff' });
+  return code;
 }
 
 async function prepareAccess(

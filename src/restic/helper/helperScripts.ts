@@ -5,6 +5,8 @@ export const READY = 'cluster-backup: ready';
 export const FLUSHED = 'cluster-backup: flushed';
 /** Followed by the node's time in seconds. */
 export const FLUSHING = 'cluster-backup: flushing at ';
+/** Followed by restic's process ID and host name, as its lock has them. */
+export const STARTING = 'cluster-backup: starting as ';
 
 export const CA_FILE = '/tmp/ca.pem';
 
@@ -47,6 +49,7 @@ export const TUNNEL_ARGS = ['--option=rclone.program=sh', '--option=rclone.args=
  * pieces of 4 KiB.
  */
 export const RESTIC_SCRIPT = `${FLUSH}
+echo "${STARTING}$$ $(uname -n)" >&2
 while IFS= read -r line && [ -n "$line" ]; do export "$line"; done
 [ -d ${REPOSITORY_MOUNT} ] && RESTIC_REPOSITORY=${REPOSITORY_MOUNT}
 echo 'dd bs=64k <&3 2>/dev/null & cat >&4; kill $!' > /tmp/tunnel

@@ -6,6 +6,7 @@ import type { HelperShell, RunContext, SaveRequest } from '../../core/ports';
 import { asError } from '../../core/util/catchErrors';
 import { resticErrors } from '../errors';
 import { lineSplitter } from '../output';
+import { LOCKED_EXIT_CODE } from '../program';
 import type { Repository } from '../repository';
 import { BackupOutput } from './backupOutput';
 import { FLUSHED, GATE_ARGS, GATE_SCRIPT, READY } from '../helper/helperScripts';
@@ -30,7 +31,12 @@ export class HelperBackup {
   #failuresToOpen = 0;
 
   constructor(
-    private readonly target: { repository: Repository; node: string; shell: HelperShell },
+    private readonly target: {
+      repository: Repository;
+      node: string;
+      tag: string;
+      shell: HelperShell;
+    },
     private readonly request: SaveRequest,
     private readonly context: RunContext,
   ) {
@@ -100,6 +106,7 @@ export class HelperBackup {
       '--json',
       '--cache-dir=/tmp/cache',
       `--host=${this.target.node}`,
+      `--tag=${this.target.tag}`,
       // Without either, restic would choose a parent by itself.
       parent === undefined ? '--force' : `--parent=${parent}`,
       ...(around === undefined ? [] : [...GATE_ARGS, '--no-scan']),
@@ -159,6 +166,8 @@ export class HelperBackup {
         'If nobody stopped the helper container, give that machine more memory, or exclude folders with very many files.';
       throw this.#failure('it was killed, which happens at a memory limit', next);
     }
+    if (code === LOCKED_EXIT_CODE)
+      throw resticErrors.locked({ message: this.#failure(output.reason).message });
     if (code !== 0 && code !== INCOMPLETE_EXIT_CODE)
       throw this.#failure(output.reason || `it exited with ${code}`);
     if (code === INCOMPLETE_EXIT_CODE && !output.hasErrors) output.addError('', output.reason);

@@ -29,6 +29,7 @@ export class ResticNodeRepository implements NodeRepository {
     readonly ref: RepositoryRef,
     readonly earlier: readonly DataContent[],
     private readonly repository: Repository,
+    private readonly tag: string,
   ) {}
 
   async save(shell: HelperShell, request: SaveRequest, context: RunContext) {
@@ -90,7 +91,7 @@ export class ResticNodeRepository implements NodeRepository {
   }
 
   private read(shell: HelperShell, request: SaveRequest, context: RunContext) {
-    const target = { repository: this.repository, node: this.ref.node, shell };
+    const target = { repository: this.repository, node: this.ref.node, tag: this.tag, shell };
     return new HelperBackup(target, request, context).run();
   }
 
@@ -124,7 +125,11 @@ export class ResticNodeRepository implements NodeRepository {
     }
     const args = ['--stdin', `--stdin-filename=${STREAM_NAME}`, `--host=${this.ref.node}`];
     const options = { purpose: `store ${id} in`, input: counted(), signal };
-    await this.repository.run(['backup', '--force', ...args], options, output.read);
+    await this.repository.run(
+      ['backup', '--force', `--tag=${this.tag}`, ...args],
+      options,
+      output.read,
+    );
     const saved = await this.readBack(output, path, { contents }, signal);
     const stored = saved.contents[0]?.bytes ?? 0;
     if (stored === sent) return saved;

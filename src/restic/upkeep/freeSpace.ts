@@ -12,20 +12,29 @@ import {
 import type { IncrementalData } from '../../core/incremental/incrementalData';
 import { findNeededData, TRASH_DAYS } from '../../core/operations/prune/neededData';
 import type { BackupFolder, RunContext } from '../../core/ports';
+import { truncatedListText } from '../../text/figures';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
+import { removeDeadLocks } from '../locks';
+import { Marks } from '../marks';
 import { listRepositories, placeOf, readRecord, RECORD_FILE, writeRecord } from '../places';
-import type { RepositoryRecord } from '../places';
+import type { RepositoryPlace, RepositoryRecord } from '../places';
 import { openRepository, type ReadingOptions } from '../read/dataReader';
+import type { Repository } from '../repository';
 import { duringPhase } from './commands';
-import { findForeignSnapshots } from './foreignSnapshots';
 import { takeInventory } from './inventory';
+import { claimSnapshots, sortByTag } from './ownSnapshots';
 import { review } from './verifyData';
 import { lastFindings, unusedData } from './records';
-import { listLasting, listSnapshots, removeLeftovers } from '../storedFiles';
+import { listLasting, listSnapshots, removeUnfinished } from '../storedFiles';
 import { isGeneratedName, MANIFEST_SUFFIX } from '../../backupFolder/names';
 
 const TRASH_MS = TRASH_DAYS * 86_400_000;
+
+interface Subject {
+  place: RepositoryPlace;
+  open: () => Promise<Repository>;
+}
 
 /** Keeps the data of a backup for some days, in which its file can be taken out of the trash. */
 export async function keepForTrash(backups: string, data: IncrementalData, now: Date) {
@@ -40,7 +49,7 @@ export async function keepForTrash(backups: string, data: IncrementalData, now: 
 }
 
 /**
- * Forgets the snapshots that no backup in the folder names, and frees their space. What can't be done now is a warning,
+ * Forgets our snapshots that no backup in the folder names, and frees their space. What can't be done now is a warning,
  * and is done by a later call. The caller has the cluster's lock.
  */
 export async function freeSpace(
@@ -106,31 +115,34 @@ async function freeRepository(
   const oldest = clock.now().getTime() - TRASH_MS;
   const inTrash = Object.entries(unused.trashed ?? {}).filter(([, time]) => time > oldest);
   const trashed = Object.fromEntries(inTrash);
-  // In this order, a snapshot that another folder adds meanwhile is not taken for unused.
   const listed = await listSnapshots(place, signal);
-  const foreign = await findForeignSnapshots(
-    place,
-    { named: needed ?? [], isWriting: false },
-    context,
+  const subject = { place, open: () => openRepository(record.name, options, signal) };
+  const named = [...(needed ?? []), ...Object.keys(unused.trashed ?? {})];
+  const own = await findOwn(subject, listed, named, context);
+  const unneeded = [...listed].filter(
+    (id) => own.has(id) && needed?.has(id) !== true && !(id in trashed),
   );
-  const isKept = (id: string) => needed?.has(id) === true || id in trashed || foreign.has(id);
-  const unneeded = [...listed].filter((id) => !isKept(id));
   const hasWork = unneeded.length > 0 || unused.needsPrune === true;
   // A new repository may have what an interrupted first backup has stored, which need not be sent again.
   const isNew = !hasWork && unused.needsPrune === undefined && record.retired !== true;
-  if (needed === undefined && inTrash.length + foreign.size === 0 && !isNew)
-    return deleteRepository(options.backups, record, context);
+  if (needed === undefined && inTrash.length === 0 && unneeded.length === listed.size && !isNew)
+    return deleteRepository(subject, options.backups, record, context);
   if (!hasWork) return;
 
-  await unusedData.write(place, { trashed, needsPrune: true });
+  const setNeedsPrune = async (needsPrune: boolean) =>
+    unusedData.write(place, { ...(await unusedData.read(place)), trashed, needsPrune });
+  await setNeedsPrune(true);
+  await removeUnfinished(place, signal);
   await withFiles(place.address, async (files) => {
-    await removeLeftovers(files, signal);
     // This is all that `restic forget` does, and it needs no password.
     for (const id of unneeded) await files.remove(`snapshots/${id}`, signal);
   });
   const left = await listSnapshots(place, signal);
   if (unneeded.some((id) => left.has(id)))
     throw resticErrors.failed({ message: `The snapshots in ${where} could not be deleted.` });
+  for (const id of own)
+    if (!left.has(id) && needed?.has(id) !== true)
+      await Marks.ofSnapshots(place).remove(id, signal);
   const { needs, snapshots } = await lastFindings.read(place);
   // A missing snapshot may be put back, and then needs its data.
   const lacksSnapshot = [...(needed ?? [])].some((id) => !left.has(id));
@@ -140,24 +152,65 @@ async function freeRepository(
       next: 'Make a backup, which repairs what it can. Then delete the backups that are still damaged.',
     });
   }
-  const repository = await openRepository(record.name, options, signal);
+  const repository = await subject.open();
+  await removeDeadLocks({ place, open: () => repository }, signal);
   await duringPhase(`Freeing space in the repository of ${record.node}`, context, () =>
     repository.run(['prune'], { purpose: 'free space in', signal }),
   );
   await takeInventory(place, signal);
-  await unusedData.write(place, { trashed, needsPrune: false });
+  await setNeedsPrune(false);
+}
+
+/** Returns the snapshots that a manifest of this backup folder names or has named, and those with its tags. */
+async function findOwn(
+  { place, open }: Subject,
+  listed: ReadonlySet<string>,
+  named: readonly string[],
+  context: RunContext,
+): Promise<Set<string>> {
+  const { signal } = context;
+  let own = await claimSnapshots(place, named, signal);
+  const unknown = [...listed].filter((id) => !own.has(id));
+  try {
+    if (unknown.length > 0) {
+      const sorted = await sortByTag(await open(), unknown, signal);
+      own = await claimSnapshots(place, sorted.own, signal);
+      await reportOnce(place, sorted.foreign, context);
+    }
+    await Marks.expireRuns(place, signal);
+  } catch (error) {
+    // The snapshots that are known to be ours can still be forgotten.
+    warnNotFreed(error, context);
+  }
+  return own;
+}
+
+async function reportOnce(place: RepositoryPlace, foreign: string[], { log }: RunContext) {
+  const unused = await unusedData.read(place);
+  const reported = new Set(unused.foreign);
+  const found = foreign.flatMap((id) => (reported.has(id) ? [] : id.slice(0, 8)));
+  if (found.length === 0) return;
+  log.warn(
+    `${locationText(place.address)} has snapshots that are not from this backup folder: ${truncatedListText(found)}. ` +
+      'They are kept until you run "restic forget". If another backup folder still uses this repository, make backups in only one of them.',
+  );
+  await unusedData.write(place, { ...unused, foreign });
 }
 
 /** The record is deleted last, so that an interrupted deletion is finished later. */
 async function deleteRepository(
+  subject: Subject,
   backups: string,
   record: RepositoryRecord,
   { signal, progress, log }: RunContext,
 ): Promise<void> {
-  const { folder, address } = placeOf(backups, record);
+  const { folder, address } = subject.place;
+  // Without its key, no restic can use a repository, or read its locks.
+  const isUsable = (await lastFindings.read(subject.place)).needs !== 'replacement';
+  if (isUsable && (await removeDeadLocks(subject, signal)))
+    throw resticErrors.locked({ message: `Another restic uses ${locationText(address)}.` });
   await writeRecord(backups, { ...record, retired: true });
   await withFiles(address, async (files) => {
-    await removeLeftovers(files, signal);
     const listed = await listLasting(files, signal);
     for (const [done, { name }] of listed.entries()) {
       throwIfCancelled(signal);

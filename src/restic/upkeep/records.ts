@@ -72,16 +72,6 @@ export const inventory = recordFile(
   z.object({ packs: z.array(z.string()).default([]) }),
 );
 
-/** See `findForeignSnapshots`. */
-export const snapshotOwners = recordFile(
-  'owners.json',
-  z.object({
-    own: z.array(z.string()).default([]),
-    foreign: z.array(z.string()).default([]),
-    isWriting: z.boolean().default(false),
-  }),
-);
-
 export const unusedData = recordFile(
   'unused.json',
   z.object({
@@ -89,5 +79,7 @@ export const unusedData = recordFile(
     needsPrune: z.boolean().optional(),
     /** When the backups of these snapshots were moved to the trash. */
     trashed: times.optional(),
+    /** The snapshots that were reported as not ours. */
+    foreign: z.array(z.string()).optional(),
   }),
 );

@@ -38,7 +38,7 @@ import { verifyAndIndex } from '../indexing/verifyAndIndex';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { sharedReadingSince } from '../../core/schedule/verificationDue';
 import { dataVerifier } from '../reading/dataVerifier';
-import { freeUnusedData } from '../storage/unusedData';
+import { claimData, freeUnusedData } from '../storage/unusedData';
 
 /** A cluster's subfolder of a backup folder. Using it needs no connection and no secret. */
 export interface BackupFolderLocation {
@@ -141,6 +141,8 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
       };
       const failure = ({ stopped: by }: PruneResult) => by && toErrorInfo(pruneStoppedError(by));
       const recorded: RecordPrune = (c, run) => record(activity, c, run, undefined, failure);
+      if ('backupFolder' in p)
+        await claimData({ backupFolder: backupFolderOf(p, context), name: p.cluster }, context);
       const result = await onSide(p, context, (side) =>
         prune({ ...side, policy, plan: shownPlan }, context, recorded),
       );

@@ -44,6 +44,17 @@ export async function freeUnusedData(
   }
 }
 
+/** Call it before backups are deleted, because only their manifests may show that their data is ours. */
+export async function claimData(
+  cluster: { backupFolder: BackupFolder; name: string },
+  { signal, log }: RunContext,
+): Promise<void> {
+  if (!(await hasRepositories(join(cluster.backupFolder.location, cluster.name)))) return;
+  const { claimNamedSnapshots } = await import('../../restic/upkeep/ownSnapshots');
+  const claiming = claimNamedSnapshots(cluster, signal);
+  await writeIfPossible(claiming, 'The data of deleted backups may stay in its repository.', log);
+}
+
 /** Call it before a backup's file is moved to the trash. */
 export async function keepDataForTrash(
   { manifest, path }: BackupFile,

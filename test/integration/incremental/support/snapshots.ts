@@ -6,6 +6,7 @@ export interface ResticSnapshot {
   id: string;
   parent?: string;
   hostname: string;
+  tags?: string[];
   summary: Record<'files_new' | 'files_changed' | 'files_unmodified', number>;
 }
 

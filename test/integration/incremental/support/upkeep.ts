@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import { chmod, cp, readFile, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { Readable } from 'node:stream';
 import { backupsOfCluster } from '../../../../src/runtime/cluster/clusterBackups';
 import { createOperations } from '../../../../src/runtime/operations';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import type { DecryptionSecrets } from '../../../../src/core/ports';
+import { openRepository } from '../../../../src/restic/read/dataReader';
 import { withFiles } from '../../../../src/restic/files';
 import { placeOf } from '../../../../src/restic/places';
 import { PASSPHRASE } from '../../swarm/support/swarmFixture';
@@ -31,7 +33,8 @@ export async function twoBackups(site: IncrementalSite) {
   const list = async (folder: string) =>
     (await withFiles(place.address, (files) => files.list(folder, NEVER)))
       .sort((a, b) => b.bytes - a.bytes)
-      .map(({ name }) => name);
+      .map(({ name }) => name)
+      .filter((name) => !/^(own|runs)\//.test(name));
   const ofFirst = await list('');
   await site.inVolume('data', 'head -c 100000 /dev/urandom > new');
   const second = await site.backUp({ mode: 'live' });
@@ -59,6 +62,7 @@ export async function twoBackups(site: IncrementalSite) {
     env: {},
     state,
   });
+  const open = async () => openRepository(ref.name, await site.readingOptions(), NEVER);
   return {
     first,
     second,
@@ -73,6 +77,15 @@ export async function twoBackups(site: IncrementalSite) {
     async reset() {
       await rm(root, { recursive: true });
       await cp(saved, root, { recursive: true });
+    },
+    open,
+    /** Adds a snapshot that no manifest names, and returns its file. */
+    async addSnapshot(tag?: string) {
+      const before = await list('snapshots');
+      const args = ['backup', '--stdin', ...(tag === undefined ? [] : [`--tag=${tag}`])];
+      const input = Readable.from([Buffer.from('more')]);
+      await (await open()).run(args, { purpose: 'add to', input, signal: NEVER });
+      return (await list('snapshots')).find((name) => !before.includes(name)) ?? '';
     },
     verify: ({ ref: source }: MadeIncremental) =>
       operations.verify({ source, decryption }, context),

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { withStore } from '../../../../src/restic/files';
+import { newTag } from '../../../../src/restic/upkeep/ownSnapshots';
 import { startMinio } from '../../../programs/storage/minio';
 import { forwardInto } from '../support/bucket';
 import { IncrementalSite, NEVER } from '../support/incrementalSite';
@@ -18,6 +19,11 @@ describe('the upkeep of a repository in a bucket', function () {
     if (value === undefined) Reflect.deleteProperty(process.env, name);
     else process.env[name] = value;
     return () => void setVariable(name, before);
+  }
+
+  /** Leaves the folder as `refill` and earlier versions do. */
+  async function removeMarks(): Promise<void> {
+    for (const name of ['own', 'runs']) await rm(join(two.place.folder, name), { recursive: true });
   }
 
   before(async () => {
@@ -42,12 +48,21 @@ describe('the upkeep of a repository in a bucket', function () {
     assert.equal(verdict, 'atRisk');
   });
 
+  it('forgets what its killed backup has left, which a duplicate of the folder keeps', async () => {
+    const left = await two.addSnapshot(await newTag(two.place));
+    const duplicate = { ...two.target, backupFolder: join(site.fixture.folder, 'duplicate') };
+    await cp(two.target.backupFolder, duplicate.backupFolder, { recursive: true });
+    await two.operations.freeSpace({ ...duplicate, decryption }, two.context);
+    assert.ok((await two.list('snapshots')).includes(left));
+    assert.match(JSON.stringify(site.fixture.log), /not from this backup folder/);
+    await two.operations.freeSpace({ ...two.target, decryption }, two.context);
+    assert.equal((await two.list('snapshots')).length, 2);
+  });
+
   it('keeps snapshots that a refilled backup folder does not name', async () => {
     await two.folder.remove(two.second.manifest.id);
-    await rm(join(two.place.folder, 'owners.json'));
-    const nextYear = { now: () => new Date(Date.now() + 365 * 86_400_000) };
-    await two.operations.freeSpace(two.target, two.context);
-    await two.operations.freeSpace(two.target, { ...two.context, clock: nextYear });
+    await removeMarks();
+    await two.operations.freeSpace({ ...two.target, decryption }, two.context);
     await two.reset();
     assert.equal((await two.list('snapshots')).length, 2);
   });
@@ -62,6 +77,7 @@ describe('the upkeep of a repository in a bucket', function () {
       assert.deepEqual(await two.results(), ['ok', 'ok', 'ok']);
       await two.remove(third, {});
     }
+    await removeMarks();
     await two.remove(two.second, { decryption });
     assert.deepEqual(await two.list('snapshots'), [two.ofFirst.snapshot]);
     if (IS_FULL_RUN) assert.equal((await two.list('data')).length, 2);

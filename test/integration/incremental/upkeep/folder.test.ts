@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, rmSync } from 'node:fs';
 import { copyFile, mkdir, rename, rm, truncate, writeFile } from 'node:fs/promises';
+import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { moveBackups } from '../../../../src/runtime/storage/moveBackups';
@@ -10,6 +13,8 @@ import type { RunContext } from '../../../../src/core/ports';
 import { waitFor } from '../../../programs/wait';
 import { IncrementalSite, NEVER, type MadeIncremental } from '../support/incrementalSite';
 import { decryption, flipByte, IS_FULL_RUN, twoBackups, type TwoBackups } from '../support/upkeep';
+import { snapshotsAround } from '../support/snapshots';
+import { markProcess, removeDeadLocks } from '../../../../src/restic/locks';
 import { isSuspect } from '../../../../src/restic/upkeep/repair';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 
@@ -176,7 +181,7 @@ describe('the upkeep of a repository in the backup folder', function () {
     assert.equal(await two.verdict(), 'restorable');
   });
 
-  it('frees the space once it has the passphrase, despite a stale lock', async () => {
+  it('frees the space once it has the passphrase, despite a damaged lock', async () => {
     await two.remove(two.second, {});
     assert.deepEqual(await two.list('snapshots'), [two.ofFirst.snapshot]);
     assert.match(
@@ -187,6 +192,61 @@ describe('the upkeep of a repository in the backup folder', function () {
     await two.operations.prune({ ...two.target, decryption, policy: {} }, two.context);
     assert.ok(!existsSync(stored(two.ofSecond.pack)));
     assert.equal((await two.verify(two.first)).error, undefined);
+  });
+
+  it('forgets the snapshots with its tag, and keeps those of a user and their repository', async () => {
+    const [tag] = (await snapshotsAround(site, two.first))[0]?.tags ?? [];
+    assert.match(tag ?? '', /^cluster-backup:/);
+    const users = [await two.addSnapshot(), await two.addSnapshot(`${tag},keep`)].sort();
+    // As `refill` brings it from a copy.
+    await two.addSnapshot('cluster-backup:deleted');
+    await two.remove(two.first, { decryption });
+    await two.remove(two.second, { decryption });
+    assert.deepEqual((await two.list('snapshots')).sort(), users);
+    assert.equal(JSON.stringify(site.fixture.log).split('not from this backup folder').length, 2);
+  });
+
+  /** Starts a restic that has a lock until its input ends. */
+  async function startRestic() {
+    const { place, password } = await two.open();
+    const env = { ...process.env, RESTIC_REPOSITORY: place.folder, RESTIC_PASSWORD: password };
+    const child = spawn('restic', ['backup', '--stdin', '--no-cache'], { env });
+    const isLock = (name: string) => /[0-9a-f]{64}$/.test(name);
+    await waitFor('its lock', async () => (await two.list('locks')).find(isLock), {
+      timeoutMs: 60_000,
+      everyMs: 50,
+    });
+    const mark = () => markProcess(place, { host: hostname(), pid: child.pid ?? 0, where: 'here' });
+    return { mark, kill: () => child.kill('SIGKILL') && once(child, 'close') };
+  }
+
+  it('keeps the lock of a living restic, also of its own, and deletes it after a kill', async () => {
+    const restic = await startRestic();
+    try {
+      await restic.mark();
+      await site.backUp({ mode: 'live' });
+      await two.remove(two.second, { decryption });
+      assert.equal((await two.list('locks')).length, 1);
+      assert.ok(existsSync(stored(two.ofSecond.trees)));
+      assert.match(JSON.stringify(site.fixture.log), /already locked by PID.*when that restic/);
+    } finally {
+      await restic.kill();
+    }
+    await freeSpace();
+    assert.deepEqual(await two.list('locks'), []);
+  });
+
+  it('keeps a repository with the lock of another restic, until that is not renewed', async () => {
+    await (await startRestic()).kill();
+    await two.remove(two.first, { decryption });
+    await two.remove(two.second, { decryption });
+    assert.equal((await two.list('locks')).length, 1);
+    const { now } = Date;
+    Date.now = () => now() + 31 * 60_000;
+    const subject = { place: two.place, open: two.open };
+    assert.equal(await removeDeadLocks(subject, NEVER).finally(() => (Date.now = now)), false);
+    await freeSpace();
+    assert.ok(!existsSync(stored('')));
   });
 
   it('keeps the data of a backup in the trash for a week', async () => {
