@@ -5,6 +5,7 @@ import { manifestSchema } from '../core/manifest';
 import type { BackupFile, Manifest } from '../core/model';
 import type { Clock, Log, BackupFolder } from '../core/ports';
 import type { Undelivered } from '../core/ports/backupFolder';
+import { readConfiguration, readRenames, readTakeover } from './clusterRecords';
 import { backupFolderError, backupFolderErrors } from './errors';
 import { FOLDER_MODE, assertFolderWritable, type StepHook } from './fs/files';
 import { lockCluster } from './locks/clusterLock';
@@ -195,6 +196,9 @@ export function openBackupFolder(options: BackupFolderOptions): LocalBackupFolde
       await identity.assertMounted(cluster);
       await writeUndelivered(clusterFolder(cluster), senders);
     },
+    readConfiguration: async (cluster) => readConfiguration(clusterFolder(cluster)),
+    takeover: async (cluster) => readTakeover(clusterFolder(cluster)),
+    renames: () => readRenames(root),
     get: async (id) => (await find(id))?.backup,
     begin: (id) => identity.begin(id),
     create: async (name) => {

@@ -1,5 +1,6 @@
 import { lstat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { CONFIGURATION_FILE } from '../core/config/storedEntry';
 import { renameSynced } from './fs/files';
 import { rm } from './fs/retryingFs';
 import { readSmallText } from './fs/smallFile';
@@ -17,6 +18,7 @@ import {
   PARTIAL_SUFFIX,
   LAST_SCHEDULED_FILE,
   UNDELIVERED_FILE,
+  TAKEOVER_FILE,
   TEMP_SUFFIX,
   UPDATING_SUFFIX,
 } from './names';
@@ -75,6 +77,8 @@ const FOLDER_FILE_PREFIXES = [
   LAST_SCHEDULED_FILE,
   INDEX_FILE,
   UNDELIVERED_FILE,
+  CONFIGURATION_FILE,
+  TAKEOVER_FILE,
 ];
 
 /**

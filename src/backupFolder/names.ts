@@ -33,6 +33,10 @@ export const KNOWN_IDS_FOLDER = '.ids';
 export const LAST_SCHEDULED_FILE = '.schedule.json';
 /** Records that notifications about a cluster were not delivered. */
 export const UNDELIVERED_FILE = '.undelivered.json';
+/** Records that a cluster was added from a location. */
+export const TAKEOVER_FILE = '.takeover.json';
+/** The file in a backup folder's root that records renamed clusters. */
+export const RENAMES_FILE = '.renames.json';
 /** The index of a cluster's backups. */
 export const INDEX_FILE = '.notes';
 

@@ -87,3 +87,15 @@ function tooMuchTextError() {
 function secondMessageError() {
   return openpgpErrors.damaged({ message: 'A second encrypted message follows the first.' });
 }
+
+/** Armors a small message. gpg 2.2 needs the checksum (RFC 4880 section 6.1). */
+export function armor(message: Buffer): string {
+  let crc = 0xb704ce;
+  for (const byte of message) {
+    crc ^= byte << 16;
+    for (let bit = 0; bit < 8; bit++) crc = (crc << 1) ^ (crc & 0x800000 ? 0x1864cfb : 0);
+  }
+  const lines = message.toString('base64').match(/.{1,64}/g) ?? [];
+  const checksum = Buffer.of(crc >> 16, crc >> 8, crc).toString('base64');
+  return [BEGIN, '', ...lines, `=${checksum}`, '-----END PGP MESSAGE-----', ''].join('\n');
+}

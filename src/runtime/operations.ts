@@ -52,6 +52,10 @@ import { createBackupFolderOperations } from './calls/backupFolderOperations';
 import { backupFolderOptions } from './storage/backupFolderOptions';
 import { createIncrementalSetupOperations } from './calls/incrementalSetupOperations';
 import { claimData, freeUnusedData, keepDataForTrash } from './storage/unusedData';
+import { stopAwaitingRestore } from './newMachine/awaitedRestore';
+import { findClustersAt, openClusterAt } from './newMachine/findClusters';
+import { prepareRecoveredCluster } from './newMachine/prepareFolder';
+import { storeConfiguration } from './newMachine/storeConfiguration';
 
 export type { ActivityParams } from './calls/runtime';
 export type { OperationsOptions } from './messages/workerMessages';
@@ -113,6 +117,9 @@ export function createOperations(options: OperationsOptions) {
     ...createPolicyOperations(runtime),
     ...createUndoOperations(runtime),
     ...createVerdictOperations(runtime),
+    findClustersAt,
+    openClusterAt,
+    prepareRecoveredCluster,
 
     /** Returns what a backup would do to the cluster, if its system has anything to report. */
     planBackup: onCluster(planBackup),
@@ -129,7 +136,11 @@ export function createOperations(options: OperationsOptions) {
       async (deps, { cluster, newBackupFolder, ...of }: BackupParams, c) => {
         if (newBackupFolder && !isHostedMode(deps, of.mode))
           await openBackupFolder(backupFolderOptions(cluster.backupFolder, c.log)).begin();
-        return backUp(threaded(deps), of, c);
+        const made = await backUp(threaded(deps), of, c);
+        if (made.backup === undefined) return made;
+        await stopAwaitingRestore(cluster, c);
+        await storeConfiguration(cluster, c);
+        return made;
       },
       ({ label, on }) => ({ kind: 'backup', subject: label ?? on }),
       ({ backup }) => backup?.manifest.id,
@@ -249,7 +260,11 @@ export function createOperations(options: OperationsOptions) {
           );
         });
       // Another file needs another plan, so a restore never starts again by itself.
-      return readSource(source, context, read, { only: plan.readFrom, hasOutput: () => true });
+      const reading = { only: plan.readFrom, hasOutput: () => true };
+      const result = await readSource(source, context, read, reading);
+      if (plan.choices?.only === undefined)
+        await stopAwaitingRestore(restoreOptions.cluster, context);
+      return result;
     },
   };
 }

@@ -98,7 +98,7 @@ async function offeredClusters(
 }
 
 /** @throws `cli.usage` for a secret, and for a field that the cluster type does not have */
-function toFields(cli: Cli, system: SystemDefinition, pairs: [string, string][]): Fields {
+export function toFields(cli: Cli, system: SystemDefinition, pairs: [string, string][]): Fields {
   const entries = pairs.map(([field, value]): [string, unknown] => {
     if (system.secretFields.includes(field)) {
       const variable = /^env:(\w+)$/.exec(value)?.[1];

@@ -57,6 +57,21 @@ export interface VanishedBackup {
   created: number;
 }
 
+/** The record of a cluster that was added from a location, whose older copies are another machine's. */
+export interface ClusterTakeover {
+  /** Neither a restore nor a manual backup was made since, so the cluster may be empty. */
+  awaitsRestore: boolean;
+  /** The IDs of lost backup folders whose backups were downloaded, so that their copies are now ours. */
+  refilledFrom?: string[] | undefined;
+}
+
+export interface ClusterRename {
+  from: string;
+  to: string;
+  /** ISO 8601. */
+  at: string;
+}
+
 export interface BackupFolder {
   /** Absolute folder, for people. */
   readonly location: string;
@@ -88,6 +103,11 @@ export interface BackupFolder {
   acknowledged(cluster: string): Promise<VanishedBackup[]>;
   /** Returns who has notifications about a cluster that were not delivered. Locations have no such record. */
   undelivered?(cluster: string): Promise<Undelivered[]>;
+  /** Returns the cluster's stored configuration, as an armored OpenPGP message. */
+  readConfiguration?(cluster: string): Promise<string | undefined>;
+  takeover?(cluster: string): Promise<ClusterTakeover | undefined>;
+  /** Oldest first. */
+  renames?(): Promise<ClusterRename[]>;
   get(id: string): Promise<BackupFile | undefined>;
   /** @param name `finalName` is the file name that a backup had before it was lost */
   create(name: BackupName | { cluster: string; finalName: string }): Promise<BackupFolderWriter>;

@@ -20,6 +20,7 @@ import { systemById } from '../../systems/registry';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { storeConfiguration } from '../newMachine/storeConfiguration';
 import { assertLocationResponds } from '../storage/listLocation';
 import { openCopyLocation } from '../storage/openFolderOrCopies';
 import { assertNotBackupFolder, dataAt } from './copyOperations';
@@ -45,10 +46,14 @@ export function createEncryptionOperations() {
       return plan;
     },
 
-    applyEncryption: async (
+    async applyEncryption(
       params: EncryptionParams & { plan: EncryptionPlan },
       context: RunContext,
-    ) => applyEncryption(await dependenciesOf(params, context), params.plan, context),
+    ) {
+      const deps = await dependenciesOf(params, context);
+      await storeConfiguration(params.cluster, context);
+      return applyEncryption(deps, params.plan, context);
+    },
 
     /** Whether new backups go to a repository that a previous passphrase opens. */
     hasExposedRepository: async (

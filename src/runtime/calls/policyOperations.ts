@@ -1,3 +1,4 @@
+import { isHostedMode } from '../../core/backups/hostedPolicy';
 import type { FolderRetention } from '../../core/config/policy';
 import { defined } from '../../core/util/defined';
 import { toErrorInfo } from '../../core/errors';
@@ -37,6 +38,8 @@ import type { Runtime, ActivityParams } from './runtime';
 import { verifyAndIndex } from '../indexing/verifyAndIndex';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { sharedReadingSince } from '../../core/schedule/verificationDue';
+import { assertNoRestoreAwaited } from '../newMachine/awaitedRestore';
+import { storeConfiguration } from '../newMachine/storeConfiguration';
 import { dataVerifier } from '../reading/dataVerifier';
 import { claimData, freeUnusedData } from '../storage/unusedData';
 
@@ -161,12 +164,16 @@ export function createPolicyOperations({ options, record, onCluster, threaded }:
      * cluster's lock that one was started in the meantime, it returns undefined and records no activity.
      */
     scheduledBackup: onCluster(
-      (deps, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
+      async (deps, run: ActivityParams & ScheduledRun & { cluster: ResolvedCluster }, context) => {
         const { activityId: id, cluster } = run;
         const subject = formatIntervalText(run.schedule);
         const about = { kind: 'backup', id, cluster, subject, scheduled: true } as const;
         const recorded: RecordRun = (c, make) => record(about, c, make, (made) => made.id);
-        return scheduledBackup(threaded(deps), run, recorded, context);
+        await assertNoRestoreAwaited(cluster);
+        const made = await scheduledBackup(threaded(deps), run, recorded, context);
+        if (made !== undefined && !isHostedMode(deps, run.mode))
+          await storeConfiguration(cluster, context);
+        return made;
       },
     ),
 

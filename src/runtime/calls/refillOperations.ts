@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { openBackupFolder } from '../../backupFolder/backupFolder';
+import { addRefilledFolders } from '../../backupFolder/clusterRecords';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { isStored } from '../../core/backups/backup';
 import type { UnknownPart } from '../../core/backups/backupList';
@@ -16,6 +17,7 @@ import {
 import type { Copy, RefillData, RefillPlan } from '../../core/operations/refill/refillPlan';
 import { verificationOfDamage } from '../../core/operations/verify/recordDamage';
 import type { DecryptionSecrets, RunContext } from '../../core/ports';
+import { applicableEntries } from '../../core/sheet';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { backupsOfCluster } from '../cluster/clusterBackups';
 import type { ListedCluster } from '../cluster/clusterBackups';
@@ -92,7 +94,9 @@ export function createRefillOperations(runtime: Runtime) {
         const backupFolder = openBackupFolder(backupFolderOptions(folder, c.log));
         if (plan.notMounted === undefined) await backupFolder.assertWritable();
         // With the ID of the lost backup folder, the new one also deletes that folder's copies when they expire.
-        await backupFolder.begin(plan.wanted.flatMap(intactCopiesOf)[0]?.manifest.vault);
+        const lostIds = plan.wanted.flatMap(intactCopiesOf).map(({ manifest }) => manifest.vault);
+        await backupFolder.begin(lostIds[0]);
+        await addRefilledFolders(join(folder, cluster), applicableEntries(lostIds));
         const deps: Omit<RefillDependencies, 'data'> = {
           backupFolder,
           cluster,

@@ -19,6 +19,8 @@ export interface ResolvedCluster {
   backupFolder: string;
   encryption: EncryptionRequest;
   decryption: DecryptionSecrets;
+  /** The entry, which is stored with the backups. A temporary system has none. */
+  config?: ClusterConfig;
 }
 
 /**
@@ -54,6 +56,7 @@ export async function resolveCluster(
       secrets,
     },
     backupFolder: config.backupFolder,
+    config,
     ...(await resolveEncryption(config, secrets, previous)),
   };
 }

@@ -55,7 +55,10 @@ describe('Vault: standbys and printed commands', function () {
       UNSEAL_KEYS: three.keys.join(' '),
     });
     const printed = callsIn(await sectionOf('disaster-recovery.md', 'HashiCorp Vault'));
-    await runPrinted(bare, printed, { COPY: other.path, 'https://10.0.0.1:8200': address });
+    await runPrinted(bare, printed, {
+      's3://backups/clusters': dirname(dirname(other.path)),
+      'https://10.0.0.1:8200': address,
+    });
     single.token = three.token;
     await untilMarked(single, 'three');
     await site.configure({ token: undefined });

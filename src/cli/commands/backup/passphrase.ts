@@ -166,7 +166,7 @@ async function resolveEncryption(cli: Cli, config: ClusterConfig, options: Optio
   const connection = connectionWithoutSecrets(config);
   return withPreviousSecrets(
     cli,
-    await resolveClusterSecrets(cli, { ...config, connection }),
+    { ...(await resolveClusterSecrets(cli, { ...config, connection })), config },
     options,
   );
 }

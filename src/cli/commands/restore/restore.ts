@@ -55,7 +55,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
       const to = options.to ?? (await ownClusterName(cli, text));
       const config = requireCluster(
         await cli.configuration().catch((error: unknown) => {
-          throw withConfigExample(error, to);
+          throw withNewMachineAdvice(error);
         }),
         to,
       );
@@ -117,14 +117,13 @@ async function ownClusterName(cli: Cli, text: string): Promise<string> {
   });
 }
 
-/** Adds an example to the error for a missing configuration. A new machine needs only that one line. */
-function withConfigExample(error: unknown, name: string): unknown {
+/** Adds the command for a new machine to the error for a missing configuration. */
+function withNewMachineAdvice(error: unknown): unknown {
   const { code, message, next } = toErrorInfo(error);
   if (code !== 'cli.noConfiguration') return error;
-  const example = `{"clusters":{${JSON.stringify(name)}:{"system":"TYPE", …}}}`;
   return cliErrors.noConfiguration({
     message,
-    next: `${next} On a new machine, write ${example} with the cluster's address into a file recovery.jsonc, and add --config recovery.jsonc. docs/disaster-recovery.md has the line for each cluster type.`,
+    next: `${next} On a new machine, run "cluster-backup init --from LOCATION" with the address of the copies.`,
   });
 }
 

@@ -25,10 +25,16 @@ import {
   askYesOrNo,
   SECRET_PLACEHOLDER,
 } from '../../terminal/questions';
+import type { Fields } from '../../terminal/questions';
+import type { DecryptionOptions } from '../../lookup/source';
 import { initIncremental } from '../../init/initIncremental';
 
-export interface InitOptions extends ClusterOptions {
+export interface InitOptions extends ClusterOptions, DecryptionOptions {
   encrypt?: boolean;
+  from?: string;
+  sameConnection?: boolean;
+  backupFolder?: string;
+  yes?: boolean;
 }
 
 interface NewCluster extends ChosenCluster {
@@ -50,13 +56,7 @@ export async function runInit(
       next: 'Answer them with options: "cluster-backup init NAME --encrypt", or with --no-encrypt.',
     });
   }
-  const file = await cli.configurationFile();
-  // Not `cli.configuration()`, which would keep the file as it is now for the first backup.
-  const { clusters = [], problems = [] } =
-    (await cli.services.readConfig(file, cli.context.log)) ?? {};
-  const fileProblem = problems.find(({ cluster }) => cluster === undefined);
-  if (fileProblem !== undefined) throw invalidConfigError(file, fileProblem);
-  const taken = [...clusters.map(({ name }) => name), ...problems.flatMap((p) => p.cluster ?? [])];
+  const { file, clusters, taken } = await readExistingClusters(cli);
   const problem = givenName === undefined ? undefined : clusterNameProblem(givenName, taken);
   if (problem !== undefined) {
     throw cliErrors.usage({ message: problem, next: 'Choose another name.' });
@@ -86,12 +86,32 @@ export async function runInit(
   }
 }
 
+/** @throws `config.invalid` if the file as a whole is invalid */
+export async function readExistingClusters(cli: Cli) {
+  const file = await cli.configurationFile();
+  // Not `cli.configuration()`, which would keep the file as it is now for the first backup.
+  const { clusters = [], problems = [] } =
+    (await cli.services.readConfig(file, cli.context.log)) ?? {};
+  const fileProblem = problems.find(({ cluster }) => cluster === undefined);
+  if (fileProblem !== undefined) throw invalidConfigError(file, fileProblem);
+  const taken = [...clusters.map(({ name }) => name), ...problems.flatMap((p) => p.cluster ?? [])];
+  return { file, clusters, taken };
+}
+
 const hasBackupFolder = ({ format }: SystemDefinition) => format !== undefined;
 
 /** The same name as in the editor, which limits the names of secrets to 64 characters. */
 const secretReference = (cluster: string, field: string) => ({
   secret: `${cluster}.${field}`.slice(-64),
 });
+
+export function withSecretReferences(cluster: string, fields: Fields): Fields {
+  const entries = Object.entries(fields).map(([field, value]): [string, unknown] => [
+    field,
+    value === SECRET_PLACEHOLDER ? secretReference(cluster, field) : value,
+  ]);
+  return Object.fromEntries(entries);
+}
 
 function askName(cli: Cli, { name, system }: ChosenCluster, taken: readonly string[]) {
   const problemOf = (text: string) => clusterNameProblem(text, taken);
@@ -151,10 +171,7 @@ async function withEncryption(
  * @throws `config.invalid`, `config.nameTaken`, `config.unreadable`
  */
 async function addToText(cli: Cli, { file, name, system, fields }: NewCluster) {
-  const entry: Record<string, unknown> = { system: system.id };
-  for (const [field, value] of Object.entries(fields)) {
-    entry[field] = value === SECRET_PLACEHOLDER ? secretReference(name, field) : value;
-  }
+  const entry = { system: system.id, ...withSecretReferences(name, fields) };
   const before = (await readConfigText(file))?.text ?? '';
   const text = addCluster(before, name, entry);
   const [systems, folders] = await Promise.all([cli.services.systems(), cli.services.folders()]);
@@ -204,7 +221,11 @@ function noteSettingVariables(
 }
 
 /** Says where later commands get each secret, because none is stored. */
-function noteSecrets({ out, terminal }: Cli, config: ClusterConfig, system: SystemDefinition) {
+export function noteSecrets(
+  { out, terminal }: Cli,
+  config: ClusterConfig,
+  system: SystemDefinition,
+) {
   const needs = secretNeeds(config, system);
   for (const { title, reference, opens } of needs) {
     const source =

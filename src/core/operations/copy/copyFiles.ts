@@ -116,3 +116,13 @@ export async function removeCopy(
 export function isRefusal({ code }: { code: string }): boolean {
   return code === 'copies.denied' || code === 'copies.locked' || code === 'vault.notWritable';
 }
+
+/** Whether a file is exactly this text. Reading stops at the first difference. */
+export async function hasText(file: AsyncIterable<Buffer>, text: string): Promise<boolean> {
+  let rest = Buffer.from(text);
+  for await (const chunk of file) {
+    if (!rest.subarray(0, chunk.length).equals(chunk)) return false;
+    rest = rest.subarray(chunk.length);
+  }
+  return rest.length === 0;
+}

@@ -2,8 +2,10 @@ import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../
 import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
+import { currentNameOf, previousNamesOf } from '../../copies/renamedClusters';
 import type { BackupFile, Manifest } from '../../model';
 import type { RunContext, StoredCopy } from '../../ports';
+import type { ClusterRename } from '../../ports/backupFolder';
 import { isIntactCopy, isVisibleCopy } from './copyFiles';
 import type { CopyRecord } from './copyRecords';
 import type { OpenLocation, UnreadableCopy } from './copyTypes';
@@ -52,14 +54,17 @@ export async function readLocation(
 ): Promise<LocationState> {
   const { backupFolder, cluster, store, to } = location;
   const inFolder = await backupFolder.list(cluster);
-  const folders = copyFolders(cluster, inFolder);
+  const renames = (await backupFolder.renames?.()) ?? [];
+  const folders = [
+    ...new Set([...copyFolders(cluster, inFolder), ...previousNamesOf(renames, cluster)]),
+  ];
   const listing = await location.list(store, { to, folders }, context);
   const originals = new Map(inFolder.map(({ manifest }) => [manifest.id, manifest]));
   const listed = listing.copies.map(({ name, backup }) => ({
     name,
     backup: asCopyAt(to, comparedWith(originals.get(backup.manifest.id), backup), inFolder),
   }));
-  const own = await ownCopies(location, listed, inFolder);
+  const own = await ownCopies(location, listed, inFolder, renames);
   const unreadable = matchToFiles(cluster, listing.unreadable, inFolder);
   const unreadableById = new Map(unreadable.map((one) => [one.id, one]));
   const copyOf = new Map([...own].map((copy) => [copy.backup, copy]));
@@ -100,11 +105,14 @@ function comparedWith(original: Manifest | undefined, copy: BackupFile): BackupF
   return { ...copy, manifest: { ...manifest, verification: { ...found, result: 'damaged' } } };
 }
 
+const folderOf = ({ name }: StoredCopy) => name.slice(0, name.indexOf('/'));
+
 /** Returns this cluster's copies, without those of other backup folders or other clusters. */
 async function ownCopies(
   { backupFolder, cluster }: OpenLocation,
   copies: readonly StoredCopy[],
   inFolder: readonly BackupFile[],
+  renames: readonly ClusterRename[],
 ): Promise<Set<StoredCopy>> {
   const isTwinOf = (files: readonly BackupFile[]) => {
     const keys = new Set(files.flatMap(stateKeys));
@@ -112,11 +120,16 @@ async function ownCopies(
   };
   const isKnown = isTwinOf(inFolder);
   const folderId = await backupFolder.id?.();
+  // The files of an old backup folder and the first copies name no backup folder, but may be a lost machine's.
+  const takeover = await backupFolder.takeover?.(cluster);
+  const ownIds = takeover
+    ? [folderId ?? '', ...(takeover.refilledFrom ?? [])]
+    : [undefined, folderId];
   const orphans = copies.filter(
     (one) =>
       !isKnown(one) &&
-      one.name.startsWith(`${cluster}/`) &&
-      [undefined, folderId].includes(one.backup.manifest.vault),
+      currentNameOf(renames, folderOf(one), one.backup.manifest.created) === cluster &&
+      ownIds.includes(one.backup.manifest.vault),
   );
   // Another cluster may now have this cluster's previous name.
   const isOfOtherCluster = isTwinOf(orphans.length === 0 ? [] : await backupFolder.list());
@@ -127,7 +140,6 @@ async function leftBehindCopies(
   { backupFolder, cluster }: OpenLocation,
   others: readonly StoredCopy[],
 ): Promise<StoredCopy[]> {
-  const folderOf = ({ name }: StoredCopy) => name.slice(0, name.indexOf('/'));
   const elsewhere = others.filter((one) => folderOf(one) !== cluster && isVisibleCopy(one));
   if (elsewhere.length === 0) return [];
   // Another cluster may now have the previous name.

@@ -2,6 +2,7 @@ import { throwIfCancelled, toErrorInfo } from '../../errors';
 import type { RunContext, StoredCopy } from '../../ports';
 import {
   MANIFEST_SUFFIX,
+  hasText,
   isIntactCopy,
   isManifestOnly,
   isVisibleCopy,
@@ -76,14 +77,4 @@ export async function moveRenamed(
     if (!isRefused && code !== 'vault.notWritable') throw error;
     log.info(`${cluster}: copies at ${to} stay in the folder with the old name: ${message}`);
   }
-}
-
-/** Whether a file is exactly this text. Reading stops at the first difference. */
-async function hasText(file: AsyncIterable<Buffer>, text: string): Promise<boolean> {
-  let rest = Buffer.from(text);
-  for await (const chunk of file) {
-    if (!rest.subarray(0, chunk.length).equals(chunk)) return false;
-    rest = rest.subarray(chunk.length);
-  }
-  return rest.length === 0;
 }

@@ -2,6 +2,7 @@ import type { LockSetting } from '../../copies/copyLock';
 import { copyName } from '../../copies/copyNames';
 import { hasCode } from '../../errors';
 import type { RunContext } from '../../ports';
+import { copyConfiguration } from './copyConfiguration';
 import { readRepairedLocation, refreshData } from './copyData';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
 import { updatePin } from './copyPins';
@@ -75,6 +76,8 @@ export async function updateLocation(
       report.error?.code === 'copies.full' ? inFolder.filter((one) => !wanted.all.has(one)) : [];
     await forEach(older, async (one) => backups.some(isStored) || copy(one));
 
+    if (backups.some(isStored))
+      await copyConfiguration(location, report.copied.length > 0, context);
     await forEach([backups], (all) => refreshData(location, all));
 
     // An unreadable copy may be damaged, so no deletion relies on it.
@@ -101,7 +104,11 @@ export async function updateLocation(
         remarks.push(await extendDefaultLocks(location, all, context)),
       );
     await removeExpired(location, expired, report, context);
-    const staying = inFolder.filter((one) => kept.has(one)).flatMap(({ copies }) => copies);
+    // The data of an incremental copy is sent again from the backup folder, so one that is only a copy can't move.
+    const canMove = ({ source, backup }: LocatedBackup) => source ?? !backup.incremental;
+    const staying = backups
+      .filter((one) => kept.has(one) && canMove(one))
+      .flatMap(({ copies }) => copies);
     await forEach([staying], (copies) => moveRenamed(location, copies, allUnreadable, context));
     if (state.hasData && !isReadDenied) await location.data?.removeUnneeded();
   } finally {

@@ -1,5 +1,6 @@
 import { coreErrors, throwIfCancelled } from '../../errors';
 import type { RunContext } from '../../ports';
+import { copyConfiguration } from '../copy/copyConfiguration';
 import { withLockedLocation } from '../copy/lockedLocation';
 import { cleanUpKilledBackup } from '../interruptedRuns';
 import { runWithLock } from '../optionalWrite';
@@ -57,6 +58,7 @@ export async function applyEncryption(
         replaceAtLocation(deps, location, one, tester, c),
       );
       await removePreviousPasswords(deps, location, survey, result, locked);
+      await copyConfiguration(location, true, locked);
       const replacedIds = [...survey.replacedIds, ...survey.backups.flatMap(({ ids }) => ids)];
       result.left.push(...(await keptVersions(location, replacedIds, locked.signal)));
     }),

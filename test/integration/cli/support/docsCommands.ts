@@ -11,7 +11,7 @@ import { CliWorkspace } from './cliWorkspace';
  * Adds `--yes`, as nobody can type the confirmation. With NETWORK_PID, the program runs in the network of that process.
  */
 const PROGRAM = `cluster-backup() {
-  case "$*" in restore*|*--step*) set -- "$@" --yes;; esac
+  case "$*" in restore*|init*--from*|*--step*) set -- "$@" --yes;; esac
   \${NETWORK_PID:+nsenter -t "$NETWORK_PID" --net} "$NODE" "$SCRIPT" "$@"
 }`;
 
@@ -85,15 +85,13 @@ export async function followDisasterRecovery(disaster: Disaster): Promise<void> 
   await lose();
   const bare = new CliWorkspace(join(folder, 'new'), { ...env, CLUSTER_BACKUP_CONFIG: '' });
   await mkdir(bare.folder);
-  const [list = '', ...others] = await below('New machine');
-  const listed = await runPrinted(bare, [list], { 's3://backups/clusters': copies });
-  assert.match(listed, /\/staging\/staging-/);
-  const copy = /^ {2}(.*\/prod\/prod-.*)$/m.exec(listed)?.[1];
-  assert.ok(copy !== undefined, listed);
-  const early = await bare.run(['restore', copy, '--to', 'prod', '--dry-run']);
-  assert.match(early.err, /--config\s+recovery\.jsonc/);
+  const early = await bare.run(['restore', 'prod', '--to', 'prod', '--dry-run']);
+  assert.match(early.err, /init\s+--from/);
   const [title, example, address] = exampleFor(cluster);
-  await runPrinted(bare, [...others, ...(await below(title))], { COPY: copy, [example]: address });
+  await runPrinted(bare, await below(title), {
+    's3://backups/clusters': copies,
+    [example]: address,
+  });
   await assertRestored();
 }
 

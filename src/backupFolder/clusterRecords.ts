@@ -1,0 +1,74 @@
+import { join } from 'node:path';
+import * as z from 'zod';
+import { CONFIGURATION_FILE } from '../core/config/storedEntry';
+import { CLUSTER_NAME_PATTERN } from '../core/model';
+import type { ClusterRename, ClusterTakeover } from '../core/ports/backupFolder';
+import { tryParse } from '../core/util/catchErrors';
+import { backupFolderError, unlessMissing } from './errors';
+import { rm } from './fs/retryingFs';
+import { readSmallText } from './fs/smallFile';
+import { RENAMES_FILE, TAKEOVER_FILE } from './names';
+import { replaceFile } from './replaceFile';
+import { makeClusterFolder } from './writer';
+
+const name = z.string().regex(CLUSTER_NAME_PATTERN);
+const renamesSchema = z.array(z.object({ from: name, to: name, at: z.iso.datetime() }));
+const takeoverSchema = z.object({
+  awaitsRestore: z.boolean(),
+  refilledFrom: z.array(z.string()).optional(),
+});
+
+const readText = (path: string) => unlessMissing(readSmallText(path), 'Reading the file', path);
+const parsed = (text = ''): unknown => tryParse((): unknown => JSON.parse(text));
+
+/** Returns the encrypted configuration in a cluster's folder. */
+export function readConfiguration(folder: string): Promise<string | undefined> {
+  return readText(join(folder, CONFIGURATION_FILE));
+}
+
+/** @param text undefined deletes the file */
+export function writeConfiguration(folder: string, text: string | undefined): Promise<void> {
+  if (text === undefined) return rm(join(folder, CONFIGURATION_FILE), { force: true });
+  return writeRecord(folder, CONFIGURATION_FILE, text);
+}
+
+/** A damaged record counts as the most careful one. */
+export async function readTakeover(folder: string): Promise<ClusterTakeover | undefined> {
+  const text = await readText(join(folder, TAKEOVER_FILE));
+  if (text === undefined) return undefined;
+  return takeoverSchema.safeParse(parsed(text)).data ?? { awaitsRestore: true };
+}
+
+export function writeTakeover(folder: string, takeover: ClusterTakeover): Promise<void> {
+  return writeRecord(folder, TAKEOVER_FILE, `${JSON.stringify(takeover)}\n`);
+}
+
+/** Does nothing unless the cluster was added from a location. */
+export async function addRefilledFolders(folder: string, ids: readonly string[]): Promise<void> {
+  const takeover = await readTakeover(folder);
+  if (takeover === undefined) return;
+  const refilledFrom = [...new Set([...(takeover.refilledFrom ?? []), ...ids])];
+  await writeTakeover(folder, { ...takeover, refilledFrom });
+}
+
+/** Returns the renamed clusters of a backup folder, oldest first. */
+export async function readRenames(root: string): Promise<ClusterRename[]> {
+  return renamesSchema.safeParse(parsed(await readText(join(root, RENAMES_FILE)))).data ?? [];
+}
+
+export async function addRename(root: string, rename: ClusterRename): Promise<void> {
+  const others = (await readRenames(root)).filter(
+    ({ from, at }) => from !== rename.from || at !== rename.at,
+  );
+  await writeRecord(root, RENAMES_FILE, `${JSON.stringify([...others, rename])}\n`);
+}
+
+async function writeRecord(folder: string, file: string, text: string): Promise<void> {
+  const path = join(folder, file);
+  try {
+    await makeClusterFolder(folder);
+    await replaceFile(path, text);
+  } catch (error) {
+    throw backupFolderError(error, 'Saving the file', path, 'write');
+  }
+}

@@ -1,0 +1,82 @@
+import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
+import type { ClusterAtLocation, OpenedCluster } from '../../runtime/newMachine/findClusters';
+import { keyEncryption } from '../../runtime/newMachine/recoveredCluster';
+import { readEnvironmentSecret } from '../../runtime/secrets/environmentSecret';
+import type { EncryptionConfig } from '../../core/config/schema';
+import { passphraseSecretName, secretVariable } from '../../core/config/secrets';
+import { coreErrors, hasCode } from '../../core/errors';
+import type { DecryptionSecrets } from '../../core/ports';
+import { defined } from '../../core/util/defined';
+import type { Cli } from '../cli';
+import type { DecryptionOptions } from '../lookup/source';
+import { readSecretVariable } from '../secrets';
+import { promptLine } from '../terminal/prompt';
+import { absolutePath } from '../terminal/terminal';
+
+/** `encryption` is for new backups. It follows from the user's secret, and never from what the location says. */
+type Opened = OpenedCluster & { encryption: EncryptionConfig | undefined };
+
+/**
+ * Opens a cluster at a location with the passphrase or key of the options, or asks for the passphrase.
+ *
+ * @throws `core.needsKey`, `core.needsPassphrase`, `openpgp.wrongPassphrase`
+ */
+export async function openAtLocation(
+  cli: Cli,
+  at: string,
+  cluster: ClusterAtLocation,
+  { passphraseEnv: env, privateKey }: DecryptionOptions,
+): Promise<Opened> {
+  const { name } = cluster;
+  const operations = await cli.operations();
+  const open = (decryption: DecryptionSecrets) =>
+    operations.openClusterAt({ at, cluster, decryption }, cli.context);
+  const given = env === undefined ? undefined : readSecretVariable(cli, env, '--passphrase-env');
+  if (cluster.encryption === 'openpgp') {
+    if (privateKey === undefined) {
+      throw coreErrors.needsKey({
+        message: `The backups of "${name}" are encrypted for OpenPGP keys, and no private key was given.`,
+        next: 'Add --private-key with the private key file of a recipient.',
+      });
+    }
+    const key = await readKeyFile(absolutePath(cli.terminal, privateKey));
+    const opened = await open({ privateKeys: [key], ...defined({ keyPassphrase: given }) });
+    const encryption = keyEncryption(await cli.configurationFile(), name, key.path);
+    const ofKey = env !== undefined && { privateKeyPassphrase: { env } };
+    return { ...opened, encryption: { ...encryption, ...ofKey } };
+  }
+  if (env !== undefined && given !== undefined)
+    return { ...(await open({ passphrase: given })), encryption: { passphrase: { env } } };
+  const secret = passphraseSecretName(name);
+  const encryption = { passphrase: { secret } };
+  const passphrase = await readEnvironmentSecret(cli.terminal.env, secretVariable(secret));
+  if (passphrase !== undefined) {
+    cli.out.maskSecret(passphrase);
+    return { ...(await open({ passphrase })), encryption };
+  }
+  if (cluster.encryption === 'none')
+    return { stored: undefined, publicKey: undefined, encryption: undefined };
+  for (;;) {
+    try {
+      return { ...(await open({ passphrase: await askPassphrase(cli, name) })), encryption };
+    } catch (error) {
+      if (!hasCode(error, 'openpgp.wrongPassphrase')) throw error;
+      cli.out.alert(`This passphrase does not open ${cluster.sample.name}.`);
+    }
+  }
+}
+
+async function askPassphrase(cli: Cli, name: string): Promise<string> {
+  cli.out.clearProgress();
+  const options = { hidden: true, signal: cli.context.signal };
+  const typed =
+    cli.interactive && (await promptLine(cli.terminal, `Passphrase of "${name}": `, options));
+  if (!typed) {
+    throw coreErrors.needsPassphrase({
+      message: `The backups of "${name}" are encrypted, and no passphrase was given.`,
+      next: 'Put the passphrase into an environment variable and name it with --passphrase-env.',
+    });
+  }
+  cli.out.maskSecret(typed);
+  return typed;
+}

@@ -1,0 +1,92 @@
+import { dirname, join } from 'node:path';
+import { backupFolderFieldFor } from '../../core/config/backupFolderField';
+import { configErrors } from '../../core/config/configErrors';
+import { parseConfig } from '../../core/config/parse';
+import type { ClusterConfig } from '../../core/config/parse';
+import { addRecoveredCluster, sortEntry } from '../../core/config/recoveredEntry';
+import type { SortedEntry } from '../../core/config/recoveredEntry';
+import type { EncryptionConfig } from '../../core/config/schema';
+import { isRemote } from '../../core/copies/copyAddress';
+import { coreErrors } from '../../core/errors';
+import type { SystemDefinition } from '../../core/ports';
+import { defined } from '../../core/util/defined';
+import { samePath } from '../../core/util/paths';
+import { systemById, systems } from '../../systems/registry';
+import type { ClusterAtLocation, OpenedCluster } from './findClusters';
+
+/** A cluster at a location, and what its stored configuration proposes. */
+export interface ProposedCluster extends SortedEntry, OpenedCluster {
+  at: string;
+  found: ClusterAtLocation;
+  system: SystemDefinition;
+  /** Of the lost machine, if it was not the default. */
+  previousFolder: string | undefined;
+}
+
+/** What the user has decided. Nothing of it comes from the location without the user's consent. */
+export interface RecoveryAnswers {
+  file: string;
+  connection: Readonly<Record<string, unknown>>;
+  /** Default: that of the file. */
+  backupFolder: string | undefined;
+  encryption: EncryptionConfig | undefined;
+}
+
+/** @throws `core.unknownSystem` */
+export function proposeCluster(
+  at: string,
+  found: ClusterAtLocation,
+  opened: OpenedCluster,
+): ProposedCluster {
+  const { entry = {} } = opened.stored ?? {};
+  const system = systemById(String(entry['system'])) ?? systemById(found.system);
+  if (system === undefined) {
+    throw coreErrors.unknownSystem({
+      message: `The backups of "${found.name}" have an unknown cluster type: "${found.system}".`,
+    });
+  }
+  const { backupFolder } = entry;
+  const previousFolder = typeof backupFolder === 'string' ? backupFolder : undefined;
+  return { at, found, system, previousFolder, ...opened, ...sortEntry(entry, system, at) };
+}
+
+/** New backups are encrypted for the user's own key only, because a location could name any recipient. */
+export function keyEncryption(file: string, cluster: string, privateKeyFile: string) {
+  return { publicKeys: [join(dirname(file), `${cluster}.public.asc`)], privateKeyFile };
+}
+
+/**
+ * Returns the file's text with the new cluster, and the cluster as it will be read from there.
+ *
+ * @throws `config.invalid`, `config.nameTaken`
+ */
+export function withRecoveredCluster(
+  before: string,
+  { at, found: { name }, system, settings, ownLocation, off }: ProposedCluster,
+  { file, connection, backupFolder, encryption }: RecoveryAnswers,
+  defaultBackupFolder: string,
+): { text: string; config: ClusterConfig } {
+  const addWith = (copies: unknown[]) => {
+    const entry = {
+      system: system.id,
+      ...settings,
+      ...connection,
+      ...defined({ [backupFolderFieldFor(before)]: backupFolder, encryption }),
+      copies,
+    };
+    const text = addRecoveredCluster(before, name, entry, off);
+    const { clusters, problems } = parseConfig(text, file, { systems, defaultBackupFolder });
+    const config = clusters.find((one) => one.name === name);
+    const messages = problems.flatMap(({ cluster = name, message }) =>
+      cluster === name ? message : [],
+    );
+    if (config !== undefined && messages.length === 0) return { text, config };
+    throw configErrors.invalid({
+      message: `These settings are not valid: ${messages.join(' ')}`,
+      next: 'Correct the settings. Nothing was written.',
+    });
+  };
+  const alone = addWith([]);
+  if (!isRemote(at) && samePath(alone.config.backupFolder, at)) return alone;
+  return addWith([Object.keys(ownLocation).length === 0 ? at : { to: at, ...ownLocation }]);
+}

@@ -1,0 +1,42 @@
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
+import { readTakeover, writeConfiguration } from '../../backupFolder/clusterRecords';
+import { storedEntryOf } from '../../core/config/storedEntry';
+import type { StoredConfiguration } from '../../core/config/storedEntry';
+import { toErrorInfo } from '../../core/errors';
+import type { RunContext } from '../../core/ports';
+import { armor } from '../../openpgp/armor';
+import { systemById } from '../../systems/registry';
+import { loadEncryptor } from '../cluster/createClusterDependencies';
+import type { ResolvedCluster } from '../cluster/resolvedCluster';
+
+/**
+ * Stores a cluster's configuration next to its backups, with their encryption. Without encryption none is stored, because
+ * addresses and paths would be readable at each location. A failure is only a warning.
+ */
+export async function storeConfiguration(
+  { config, backupFolder, connected, encryption }: ResolvedCluster,
+  { clock, log }: RunContext,
+): Promise<void> {
+  const folder = join(backupFolder, connected.name);
+  const system = systemById(connected.system);
+  try {
+    if (encryption.kind === 'none') return await writeConfiguration(folder, undefined);
+    // Until the restore, a location keeps the lost machine's configuration, which also has the settings that are off here.
+    if (!config || !system || (await readTakeover(folder))?.awaitsRestore) return;
+    const stored: StoredConfiguration = {
+      version: 1,
+      written: clock.now().toISOString(),
+      entry: storedEntryOf(config, system),
+    };
+    const plain = Readable.from([Buffer.from(JSON.stringify(stored, undefined, 2))]);
+    const { stream } = await (await loadEncryptor()).encrypt(plain, encryption);
+    await writeConfiguration(folder, armor(await buffer(stream)));
+  } catch (error) {
+    const { message, next } = toErrorInfo(error);
+    log.warn(
+      `The configuration of "${connected.name}" was not stored with its backups. ${message} ${next}`,
+    );
+  }
+}

@@ -1,0 +1,62 @@
+import type { PolicyBackup } from '../core/backups/policyBackup';
+import { settingName, settingText } from '../core/config/recoveredEntry';
+import type { OffSetting } from '../core/config/recoveredEntry';
+import { applicableEntries } from '../core/sheet';
+import type { Table } from '../core/sheet';
+import { MASK } from '../core/util/redact';
+import { bytesText, listText } from '../text/figures';
+
+const MAX_ROWS = 5;
+
+/** Returns one line for each field: `host: "ssh://root@10.0.0.1"`. */
+export function settingLines(fields: Readonly<Record<string, unknown>>): string[] {
+  return Object.entries(fields).map(([field, value]) => `${field}: ${settingText(value)}`);
+}
+
+export function offLines(off: readonly OffSetting[]): string[] {
+  return off.map((one) => `${settingName(one)}: ${settingText(one.value)}`);
+}
+
+/** Says which settings are off, and how to turn them on. */
+export function offText(off: readonly OffSetting[]): string | undefined {
+  if (off.length === 0) return undefined;
+  const names = listText([...new Set(off.map(settingName))]);
+  const isMasked = off.some(({ value }) => settingText(value).includes(MASK));
+  return `These settings are off: ${names}. To turn one on, check its line in the configuration${isMasked ? `, replace each ${MASK},` : ''} and remove the "//".`;
+}
+
+export function remarkOf(backup: PolicyBackup, restorable: string | undefined): string {
+  return applicableEntries([
+    backup.id === restorable && 'to restore',
+    backup.safety && 'safety backup',
+    backup.part && 'partial',
+    backup.incomplete && 'incomplete',
+    backup.missing && 'missing',
+    backup.check === 'damaged' && 'damaged',
+  ]).join(', ');
+}
+
+export const sizeText = ({ incremental, bytes }: PolicyBackup): string =>
+  bytesText(incremental?.size ?? bytes);
+
+/** The newest backups, and the one to restore from. */
+export function newestBackupsTable(
+  backups: readonly PolicyBackup[],
+  restorable: string | undefined,
+): Table {
+  const shown = backups.filter(({ id }, at) => at < MAX_ROWS || id === restorable);
+  return {
+    id: 'backups',
+    title: shown.length < backups.length ? `Newest of ${backups.length} backups` : 'Backups',
+    noun: ['backup', 'backups'],
+    columns: [{ title: 'ID' }, { title: 'Made' }, { title: 'Size' }, { title: 'Remarks' }],
+    rows: shown.map((backup) => ({
+      cells: [
+        backup.id.slice(-6).toLowerCase(),
+        { text: new Date(backup.created).toISOString(), as: 'time' },
+        sizeText(backup),
+        remarkOf(backup, restorable),
+      ],
+    })),
+  };
+}

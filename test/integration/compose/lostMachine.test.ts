@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { mkdir, readFile, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { startMinio } from '../../programs/storage/minio';
+import type { RunningMinio } from '../../programs/storage/minio';
+import { withoutLocalServers } from '../../support/machines/isolation';
+import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { callsIn, runPrinted, sectionOf } from '../cli/support/docsCommands';
+import { onTerminal } from '../cli/support/onTerminal';
+import { outputSchemas } from '../cli/support/outputSchemas';
+import { ComposeMachine } from './support/composeMachine';
+
+const PASSPHRASE = 'a passphrase for tests';
+const SHOP = `services:
+  web:
+    image: shell:1
+    command: sleep 1000
+    stop_grace_period: 0s
+    env_file: web.env
+    volumes: ['data:/data', './files:/files', '../media:/media']
+volumes: { data: {} }
+`;
+
+describe('The loss of a machine with a Compose project', function () {
+  this.timeout(300_000);
+  let machine: ComposeMachine;
+  let s3: RunningMinio;
+  let bucket: string;
+  const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
+  const printedBelow = async (title: string) =>
+    callsIn(await sectionOf('disaster-recovery.md', title));
+
+  /** Deletes all but the bucket, and returns a machine without a configuration. */
+  async function emptyMachine(name: string, env = {}): Promise<CliWorkspace> {
+    await machine.lose();
+    const folder = join(machine.site.folder, name);
+    await mkdir(folder);
+    return new CliWorkspace(folder, { ...withoutLocalServers(folder), ...s3.env, ...env });
+  }
+
+  async function assertRunning(): Promise<void> {
+    const found = await inWeb('cat /data/orders /files/a.txt /media/b.txt; echo $COLOUR');
+    assert.equal(found, 'orders\nfile\nmedia\nblue\n');
+  }
+
+  before(async () => {
+    [machine, s3] = await Promise.all([ComposeMachine.make(), startMinio()]);
+    bucket = `s3://${s3.bucket}/clusters?endpoint=${s3.endpoint}`;
+    await machine.write({
+      'shop/web.env': 'COLOUR=blue\n',
+      'shop/files/a.txt': 'file\n',
+      'media/b.txt': 'media\n',
+    });
+    await machine.up('shop', SHOP);
+    await inWeb('echo orders > /data/orders');
+    const lost = new CliWorkspace(join(machine.site.folder, 'lost'), { ...s3.env, PASSPHRASE });
+    await lost.configure({
+      prod: {
+        system: 'docker',
+        host: machine.engine.host,
+        folders: { include: [machine.path('media')] },
+        encryption: { passphrase: { env: 'PASSPHRASE' } },
+        copies: [bucket],
+        policy: { schedules: [{ interval: '1d', count: 7 }], before: [{ command: ['sync'] }] },
+      },
+    });
+    await lost.json(['create', 'prod']);
+    await rm(lost.folder, { recursive: true });
+  });
+  after(() => Promise.all([machine.remove(), s3.stop()]));
+
+  it('takes two commands in a terminal, and no file written by hand', async () => {
+    const at = await emptyMachine('asked');
+    const printed = await printedBelow('New machine');
+    assert.equal(printed.length, 2);
+    const line = printed.join(' && ').replace('s3://backups/clusters', bucket);
+    const { code, text } = await onTerminal(at, line, [
+      [/Passphrase of "prod": /, 'a wrong passphrase'],
+      [/does not open[^]*Passphrase of "prod": /, PASSPHRASE],
+      [/policy\.before[^]*Connect as the lost machine did\? \[yes\]/, ''],
+      [/Backup folder \(it was/, ''],
+      [/Add "prod" to/, ''],
+      [/cluster-backup restore prod[^]*Passphrase for backups/, PASSPHRASE],
+      [/to confirm: /, 'prod'],
+    ]);
+    assert.equal(code, 0, text);
+    await assertRunning();
+  });
+
+  it('takes two commands in a script, after which backups go on as before', async () => {
+    const at = await emptyMachine('script', { PASSPHRASE });
+    await runPrinted(at, await printedBelow('Docker'), {
+      's3://backups/clusters': bucket,
+      'ssh://root@10.0.0.1': machine.engine.host,
+    });
+    await assertRunning();
+    assert.match(await readFile(at.config, 'utf8'), /^ +\/\/ "before": \[\{"command":\["sync"\]/m);
+    const { code, err } = await at.run(['agent', '--once']);
+    assert.equal(code, 0, err);
+    const { manifest } = outputSchemas.create.parse(await at.json(['create', 'prod'])).backup;
+    const media = manifest.folders?.find(({ path }) => path === machine.path('media'));
+    assert.ok(media);
+    assert.deepEqual([manifest.encryption.kind, media.undecided], ['passphrase', undefined]);
+  });
+});
