@@ -22,7 +22,7 @@ export interface BackupFile {
   location?: string;
   /** Since when a bucket has the copy only as hidden versions. `at` is in ISO 8601. */
   hidden?: { how: 'deleted' | 'overwritten'; at: string };
-  /** Files of its repositories are hidden, and restic can't read those. */
+  /** Files of its repositories are hidden, so restic can't read them at the location itself. */
   hasHiddenData?: true;
   /** The IDs of the versions in a bucket that may contain the copy, unless only the current one may. */
   versions?: string[];

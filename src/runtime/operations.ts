@@ -24,6 +24,7 @@ import { createContentsOperations } from './calls/contentsOperations';
 import { createHistoryOperations } from './calls/historyOperations';
 import { createIndexOperations } from './calls/indexOperations';
 import { forgetDeletedBackups } from '../core/index/updateIndex';
+import { reportLostData } from './reading/lostData';
 import { readSource } from './reading/readSource';
 import { createVerifyCopiesOperation } from './calls/verifyCopiesOperation';
 import { createVerifyOperation } from './calls/verifyOperation';
@@ -146,6 +147,10 @@ export function createOperations(options: OperationsOptions) {
       ({ backup }) => backup?.manifest.id,
     ),
 
+    /** The answer to `vault.notMounted` before a restore, whose safety backup needs a backup folder. */
+    beginBackupFolder: (p: { backupFolder: string }, c: RunContext) =>
+      openBackupFolder(backupFolderOptions(p.backupFolder, c.log)).begin(),
+
     /** Downloads a backup from the platform to the backup folder. */
     fetchHosted: asActivity(
       (deps, { id, label, decryption }: DownloadParams, c) =>
@@ -182,6 +187,7 @@ export function createOperations(options: OperationsOptions) {
             context,
           ),
         );
+        await reportLostData(made, stored, decryption, context);
         const isNamedFile = stored.copy === undefined && stored.backup?.manifest.id === namedId;
         const isDamaged = made.items.some(({ code }) => isDamageCode(code));
         return isNamedFile || isDamaged

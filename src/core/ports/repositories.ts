@@ -88,13 +88,18 @@ export type WithShell = (work: (shell: HelperShell) => Promise<void>) => Promise
 export interface DataReader {
   /** Throws if restic, the repository or the snapshot is missing. Reads no data. */
   assertPresent(at: DataPath, signal: AbortSignal): Promise<void>;
-  /** As `assertPresent`, and also throws if no helper can read the repository. @param bucket as `RepositoryRef.address` */
+  /**
+   * As `assertPresent`. If the repository is in this bucket, helpers then get its keys. They read any other repository
+   * through this machine.
+   *
+   * @param bucket as `RepositoryRef.address`, from the verified backup
+   */
   assertUnpackable(at: DataPath, bucket: string | undefined, signal: AbortSignal): Promise<void>;
   /** Returns the repository's folder on this machine. Undefined for a remote one. */
   folderOf(at: DataPath, signal: AbortSignal): Promise<string | undefined>;
   /** Throws if this helper runs no command, or can't open a bucket in time. */
   assertReachable(shell: HelperShell, at: DataPath, context: RunContext): Promise<void>;
-  /** Reads all data that `unpack` may need. Only a bucket is read by a helper, which needs no mount. */
+  /** Reads all data that `unpack` may need. Only the helpers' bucket is read by a helper, which needs no mount. */
   assertReadable(withShell: WithShell, request: UnpackRequest, context: RunContext): Promise<void>;
   /** Changes nothing, and reads no data of the repository. With `compares`, the helper may read the existing files. */
   survey(

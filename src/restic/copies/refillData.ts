@@ -12,6 +12,7 @@ import { verifyErrors } from '../../core/operations/verifySource';
 import type { CopyStore, RunContext } from '../../core/ports';
 import { PASSWORDS_FOLDER } from '../passwords';
 import { addressIn, placeOf, readRecord, writeRecord } from '../places';
+import { versionsToTry } from './fileVersions';
 import { transferInOrder } from './inOrder';
 import { withLiveRepository, type LiveRepository } from './liveRepository';
 
@@ -153,9 +154,7 @@ async function downloadFile(
   file: DataFile,
   signal: AbortSignal,
 ): Promise<boolean> {
-  // Some keys may only read the current version.
-  const current = copied.isVisible(file) ? [copied.current(file.name)] : [];
-  for (const version of new Set([...current, ...copied.candidates(file)])) {
+  for (const version of versionsToTry(copied, file)) {
     try {
       await live.add(file, () => copied.read(file, signal, version), signal);
       return true;

@@ -1,4 +1,5 @@
 import { isRemote, locationText } from '../../core/copies/copyAddress';
+import type { Manifest } from '../../core/model';
 import type { DataReader, HelperShell, RunContext, UnpackRequest } from '../../core/ports';
 import { resticErrors } from '../errors';
 import { withFiles } from '../files';
@@ -10,6 +11,7 @@ import { listChangedPaths } from './changedPaths';
 import { listEntries } from './entries';
 import { SavedEntries } from './inPlace/savedEntries';
 import { withRawPaths } from './rawPaths';
+import { RemoteRepository } from './remote/remoteRepository';
 import { listChildren, listFoldersDownTo } from './trees';
 
 export interface ReadingOptions extends PasswordKeys {
@@ -17,6 +19,8 @@ export interface ReadingOptions extends PasswordKeys {
   backups: string;
   /** The user's state folder. */
   state: string;
+  /** The manifest of a copy that has `hasHiddenData`. */
+  hiddenCopy?: Manifest | undefined;
 }
 
 /** @throws `restic.missing`, and as `readPassword` */
@@ -25,16 +29,25 @@ export async function openRepository(
   options: ReadingOptions,
   signal: AbortSignal,
 ): Promise<Repository> {
-  const place = await findPlace(options.backups, name);
+  const { backups, state, hiddenCopy: manifest } = options;
+  const place = await findPlace(backups, name);
   await assertResticInstalled(signal);
-  return new Repository(place, await readPassword(place.folder, options, signal), options.state);
+  if (manifest !== undefined) {
+    const { openHiddenCopy } = await import('./remote/hiddenCopy');
+    const { password, files } = await openHiddenCopy({ backups, manifest }, name, options, signal);
+    return new RemoteRepository(place, password, state, files);
+  }
+  const password = await readPassword(place.folder, options, signal);
+  return new (isRemote(place.address) ? RemoteRepository : Repository)(place, password, state);
 }
 
 /** Readers take no lock, so they also work where they can't write. */
 export function openDataReader(options: ReadingOptions): DataReader {
   const opened = new Map<string, SavedEntries>();
   const savedIn = async (name: string, signal: AbortSignal) => {
-    const saved = opened.get(name) ?? new SavedEntries(await openRepository(name, options, signal));
+    const own = opened.get(name) ?? new SavedEntries(await openRepository(name, options, signal));
+    // Of several calls at once, all must get the same.
+    const saved = opened.get(name) ?? own;
     opened.set(name, saved);
     return saved;
   };
@@ -54,9 +67,12 @@ export function openDataReader(options: ReadingOptions): DataReader {
     async assertPresent({ repository, snapshot }, signal) {
       const key = `${repository}/snapshots/${snapshot}`;
       if (present.has(key)) return;
-      const { address } = (await open(repository, signal)).place;
-      for (const { name } of await withFiles(address, (files) => files.list('snapshots', signal)))
-        present.add(`${repository}/${name}`);
+      const found = await open(repository, signal);
+      const { address } = found.place;
+      const listed =
+        (found instanceof RemoteRepository ? found.hiddenFiles : undefined) ??
+        (await withFiles(address, (files) => files.list('snapshots', signal)));
+      for (const { name } of listed) present.add(`${repository}/${name}`);
       if (present.has(key)) return;
       throw resticErrors.noRepository({
         message: `Snapshot ${snapshot.slice(0, 8)} is missing in the repository ${locationText(address)}.`,
@@ -65,8 +81,9 @@ export function openDataReader(options: ReadingOptions): DataReader {
     },
     async assertUnpackable(at, bucket, signal) {
       await this.assertPresent(at, signal);
-      const { assertOwnBucket } = await import('./inPlace/helperRestore');
-      assertOwnBucket(await open(at.repository, signal), bucket);
+      const repository = await open(at.repository, signal);
+      if (repository instanceof RemoteRepository)
+        repository.helpersGetKeys = repository.place.address === bucket;
     },
     async folderOf({ repository }, signal) {
       const { address } = (await open(repository, signal)).place;

@@ -39,7 +39,7 @@ export function createVerifyOperation({ record, threaded }: Runtime) {
     ) {
       const path = source.kind === 'file' ? source.path : (backup?.path ?? name);
       const since = sharedReadingSince(undefined, manifest?.verification, context.clock.now());
-      return dataVerifier(path, decryption, { since }, c);
+      return dataVerifier(path, decryption, { since, ...(backup && { backup }) }, c);
     }
     async function read(stored: StoredSource): Promise<VerifyResult> {
       const ofFile = await verifySource(stored, await depsFor(stored), context);

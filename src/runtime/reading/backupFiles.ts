@@ -1,5 +1,4 @@
 import type { Readable } from 'node:stream';
-import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { asCopyAt, backupsOf, idsOf, isUsableFile } from '../../core/backups/backup';
 import { isRemote, joinAddress, locationText, nameInAddress } from '../../core/copies/copyAddress';
@@ -63,7 +62,7 @@ export async function findBackupFiles(
 
   function sourceOf(file: BackupFile): BackupSource {
     const { location, manifest } = file;
-    const openData = file.hasHiddenData ? () => rejectHiddenData(file) : dataNextTo(file.path);
+    const openData = dataNextTo(file.path, file.hasHiddenData && manifest);
     if (location === undefined) {
       const onDamage = (damage: ErrorInfo) =>
         recordLocalDamage(backupFolder, file, damage, context);
@@ -128,11 +127,6 @@ export async function findBackupFiles(
   }
 
   return { backupFolder, named: named && sourceOf(named), usable, lastResort, any };
-}
-
-function rejectHiddenData({ path }: BackupFile): Promise<never> {
-  const message = `Files that the copy ${locationText(path)} needs were deleted or overwritten. The bucket keeps their older versions.`;
-  return Promise.reject(copyErrors.hiddenData({ message }));
 }
 
 /** Finds the file with the reference's ID. The other files of its cluster are listed only on demand. */

@@ -20,7 +20,7 @@ const SEARCH_BYTES = 1024 ** 3;
 export function dataVerifier(
   path: string,
   decryption: DecryptionSecrets,
-  request: ExamineRequest,
+  { backup, ...request }: ExamineRequest & Pick<StoredSource, 'backup'>,
   context: RunContext,
 ): DataVerifier {
   return async (data) => {
@@ -30,8 +30,12 @@ export function dataVerifier(
         next: 'Name the backup by its ID or its path.',
       });
     }
-    const { verifyData } = await import('../../restic/upkeep/verifyData');
     const backups = folderOfFile(path);
+    if (backup?.hasHiddenData) {
+      const { verifyHiddenCopy } = await import('../../restic/read/remote/hiddenCopy');
+      return verifyHiddenCopy({ backups, manifest: backup.manifest }, context);
+    }
+    const { verifyData } = await import('../../restic/upkeep/verifyData');
     const { state } = userFolders(process.env);
     const encryptor = await loadEncryptor();
     const cluster = await clusterIn(backups, context);
@@ -60,6 +64,8 @@ export async function dataDamageBehind(
   const data = (stored.backup?.manifest ?? stored.manifest)?.incremental;
   if (!data || !hasCode(error, /^restic\.(failed|noRepository)$|^core\.restoreIncomplete$/))
     return undefined;
+  // Verifying hidden versions downloads all of them, and the error already names a damaged one.
+  if (stored.backup?.hasHiddenData) return undefined;
   const isLocal = !isRemote(path) && data.repositories.every(({ address }) => !address);
   const maxBytes = isLocal ? SEARCH_BYTES : 0;
   const request = { since: Infinity, maxBytes, failure: messageOf(error) };

@@ -1,5 +1,6 @@
 import { dirname, resolve } from 'node:path';
 import { isRemote, joinAddress, splitAddress } from '../../core/copies/copyAddress';
+import type { Manifest } from '../../core/model';
 import type { StoredSource } from '../../core/operations/storedSource';
 import { userFolders } from '../environment/userFolders';
 
@@ -9,11 +10,20 @@ export function folderOfFile(path: string): string {
   return remote ? joinAddress(remote.address, remote.cluster) : dirname(resolve(path));
 }
 
-/** Returns `openData` for the file with this path or remote address. */
-export function dataNextTo(path: string): NonNullable<StoredSource['openData']> {
+/** Returns `openData` for the file with this path or remote address. @param hiddenCopy as in `ReadingOptions` */
+export function dataNextTo(
+  path: string,
+  hiddenCopy?: Manifest,
+): NonNullable<StoredSource['openData']> {
   return async ({ encryptor, decryption }) => {
     const { openDataReader } = await import('../../restic/read/dataReader');
     const { state } = userFolders(process.env);
-    return openDataReader({ backups: folderOfFile(path), state, encryptor, decryption });
+    return openDataReader({
+      backups: folderOfFile(path),
+      state,
+      encryptor,
+      decryption,
+      hiddenCopy,
+    });
   };
 }

@@ -183,7 +183,7 @@ describe('copies of incremental backups', function () {
     }
   });
 
-  it('refills from the older versions of a locked bucket, and continues in that repository', async () => {
+  it('restores and refills from the older versions of a locked bucket, and continues in that repository', async () => {
     const Bucket = 'attacked';
     const to = await lockedBucket(Bucket);
     await commands.copy({ to });
@@ -193,7 +193,12 @@ describe('copies of incremental backups', function () {
         await minio.client.send(new PutObjectCommand({ Bucket, Key, Body: Buffer.alloc(bytes) }));
     }
     await rm(site.backups, { recursive: true });
-    await assert.rejects(readFrom(to, first), { code: 'copies.hiddenData', next: /refill/ });
+    assert.equal(await readFrom(to, first), 'one');
+    await site.engine.docker('volume', 'rm', 'data');
+    await site.fixture.restore({ ...first.ref, cluster: 'prod', locations: [to] }, site.cluster);
+    assert.equal(await site.inVolume('data', 'cat note'), 'one');
+    await rm(site.backups, { recursive: true, force: true });
+    await site.inVolume('data', 'printf two > note');
     assert.deepEqual(await commands.refill(to), { refilled: [first.ref.id], failed: [] });
     const next = await site.backUp();
     assert.deepEqual(next.data.repositories, first.data.repositories);
@@ -241,7 +246,7 @@ describe('copies of incremental backups', function () {
     );
   });
 
-  it('copies a repository that is in a bucket, and refills that bucket', async () => {
+  it('copies a repository that is in a bucket, restores from the copy, and refills that bucket', async () => {
     const to = inSite('from bucket');
     const stop = await forwardInto(site.engine, minio.endpoint);
     try {
@@ -249,9 +254,13 @@ describe('copies of incremental backups', function () {
       const address = bucket('backups/live');
       site.configure({ incremental: { repository: address } });
       const made = await site.backUp();
-      await commands.copy({ to });
+      const remote = bucket('backups/of bucket');
+      for (const one of [remote, to]) await commands.copy({ to: one });
       await minio.mc('rm', '--recursive', '--force', 'minio/backups/live');
       assert.equal(await readFrom(to, made), 'two');
+      await site.engine.docker('volume', 'rm', 'data');
+      await site.fixture.restore({ ...made.ref, locations: [remote] }, site.cluster);
+      assert.equal(await site.inVolume('data', 'cat note'), 'two');
       await rename(site.backups, inSite('gone'));
       assert.deepEqual((await commands.refill(to, address)).failed, []);
       const next = await site.backUp();

@@ -30,7 +30,7 @@ function assertRoomForSafetyBackup({ cluster, items }: AnyPlan): void {
   if (noRoom === undefined) return;
   throw coreErrors.notRestorable({
     message: `${noRoom.title}: ${noRoom.detail ?? ''} Nothing was changed in "${cluster}".`,
-    next: 'Make the backup folder writable, or free up space for it. To continue without a safety backup, add --no-safety-backup.',
+    next: 'Make the backup folder writable, or free up space for it. If it is lost, "restore" creates it with --new-backup-folder. To continue without a safety backup, add --no-safety-backup.',
   });
 }
 

@@ -29,6 +29,7 @@ import { confirmAndRestore, type RestoreOptions } from './confirmAndRestore';
 
 interface Options extends RestoreOptions, DecryptionOptions, SecretValueOptions, KeyOptions {
   to?: string;
+  newBackupFolder?: boolean;
   checkTokenEnv?: string;
 }
 
@@ -41,6 +42,7 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
     .option('--dry-run', 'show the plan, then exit')
     .option('--yes', 'do not ask for confirmation')
     .option('--no-safety-backup', 'do not make a safety backup first')
+    .option('--new-backup-folder', 'if the backup folder is lost, create it for the safety backup')
     .option(
       '--check-token-env <name>',
       'environment variable with the token to check the restore with, if the restore replaces the tokens',
@@ -97,6 +99,10 @@ export function restoreCommand(program: Command, withCli: WithCli): void {
         document: { source: sourceDocument(source) },
         checkToken,
       };
+      if (options.newBackupFolder && !options.dryRun) {
+        const { backupFolder } = config;
+        await (await cli.operations()).beginBackupFolder({ backupFolder }, context);
+      }
       const id = (await confirmAndRestore(cliWithKeys, target, options))?.safetyBackup;
       if (id !== undefined)
         await copyNewBackups(cli, [{ config, id, isHosted: false, isSafety: true }]);
@@ -143,6 +149,7 @@ export async function restoreHostedBackup(
 /** The options that have no effect if a platform restores its own backups. */
 const BACKUP_FOLDER_ONLY_OPTIONS = {
   only: '--only',
+  newBackupFolder: '--new-backup-folder',
   except: '--except',
   conflict: '--conflict',
   conflictOf: '--conflict-of',

@@ -1,6 +1,4 @@
 import * as z from 'zod';
-import { advise, commandPart } from '../../../core/advice';
-import { isRemote, locationText } from '../../../core/copies/copyAddress';
 import { throwIfCancelled } from '../../../core/errors';
 import type { HelperShell, RunContext } from '../../../core/ports';
 import { asError, tryParse } from '../../../core/util/catchErrors';
@@ -9,6 +7,9 @@ import { reasonOf } from '../../output';
 import type { Repository } from '../../repository';
 import { runInHelper, STALL_MINUTES } from '../../helper/helperRun';
 import { serveRepository } from '../../helper/tunnel';
+import { RemoteRepository } from '../remote/remoteRepository';
+import { serveToHelper } from '../remote/serveFiles';
+import { VerifiedFiles } from '../remote/verifiedFiles';
 import { runScript } from './helperFiles';
 
 const PROBE_SECONDS = 30;
@@ -33,16 +34,9 @@ const messageSchema = z.union([
   }),
 ]);
 
-/** A helper gets the keys of the bucket that helpers write to, but never those of a location. */
-export function assertOwnBucket(
-  { place: { address } }: Repository,
-  ownBucket: string | undefined,
-): void {
-  if (!isRemote(address) || address === ownBucket) return;
-  throw resticErrors.noRepository({
-    message: `The cluster can't read the data at ${locationText(address)}.`,
-    next: advise`Get the backup into the backup folder with ${commandPart('refill', 'refill')}, and restore it from there.`,
-  });
+/** Whether a helper reads the repository itself. Any other reaches it through this machine. */
+export function isHelpersBucket(repository: Repository): boolean {
+  return repository instanceof RemoteRepository && repository.helpersGetKeys;
 }
 
 /** As `DataReader.assertReachable`. restic itself would try again for 15 minutes. */
@@ -50,7 +44,7 @@ export async function assertReachable(
   target: { repository: Repository; shell: HelperShell },
   context: RunContext,
 ): Promise<void> {
-  if (isRemote(target.repository.place.address))
+  if (isHelpersBucket(target.repository))
     await readInHelper(
       target,
       { purpose: 'open the bucket', args: ['cat', 'config'], isProbe: true },
@@ -116,22 +110,31 @@ export async function readInHelper(
       });
     }
   };
-  const code = await runInHelper(target, {
-    args: ['--json', '--no-lock', '--cache-dir=/tmp/cache', ...args],
-    onLine,
-    serve: (connection) =>
-      serveRepository(
-        target.repository.place.address,
-        connection,
-        (error) => stop.abort(error),
-        signal,
-        'read',
-      ),
-    signal,
-  }).catch((error: unknown) => stop.abort(error));
+  const run = { args: ['--json', '--no-lock', '--cache-dir=/tmp/cache', ...args], onLine, signal };
+  const onFailure = (error: unknown) => stop.abort(error);
+  const code = await runWithRepository(target, run, onFailure).catch(onFailure);
   clearTimeout(stall);
   throwIfCancelled(context.signal);
   if (stop.signal.aborted) throw asError(stop.signal.reason);
   if (code !== 0) throw failure(said.error ?? said.last ?? `it exited with ${String(code)}`);
   return said.count ?? 0;
+}
+
+async function runWithRepository(
+  { repository, shell }: { repository: Repository; shell: HelperShell },
+  run: Omit<Parameters<typeof runInHelper>[1], 'serve'>,
+  onFailure: (error: Error) => void,
+): Promise<number> {
+  const { address } = repository.place;
+  if (!(repository instanceof RemoteRepository) || repository.helpersGetKeys) {
+    return runInHelper(
+      { repository, shell },
+      { ...run, serve: (to) => serveRepository(address, to, onFailure, run.signal, 'read') },
+    );
+  }
+  const files = await VerifiedFiles.open(address, repository.hiddenFiles, run.signal);
+  return runInHelper(
+    { repository: repository.withoutAddress(), shell },
+    { ...run, serve: (to) => serveToHelper(files, to, onFailure) },
+  ).finally(() => files.close());
 }

@@ -1,6 +1,5 @@
 import { devNull } from 'node:os';
 import { posix } from 'node:path';
-import { isRemote } from '../../../core/copies/copyAddress';
 import type {
   HelperShell,
   RunContext,
@@ -12,7 +11,7 @@ import { resticErrors } from '../../errors';
 import { literalPattern } from '../../patterns';
 import { Clearing, type Step } from './clearing';
 import { diskOf, HelperList, runScript, unknownBecause } from './helperFiles';
-import { readInHelper } from './helperRestore';
+import { isHelpersBucket, readInHelper } from './helperRestore';
 import { listLive } from './liveEntries';
 import { pairsOf } from './pairs';
 import { noFolderError, type SavedEntries } from './savedEntries';
@@ -225,7 +224,7 @@ export async function assertReadable(
   const { signal, progress } = context;
   progress({ phase });
   const paths = await pathsToRead(saved, request, signal);
-  if (isRemote(repository.place.address)) {
+  if (isHelpersBucket(repository)) {
     return withShell(async (shell) => {
       for (const path of paths) {
         const args = ['dump', '--target=/dev/null', snapshot, path];

@@ -1,3 +1,4 @@
+import { isRemote } from '../../../../core/copies/copyAddress';
 import type { ItemSelector } from '../../../../core/model';
 import { selectorPath } from '../../../../core/restoreChoices';
 import type { RestoreRecord, WayOut } from '../../../../core/restoreRecord';
@@ -36,8 +37,9 @@ function wayIn(namespace: string, way: WayOut): WayOut | undefined {
   );
   const all: ItemSelector[] = [{ kind: 'namespace', name: namespace }];
   const only = (choices.only ?? all).filter((one) => isOwn(selectorPath(one)));
-  if (path !== undefined || !/^[\w-]+$/.test(backup) || isRenamed || only.length === 0)
-    return undefined;
+  // A copy's address is left out, because a tenant could change it. Its ID finds it at the configured locations.
+  const isFile = path !== undefined && !isRemote(path);
+  if (isFile || !/^[\w-]+$/.test(backup) || isRenamed || only.length === 0) return undefined;
   return {
     backup,
     choices: defined({

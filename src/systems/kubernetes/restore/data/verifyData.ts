@@ -44,6 +44,8 @@ export async function verifyData(
       first.id === content.id
         ? undefined
         : own.flatMap((one) => relatedFiles(pathIn(content, one)));
+    const bucket = incremental?.repositories.find(({ name }) => name === content.repository);
+    await data.assertUnpackable(content, bucket?.address, context.signal);
     await data.assertReadable(
       shellNextTo(run, targetOf(first)),
       unpackRequest({ content, paths }, 'Verifying'),

@@ -43,6 +43,12 @@ describe("A namespace's part of a restore's record", () => {
     for (const way of ways) assert.deepEqual(partIn('shop', recordWith(way)).finish, []);
   });
 
+  it("finishes a restore from a copy by the backup's ID, without the copy's address", () => {
+    const { finish } = partIn('shop', recordWith({ path: 's3://copies/prod/monday' }));
+    assert.deepEqual(finish, partIn('shop', recordWith({})).finish);
+    assert.equal(finish.length, 1);
+  });
+
   it("gets the administrator's ways out until another namespace has finished", () => {
     const whole = recordWith({});
     const shop = partIn('shop', whole);
