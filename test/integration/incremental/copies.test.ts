@@ -247,19 +247,21 @@ describe('copies of incremental backups', function () {
   });
 
   it('copies a repository that is in a bucket, restores from the copy, and refills that bucket', async () => {
-    const to = inSite('from bucket');
+    const to = bucket('backups/from bucket');
     const stop = await forwardInto(site.engine, minio.endpoint);
     try {
       await rm(site.backups, { recursive: true });
       const address = bucket('backups/live');
       site.configure({ incremental: { repository: address } });
       const made = await site.backUp();
-      const remote = bucket('backups/of bucket');
-      for (const one of [remote, to]) await commands.copy({ to: one });
+      await commands.copy({ to });
       await minio.mc('rm', '--recursive', '--force', 'minio/backups/live');
       assert.equal(await readFrom(to, made), 'two');
       await site.engine.docker('volume', 'rm', 'data');
-      await site.fixture.restore({ ...made.ref, locations: [remote] }, site.cluster);
+      const { operations, context } = commands;
+      const target = { source: made.ref, cluster: site.fixture.cluster(site.cluster) };
+      const plan = await operations.planRestore({ ...target, safetyBackup: false }, context);
+      await operations.restore({ ...target, plan }, context);
       assert.equal(await site.inVolume('data', 'cat note'), 'two');
       await rename(site.backups, inSite('gone'));
       assert.deepEqual((await commands.refill(to, address)).failed, []);
