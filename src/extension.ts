@@ -23,6 +23,7 @@ import type { ClusterEntry } from './vscode/store/clusterStore';
 import { OnDemandStore } from './vscode/store/onDemandStore';
 import { HostedPolicyBackups } from './vscode/store/hostedPolicyBackups';
 import { ScheduledRuns } from './vscode/store/scheduledRuns';
+import { Observer } from './vscode/store/observer';
 import { PolicyStatusStore } from './vscode/store/policyStatusStore';
 import { createDropController } from './vscode/import/dropController';
 import { FocusedRows } from './vscode/tree/focusedRows';
@@ -130,6 +131,7 @@ export function activate(context: vscode.ExtensionContext): Services | undefined
     changes,
     services.statusBar,
     services.schedules,
+    new Observer(services),
     new ProblemNotifier(services, context.globalState),
     tree,
     view,

@@ -2,6 +2,7 @@ import { constants } from 'node:fs';
 import { open } from './fs/retryingFs';
 import { join } from 'node:path';
 import * as z from 'zod';
+import type { Runner } from '../core/backups/observations';
 import { errnoOf } from './errors';
 import { LAST_SCHEDULED_FILE } from './names';
 import { newOwner, ownerHasEnded, ownerSchema } from './locks/processOwner';
@@ -9,7 +10,7 @@ import { readSmallText } from './fs/smallFile';
 
 const KINDS = ['agent', 'editor', 'once'] as const;
 /** What runs the schedules of a cluster; `once` is `agent --once`. */
-export type RunnerKind = (typeof KINDS)[number];
+export type RunnerKind = Runner['kind'];
 
 const runnerRecordSchema = ownerSchema.extend({ at: z.iso.datetime() });
 /** A record is renewed once a minute. The rest allows for clock differences. */
@@ -35,8 +36,8 @@ export async function recordRunner(folder: string, kind: RunnerKind, now: Date):
  * Returns the processes that have run the schedules of the cluster in this folder, newest first. Throws if a record
  * can't be read.
  */
-export async function readRunners(folder: string, now: Date) {
-  const found = [];
+export async function readRunners(folder: string, now: Date): Promise<Runner[]> {
+  const found: Runner[] = [];
   for (const kind of KINDS) {
     try {
       const record = runnerRecordSchema.parse(

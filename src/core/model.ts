@@ -72,6 +72,13 @@ export interface ClusterStatus {
   warnings: string[];
   /** Absent if none was found. */
   unfinished?: UnfinishedRestore[];
+  /**
+   * What a backup would now store as its `source`. If only `keys` differs from a backup's, that backup needs keys which
+   * the cluster has replaced.
+   */
+  origin?: Record<string, string>;
+  /** The IDs of the volumes and namespaces that exist now. */
+  existing?: string[];
 }
 
 /** The cluster's current object counts, by the record types of its format. */

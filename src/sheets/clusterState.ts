@@ -27,6 +27,8 @@ export interface ClusterState extends Pick<PolicyStatus, 'next'> {
   verdict?: Verdict;
   /** The reasons of the verdict, then the other problems, worst first. */
   lines: ClusterProblem[];
+  /** Nothing is known to run the schedules, so `next` is no promise. */
+  isRunnerUnknown?: true;
 }
 
 /** Worst first. Each has its own shape, because colour alone is not enough. */
@@ -65,6 +67,7 @@ export interface Findings {
   policyStatus?: Pick<PolicyStatus, 'lines' | 'next'> | undefined;
   /** Absent if the schedules are running, or there are none. */
   idle?: IdleSchedules | undefined;
+  isRunnerUnknown?: boolean;
 }
 
 export function clusterState(
@@ -84,6 +87,7 @@ export function clusterState(
     severity,
     // The cluster reports more about it than the manifests do.
     ...(reason.code === RESTORE_UNFINISHED && unfinished),
+    ...(reason.code === SCHEDULES_NOT_RUNNING && { next: RUN_SCHEDULES }),
     isReason: true,
   }));
   const error = health.state === 'unreachable' ? health.error : undefined;
@@ -91,7 +95,7 @@ export function clusterState(
   // The cause comes before its effects.
   const others = applicableEntries([
     !reasons.some(({ code }) => code === RESTORE_UNFINISHED) && unfinished,
-    idle && idleSchedulesProblem(idle),
+    !reasons.some(isNotRunning) && idle && idleSchedulesProblem(idle),
     ...(policyStatus?.lines ?? [])
       // Schedules that are off have made no backup since then, so it would be said twice.
       .filter(({ code }) => code !== 'missed' || idle?.since === undefined)
@@ -103,8 +107,13 @@ export function clusterState(
         next: 'Bring its servers back online. Until then, no backup can be made.',
       }),
   ]).sort((a, b) => SEVERITY_RANKS[a.severity] - SEVERITY_RANKS[b.severity]);
-  return { lines: [...reasons, ...others], ...defined({ verdict, next: policyStatus?.next }) };
+  const lines = [...reasons, ...others];
+  const next = lines.some(isNotRunning) ? undefined : policyStatus?.next;
+  const isUnsure = next !== undefined && findings.isRunnerUnknown === true;
+  return { lines, ...defined({ verdict, next }), ...(isUnsure && { isRunnerUnknown: true }) };
 }
+
+const isNotRunning = ({ code }: ClusterProblem) => code === SCHEDULES_NOT_RUNNING;
 
 /** Returns how every view shows a cluster's verdict. */
 export function verdictDisplay(
@@ -151,6 +160,8 @@ export function nextBackupText(next: number, now: Date): string {
 
 /** The code of the problem that a button can fix. */
 export const SCHEDULES_NOT_RUNNING = 'notRunning';
+const RUN_SCHEDULES =
+  'Run them in this editor, or start an agent on a server (cluster-backup agent).';
 
 function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
   const evidence =
@@ -163,7 +174,7 @@ function idleSchedulesProblem({ since }: IdleSchedules): ClusterProblem {
     'schedules off',
     {
       message: `Schedules don't seem to be running: ${evidence}.`,
-      next: 'Run them in this editor, or start an agent on a server (cluster-backup agent).',
+      next: RUN_SCHEDULES,
     },
   );
 }

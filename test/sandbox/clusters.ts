@@ -3,7 +3,8 @@ import { delimiter, join } from 'node:path';
 import { repositoryRoot } from '../programs/folders';
 import type { Log } from '../programs/log';
 import { MissingPart } from '../programs/missingPart';
-import { plainEnvironment, run } from '../programs/processes';
+import { plainEnvironment, run, startProcess } from '../programs/processes';
+import type { RunningProcess } from '../programs/processes';
 import { startConsulCluster } from './consulCluster';
 import { startSwarmCluster, startUcpMockCluster } from './dockerClusters';
 import { startNomadCluster, startVaultCluster } from './hashicorpClusters';
@@ -36,6 +37,7 @@ export const STARTERS: Starters = {
 };
 
 const CONFIGURATION = 'cluster-backup.jsonc';
+const CLI = join(repositoryRoot, 'dist', 'cli.js');
 
 /**
  * Starts one cluster of each type that can run here, gives it a history, and writes their configuration below `work`.
@@ -94,8 +96,20 @@ function configurationText(clusters: readonly SampleCluster[]): string {
 
 /** Runs the command line in the sandbox, and returns its output. */
 export function runCli({ folder, env }: Sandbox, ...args: string[]): Promise<string> {
-  const cli = join(repositoryRoot, 'dist', 'cli.js');
-  return run(process.execPath, [cli, '--config', join(folder, CONFIGURATION), ...args], {
+  return run(process.execPath, [CLI, '--config', join(folder, CONFIGURATION), ...args], {
+    env: { ...plainEnvironment(), ...env },
+  });
+}
+
+/** Runs the schedules of all clusters but the swarm, which shows a cluster at risk. */
+export async function startSampleAgent({
+  folder,
+  clusters,
+  env,
+}: Sandbox): Promise<RunningProcess> {
+  const file = join(folder, '.agent.jsonc');
+  await writeFile(file, configurationText(clusters.filter(({ name }) => name !== 'swarm')));
+  return startProcess(process.execPath, [CLI, '--config', file, 'agent', '--no-listen'], {
     env: { ...plainEnvironment(), ...env },
   });
 }

@@ -8,7 +8,7 @@ import { bareSettings, serveVSCode } from '../programs/editor/codeServer';
 import { repositoryRoot, temporaryFolder } from '../programs/folders';
 import { MissingPart } from '../programs/missingPart';
 import { findOnPath, startProcess } from '../programs/processes';
-import { type Sandbox, homeIn, startClusters } from './clusters';
+import { type Sandbox, homeIn, startClusters, startSampleAgent } from './clusters';
 
 /** Prints a line with the seconds since the start, to show which steps are slow. */
 const log = (text: string) =>
@@ -181,6 +181,8 @@ async function startSandbox(
   process.env['CLUSTER_BACKUP_HOME'] = homeIn(work.path);
   log('Starting the sample clusters');
   const sandbox = await startClusters(work.path, log, (stop) => stops.push(stop));
+  const agent = await startSampleAgent(sandbox);
+  stops.push(() => agent.stop());
   await installed;
   const code = findOnPath('code');
   const editor =

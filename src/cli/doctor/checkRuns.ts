@@ -8,13 +8,11 @@ import { unfinishedText } from '../../core/operations/replace/unfinishedText';
 import { waysOutAdvice } from '../../core/operations/replace/waysOut';
 import { policyKey } from '../../core/policy/effectivePolicy';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
-import { backupDueOf } from '../../core/schedule/backupDue';
+import { START_AGENT, runnerName, scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
 import { ageText, counted } from '../../text/figures';
 import type { CheckFinding } from './check';
 import type { Cli } from '../cli';
 import { resolveClusterSecrets } from '../secrets';
-
-const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
 
 /** Checks that something runs the schedules, on any machine that shares the backup folder. */
 export async function checkSchedules(
@@ -27,36 +25,22 @@ export async function checkSchedules(
   const runners = await (
     await import('../../backupFolder/runners')
   ).readRunners(join(backupFolder, name), now);
-  const scheduled = backups.filter((one) => one.scheduled);
-  const isOnTime = (candidates: PolicyBackup[]) =>
-    candidates.length > 0 &&
-    backupDueOf(policy, policyKey(cluster), candidates, now)?.missedSince === undefined;
-  // Cron counts as active for as long as a backup made at its last run would be on time.
-  const isRecent = (created: number) =>
-    isOnTime(backups.slice(0, 1).map((one) => ({ ...one, created })));
-  const active = runners.find(
-    ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isRecent(at)),
-  );
-  const last = active ?? runners[0];
-  const runnerText = last
-    ? `${RUNNER_NAMES[last.kind]} on ${last.host}, last seen ${ageText(last.at, now)}`
-    : '';
-  if (active)
-    return [
-      { state: 'ok', message: `The schedules are run by ${runnerText}.`, runner: active.kind },
-    ];
-  const next =
-    'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
-  // A runner can make backups for up to a minute after it last recorded itself in the backup folder.
-  if (isOnTime(scheduled.filter(({ created }) => created > (last?.at ?? 0) + 120_000))) {
+  const found = scheduleRunnerOf({ policy, key: policyKey(cluster) }, runners, backups, now);
+  if (found === undefined) return [];
+  if (found.state === 'unrecorded') {
     const message =
       'It is not known what runs the schedules: the backups are on time, but the backup folder has no record of what makes them. Earlier releases write no such record.';
-    return [
-      { state: 'warning', message, next: `Update the agent, if there is one. Otherwise: ${next}` },
-    ];
+    const next = `Update the agent, if there is one. Otherwise: ${START_AGENT}`;
+    return [{ state: 'warning', message, next }];
   }
-  const message = `Nothing runs the schedules.${last ? ` They were run by ${runnerText}.` : ''}`;
-  return [{ state: 'warning', message, next, runner: 'none' }];
+  const { runner } = found;
+  const runBy = runner && `run by ${runnerName(runner)}, last seen ${ageText(runner.at, now)}.`;
+  if (found.state === 'active')
+    return [
+      { state: 'ok', message: `The schedules are ${runBy ?? ''}`, runner: found.runner.kind },
+    ];
+  const message = `Nothing runs the schedules.${runBy ? ` They were ${runBy}` : ''}`;
+  return [{ state: 'warning', message, next: START_AGENT, runner: 'none' }];
 }
 
 /** Checks what interrupted runs have left in the cluster. Changes nothing. */

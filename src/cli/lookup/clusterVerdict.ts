@@ -1,11 +1,14 @@
 import type { Backup } from '../../core/backups/backup';
 import type { BackupList, LocationsToList } from '../../core/backups/backupList';
+import { newestRestorable } from '../../core/backups/restorable';
+import { withUnopened } from '../../core/backups/observations';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { Verdict } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
 import { fromErrorInfo } from '../../core/errors';
 import type { ErrorInfo } from '../../core/errors';
 import type { Cli } from '../cli';
+import { resolveDecryptionSecrets } from '../secrets';
 import { listBackupsOf } from './clusterBackups';
 import { listPlatformInTime } from './hostedBackups';
 
@@ -47,9 +50,23 @@ export async function judgeCluster(
   let list = await listBackupsOf(cli, cluster, { ...options, skipImport: true });
   if (list.unknown.some(({ what }) => what === 'import'))
     list = await listBackupsOf(cli, cluster, options);
+  list = withUnopened(list, await testSecrets(cli, cluster, list));
   const verdict = verdictOf(list, judgedCluster(cluster), services.clock.now());
   const reasons = verdict.reasons.map(({ advice, ...reason }) =>
     advice ? { ...reason, next: cli.out.adviceText(advice) } : reason,
   );
   return { list, verdict: { ...verdict, reasons } };
+}
+
+/** Tests the passphrase or key on the newest restorable backup. Without them, nothing is known. */
+async function testSecrets(cli: Cli, cluster: ClusterConfig, { backups }: BackupList) {
+  if (cluster.encryption === 'none') return undefined;
+  const secrets = await resolveDecryptionSecrets({ ...cli, interactive: false }, cluster).catch(
+    () => undefined,
+  );
+  if (secrets === undefined) return undefined;
+  const { findUnopened } = await import('../../runtime/cluster/unopenedBackup');
+  const { clock, folders } = cli.services;
+  const backup = newestRestorable(backups, cluster, clock.now());
+  return findUnopened(backup, secrets, (await folders()).state);
 }

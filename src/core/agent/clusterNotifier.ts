@@ -18,6 +18,8 @@ import { LASTING } from '../protection/reasons';
 export type Failure = Pick<ErrorInfo, 'code' | 'message' | 'next'>;
 
 const VERDICT_RANKS = { restorable: 0, atRisk: 1, unknown: 2, notRestorable: 3 };
+/** These are reported even if the verdict was no better before, because no run may fail for a long time. */
+const KEY_REASONS: readonly VerdictReason['code'][] = ['keysChanged', 'notOpened'];
 
 /** Turns the results of a cluster's work into problems that open and are solved. */
 export class ClusterNotifier {
@@ -31,12 +33,11 @@ export class ClusterNotifier {
 
   /** Forgets the problems of work that the policy no longer asks for, and that so can never succeed. */
   policyRead(policy: PolicyConfig): void {
-    const { schedules = [], after = [], copies = [], verify, drill } = policy;
+    const { schedules = [], after = [], copies = [], drill } = policy;
     const unwanted = [
       ...(schedules.length === 0 ? ['backup', 'missed', 'incomplete', 'hook'] : []),
       ...(after.length === 0 ? ['hook'] : []),
       ...(hasRetentionLimits(policy) ? [] : ['prune']),
-      ...(verify === undefined ? ['verification'] : []),
       ...(drill === undefined ? ['rehearsal'] : []),
     ];
     for (const key of [...this.memory.all.keys()]) {
@@ -47,6 +48,11 @@ export class ClusterNotifier {
     for (const target of copies) {
       if (!copyScheduleOf(policy, target)) this.problems.forget(`copyCheck ${target.to}`);
     }
+  }
+
+  /** As `policyRead`, for a cluster whose backups are not verified on a schedule. */
+  notVerifying(): void {
+    this.problems.forget('verification');
   }
 
   /** @param isUsedUp there is no retry before the next scheduled time */
@@ -157,6 +163,9 @@ export class ClusterNotifier {
       // Such a cluster may never have been restorable, and only the user can change that.
       const text = `Backups of "${this.name}" lack ${reasons.some(({ code }) => LASTING.has(code)) ? 'a part of the cluster' : 'folders'}.`;
       this.problems.open('verdict', { kind: 'verdictWorse', text });
+    } else if (reasons.some((one) => KEY_REASONS.includes(one.code) && !this.hasReported(one))) {
+      const text = `The newest backup of "${this.name}" needs another passphrase or other keys.`;
+      this.problems.open('verdict', { kind: 'verdictWorse', text });
     }
     this.verdictSent(state);
   }
@@ -164,6 +173,8 @@ export class ClusterNotifier {
   private hasReported({ code }: VerdictReason): boolean {
     const open = this.problems.all.map(([key]) => key);
     if (code === 'overdue') return open.includes('backup') || open.includes('missed');
+    if (code === 'notOpened') return open.includes('backup') || open.includes('verification');
+    if (code === 'dataUnread') return open.includes('verification');
     // The copy run that the damage starts reports it.
     if (code === 'copyDamaged') return true;
     if (code === 'notCopied') return open.some((key) => key.startsWith('copy '));

@@ -7,11 +7,13 @@ import type { ErrorInfo } from '../errors';
 import type { Verification } from '../model';
 import type { PolicyBackup } from '../backups/policyBackup';
 import { rehearsalState } from '../policy/rehearsalDue';
+import { verifyScheduleOf } from '../schedule/verificationDue';
 import type { VerifySchedule } from '../schedule/verificationDue';
 import type { BackupDue } from '../schedule/backupDue';
 import { flawsText } from '../backups/halfRestored';
 import { runBackupWithHooks, runHooksAfter, failureOf, PruneScheduler, RunHistory } from './runs';
 import { backupMetricsOf } from './clusterMetrics';
+import { KeyWatch } from './keyWatch';
 import { NextBackup } from './nextBackup';
 import { ClusterNotifier } from './clusterNotifier';
 import { ClusterMemory } from './clusterMemory';
@@ -76,6 +78,7 @@ export class ClusterRunner {
   readonly verifyStallGuard: StallGuard;
   private readonly record = new RunHistory();
   private readonly problem: ClusterProblem;
+  private readonly keyWatch: KeyWatch;
 
   constructor(
     public cluster: AgentCluster,
@@ -92,6 +95,7 @@ export class ClusterRunner {
     this.copyLosses = new CopyLossNotifier(cluster.name, this.openProblems);
     this.copies = new NextCopy(this.memory, () => this.copyFacts(), agent.isOnce);
     this.problem = new ClusterProblem(this.notices, agent.isOnce);
+    this.keyWatch = new KeyWatch(deps);
     this.stallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
     this.verifyStallGuard = new StallGuard(deps.clock, agent.stallTimeoutMs);
     this.prunes = new PruneScheduler(deps, this.notices, this.stallGuard);
@@ -107,6 +111,8 @@ export class ClusterRunner {
       if (this.isBackingUp || this.isPruneDue()) {
         await this.agent.slots.take((slot) => this.runDueWork(stops, slot));
       }
+      if (this.canWork && (await this.keyWatch.check(this.cluster, stops.soft)))
+        await this.listBackups();
       const due = this.due();
       // Don't report a missed backup that is about to be made.
       if (due?.missedSince !== undefined && !this.isDueNow())
@@ -129,7 +135,7 @@ export class ClusterRunner {
 
   /** How often the backups are verified; undefined means never. */
   get verifySchedule(): VerifySchedule | undefined {
-    return this.canWork ? this.cluster.policy.verify : undefined;
+    return this.canWork ? verifyScheduleOf(this.cluster.policy, this.backups) : undefined;
   }
 
   /** The backup whose restore is due for a rehearsal. */
@@ -157,12 +163,14 @@ export class ClusterRunner {
     const checked = Date.parse(at);
     const before = this.backups.find((backup) => backup.id === id);
     this.backups = this.backups.map((b) => (b.id === id ? { ...b, check: result, checked } : b));
-    if (before?.check !== result) this.verdict.markOutdated();
+    const wasUnread = this.verdict.current.reasons.some(({ code }) => code === 'dataUnread');
+    const isNews = before?.check !== result || wasUnread;
+    if (isNews) this.verdict.markOutdated();
     this.notices.backupsListed(this.backups);
-    if (before?.check === result) return;
+    if (!isNews) return;
     // The new result may unblock pruning.
     this.prunes.request();
-    this.wakeAt = this.nextTurn();
+    this.wakeAt = wasUnread ? this.now() : this.nextTurn();
   }
 
   state(checking: { since: number } | undefined): AgentClusterState {
@@ -199,6 +207,7 @@ export class ClusterRunner {
       if (this.cluster.problem === undefined) this.notices.policyRead(this.cluster.policy);
       list = await this.deps.work.backups(this.cluster);
       this.verdict.listed(list);
+      this.keyWatch.listed(list);
       this.backups = scheduleBackupsOf(list, this.cluster.schedulesMake === 'platformBackups');
       this.next.listed(this.backups, this.now());
       this.problem.listError = undefined;
@@ -218,6 +227,8 @@ export class ClusterRunner {
     if (before !== undefined) {
       this.deps.log.info(`${this.cluster.name}: its backups can be read again.`);
     }
+    if (this.cluster.problem === undefined && this.verifySchedule === undefined)
+      this.notices.notVerifying();
     this.notices.lossesListed(list);
     this.notices.backupsListed(this.backups);
     this.copies.backupsListed(this.now());

@@ -54,6 +54,8 @@ export interface AgentWork {
     cluster: AgentCluster,
     forVerdict?: { signal: AbortSignal },
   ): Promise<BackupList<PolicyBackup>>;
+  /** Asks the cluster for its status, which the next listing includes. */
+  checkHealth?(cluster: AgentCluster, signal: AbortSignal): Promise<void>;
   /**
    * Runs `scheduledBackup`. Returns undefined if another agent has already made the backup.
    *

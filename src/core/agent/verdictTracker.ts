@@ -101,7 +101,8 @@ export class VerdictTracker {
     this.listing?.abort();
     this.listing = undefined;
     this.isOutdated = false;
-    this.list = list;
+    // This agent runs the schedules, whether or not it could record that.
+    this.list = list && { ...list, observed: { ...list.observed, runners: undefined } };
     for (const callback of this.waiting.splice(0)) callback();
   }
 

@@ -4,6 +4,7 @@ import type { BackupFile, HostedListing } from '../model';
 import type { PolicyBackup } from './policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
 import type { Undelivered } from '../ports/backupFolder';
+import type { Observations } from './observations';
 import { asCopyAt, factsOfBackup, newerFirst } from './backup';
 import type { Backup } from './backup';
 import { backupsWithPauses } from './backupsWithPauses';
@@ -22,6 +23,7 @@ export interface BackupList<B extends PolicyBackup = Backup> {
   acknowledged?: VanishedBackup[];
   /** Notifications about the cluster that were not delivered. */
   undelivered?: Undelivered[] | undefined;
+  observed?: Observations | undefined;
   /** Where there may be more backups. */
   unknown: UnknownPart[];
 }

@@ -107,7 +107,9 @@ export const policySchema = z
           ),
       })
       .optional()
-      .describe('Regular verification of the backups in the backup folder, and of their copies.'),
+      .describe(
+        'Regular verification of the backups in the backup folder, and of their copies. Default: every 90 days if there are incremental backups, without the copies.',
+      ),
     before: z
       .array(beforeHookSchema)
       .optional()

@@ -12,6 +12,22 @@ const SHARED_BY_HAND_MS = 6 * 3_600_000;
 
 export type VerifySchedule = NonNullable<PolicyConfig['verify']>;
 
+/** New data is read after each backup. The interval is long, because all other data is read about twice in it. */
+export const INCREMENTAL_DEFAULT: VerifySchedule = { every: '90d' };
+
+/**
+ * Returns how often the backups in a cluster's backup folder are verified; undefined means never. Incremental backups
+ * have a default, because making them does not read what was stored.
+ */
+export function verifyScheduleOf(
+  policy: Pick<PolicyConfig, 'verify'> | undefined,
+  backups: readonly Pick<PolicyBackup, 'incremental'>[],
+): VerifySchedule | undefined {
+  return (
+    policy?.verify ?? (backups.some((one) => one.incremental) ? INCREMENTAL_DEFAULT : undefined)
+  );
+}
+
 /** Whether a backup's last verification is older than the policy allows. Missing files can't be verified. */
 export function isVerificationOverdue(
   schedule: VerifySchedule,

@@ -11,6 +11,10 @@ import type { PolicyBackup } from '../backups/policyBackup';
 import { backupDueOf } from '../schedule/backupDue';
 import { applicableEntries } from '../sheet';
 import type { BackupList, UnknownPart } from '../backups/backupList';
+import { MIN_RUN_MS } from '../schedule/scheduleRunner';
+import { keysChangedReason, unopenedReason } from './keyReasons';
+import { notRunningReason } from './notRunning';
+import { unreadDataReason } from './unreadData';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
 import { halfRestoredReason, unfinishedRestoreReason } from './restoreReasons';
@@ -43,6 +47,10 @@ export interface VerdictReason {
     | 'halfRestored'
     | 'undated'
     | 'overdue'
+    | 'notRunning'
+    | 'notOpened'
+    | 'keysChanged'
+    | 'dataUnread'
     | 'copyDamaged'
     | 'undelivered'
     | 'notCopied';
@@ -63,10 +71,9 @@ export interface JudgedCluster {
   key: string;
   policy?: PolicyConfig | undefined;
   selection?: Selection | undefined;
+  /** See `Observations.existing`, from which `verdictOf` takes it. */
+  existing?: string[] | undefined;
 }
-
-/** The time that any backup may take before it is overdue. */
-const MIN_RUN_MS = 60_000;
 
 /** Returns a cluster's verdict: a pure function of its backups, its policy and the time. */
 export function verdictOf<B extends PolicyBackup>(
@@ -96,7 +103,9 @@ export function verdictOf<B extends PolicyBackup>(
     return { state: doubts.some(Boolean) ? 'unknown' : 'notRestorable', reasons };
   }
   const newer = newest === backup || newest?.undated ? undefined : newest;
-  const protection = protectionOf(list.backups, cluster, { backup, newer, backUp });
+  const { observed = {} } = list;
+  const judged: JudgedCluster = { existing: observed.existing, ...cluster };
+  const protection = protectionOf(list.backups, judged, { backup, newer, backUp });
   const unprotected = reasonsOf(protection);
   const reasons = applicableEntries<VerdictReason>([
     unfinished,
@@ -104,10 +113,14 @@ export function verdictOf<B extends PolicyBackup>(
     ...lost,
     newer && !hasIntactFile(newer) && damageReason(newer, backUp),
     onlyCopyReason(backup, cluster, backUp),
+    unopenedReason(backup, observed),
+    keysChangedReason(backup, observed, backUp),
     rehearsalReason(backup),
     halfRestoredReason(backup, cluster.name) ?? (newer && halfRestoredReason(newer, cluster.name)),
     ...unprotected.filter(({ code }) => !LASTING.has(code)),
-    ageReason(backup, cluster, now, backUp),
+    // The next step of an overdue backup already asks for an agent.
+    ageReason(backup, cluster, now, backUp) ?? notRunningReason(list, cluster, now),
+    unreadDataReason(backup, list.backups, cluster.policy, now),
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
     // Last, so that they hide no new problem.

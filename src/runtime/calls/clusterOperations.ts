@@ -10,10 +10,12 @@ import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/p
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
+import { recordStatus } from '../cluster/observations';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 
 interface StatusParams {
+  cluster: ResolvedCluster;
   /** Also fails if the credentials do not allow a backup. */
   testAccess?: boolean;
   /** The backup mode to test. */
@@ -42,7 +44,14 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
   return {
     status: onCluster(async (deps, p: StatusParams, c): Promise<ClusterStatus> => {
       const { adapter, encryptor, encryption } = deps;
+      const asked = c.clock.now();
       const status = await adapter.status(c);
+      await recordStatus(
+        { name: deps.name, backupFolder: p.cluster.backupFolder },
+        status,
+        asked,
+        c.log,
+      );
       // Without a leader, a cluster can't look up permissions.
       if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
       const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];

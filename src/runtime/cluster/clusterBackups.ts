@@ -9,9 +9,11 @@ import type {
 } from '../../core/backups/backupList';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { RunContext } from '../../core/ports';
+import { defined } from '../../core/util/defined';
 import { systemById } from '../../systems/registry';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { withBucketsListed } from '../storage/bucketData';
+import { readObservations } from './observations';
 
 /** What is needed of a cluster to list its backups. It contains no secret. */
 export type ListedCluster = Pick<ClusterConfig, 'name' | 'system' | 'backupFolder' | 'policy'>;
@@ -40,10 +42,21 @@ export async function backupsOfCluster(
     },
     ...more,
   };
-  if (locations === 'never') return listClusterBackups(sources, locations, context);
+  // A location that is opened as a backup folder has no index, and no other records.
+  const hasRecords = sources.backupFolder.index !== undefined;
   const buckets = new Map<string, UnknownPart>();
   const onUnknown = (part: UnknownPart) => buckets.set(part.where, part);
-  sources.backupFolder = withBucketsListed(sources.backupFolder, onUnknown, context.signal);
+  if (locations !== 'never')
+    sources.backupFolder = withBucketsListed(sources.backupFolder, onUnknown, context.signal);
   const list = await listClusterBackups(sources, locations, context);
-  return { ...list, unknown: [...list.unknown, ...buckets.values()] };
+  const unknown = [...list.unknown, ...buckets.values()];
+  const observed =
+    hasRecords && !unknown.some(({ what }) => what === 'backupFolder')
+      ? await readObservations(
+          { name, backupFolder, ...defined({ policy }) },
+          list.backups,
+          context.clock.now(),
+        )
+      : undefined;
+  return { ...list, unknown, observed };
 }

@@ -1,4 +1,5 @@
 import type { JudgedCluster } from '../../core/verdict/verdict';
+import type { UnopenedBackup } from '../../core/backups/observations';
 import { locationsOf } from '../../core/copies/copyAddress';
 import type { StoredBackup } from '../../core/backups/backup';
 import type { BackupList } from '../../core/backups/backupList';
@@ -26,6 +27,8 @@ export interface ClusterEntry extends BackupList<StoredBackup> {
   /** Backups on the platform count for the verdict. */
   dependsOnPlatform: boolean;
   health: Health;
+  /** The result of the last test of its passphrase or key. */
+  unopened?: UnopenedBackup | undefined;
   /** The backup folder was read, or has failed. Before that, an empty list says nothing. */
   listed: boolean;
   /** The newest restorable backup may be at a location that has not responded yet. */
@@ -68,6 +71,7 @@ export function createClusterEntry(
     judged: judgedCluster(config),
     dependsOnPlatform: dependsOnPlatform(config),
     health: same ? old.health : { state: 'unknown' },
+    unopened: same ? old.unopened : undefined,
     ...listingOf(old?.config.backupFolder === config.backupFolder ? old : undefined),
     warnings: definition.warnings(config.connection),
   };
@@ -82,7 +86,8 @@ export function backupSourceOf({ config }: Pick<ClusterEntry, 'config'>, id: str
 
 function listingOf(entry: Partial<ClusterEntry> = {}) {
   const { backups = [], vanished = [], unknown = [], listed = false, awaitsCopies = false } = entry;
-  return { backups, vanished, undelivered: entry.undelivered, unknown, listed, awaitsCopies };
+  const { undelivered, observed } = entry;
+  return { backups, vanished, undelivered, observed, unknown, listed, awaitsCopies };
 }
 
 /** Returns the unfinished restores that the last health check found. */

@@ -10,7 +10,7 @@ import type { SecretLookup } from '../../core/config/secrets';
 import { coreErrors, fromErrorInfo, isClusterBackupError, toErrorInfo } from '../../core/errors';
 import type { Clock, DecryptionSecrets, Log, RunContext, SystemDefinition } from '../../core/ports';
 import { isHostedMode } from '../../core/backups/hostedPolicy';
-import { DEFAULT_MB_PER_SECOND } from '../../core/schedule/verificationDue';
+import { DEFAULT_MB_PER_SECOND, INCREMENTAL_DEFAULT } from '../../core/schedule/verificationDue';
 import { defined } from '../../core/util/defined';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import type { Operations } from '../operations';
@@ -37,6 +37,7 @@ export type AgentOperations = Pick<
   | 'rehearse'
   | 'cleanUpBackupFolder'
   | 'verdictBackups'
+  | 'status'
   | 'resume'
 >;
 
@@ -48,12 +49,15 @@ export interface AgentWorkOptions {
   clock: Clock;
   log: Log;
   listings?: ListingGuard;
-  /** Recorded in the backup folder, for `doctor`. */
+  /** Recorded in the backup folder, for the verdict and `doctor`. */
   runner?: RunnerKind;
 }
 
 /** How long a notification waits for the locations that its verdict depends on. */
 const VERDICT_TIMEOUT_MS = 60_000;
+
+/** A backup that becomes due waits for a running health check. */
+const HEALTH_TIMEOUT_MS = 10_000;
 
 /** After reading a repository for so long, other backups and clusters get their turn. */
 const PORTION_SECONDS = 600;
@@ -114,7 +118,12 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       const config = configuration.find(cluster.key) ?? configOf(cluster);
       // An entry that was never valid has no connection, so `configOf` throws.
       const resolve = () => resolveWithSecrets(configOf(cluster));
-      const { platform, ...sources } = await verdictSourcesOf(config, resolve);
+      const { platform, ...listed } = await verdictSourcesOf(config, resolve);
+      // Secrets that can't be read are reported by the runs that need them.
+      const decryption = cluster.unread
+        ? undefined
+        : await decryptionOf(config).catch(() => undefined);
+      const sources = { ...listed, decryption };
       if (!isHosted(config)) await listings.probe(config.backupFolder);
       if (forVerdict !== undefined) {
         // A slow location must not make the backup folder count as unresponsive.
@@ -140,6 +149,12 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
       importWaitingFiles(cluster, list);
       if (!isHosted(config) && list.backups.length > 0) clustersWithBackups.add(cluster.key);
       return list;
+    },
+
+    async checkHealth(cluster, stopped) {
+      const signal = AbortSignal.any([stopped, AbortSignal.timeout(HEALTH_TIMEOUT_MS)]);
+      const resolved = await resolveWithSecrets(configOf(cluster));
+      await untilCancelled(operations.status({ cluster: resolved }, context(signal)), signal);
     },
 
     async backUp(cluster, { schedule, since, before, reportProgress }, signal) {
@@ -181,7 +196,7 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
           decryption: await decryptionOf(config),
           rate,
           portion: rate * PORTION_SECONDS,
-          schedule: config.policy?.verify,
+          schedule: config.policy?.verify ?? INCREMENTAL_DEFAULT,
         },
         context(signal, reportProgress),
       );

@@ -5,7 +5,7 @@ import { fixedPauses, retry } from '../../core/util/retry';
 import type { VaultCluster } from './api/cluster';
 import { findLeader, followToLeader } from './api/leader';
 import type { Leader } from './api/leader';
-import { readCapabilities, SNAPSHOT_PATH } from './api/sys';
+import { originOfSeal, readCapabilities, SNAPSHOT_PATH } from './api/sys';
 import { KEY_SERVICE_ADVICE, vaultErrors } from './errors';
 import { tokenWarnings } from './tokenExpiry';
 
@@ -63,7 +63,7 @@ async function requestSnapshot(
     damageAdvice: seal.isAutoUnseal
       ? KEY_SERVICE_ADVICE
       : "Check the leader's log and the limits of any proxy, then back up again.",
-    origin: defined({ clusterId, clusterName }),
+    origin: { ...originOfSeal(seal), ...defined({ clusterName }) },
     isSameCluster: ({ clusterId: earlier }) =>
       earlier && clusterId ? earlier === clusterId : undefined,
   };

@@ -8,7 +8,7 @@ import type { VaultClient } from './api/client';
 import type { VaultCluster } from './api/cluster';
 import { findLeader } from './api/leader';
 import type { Leader } from './api/leader';
-import { ifDenied, readMembers, readSealStatus } from './api/sys';
+import { ifDenied, originOfSeal, readMembers, readSealStatus } from './api/sys';
 import { connectionWarnings } from './fields';
 import { tokenWarnings } from './tokenExpiry';
 
@@ -49,6 +49,7 @@ export async function readStatus(
   return {
     ...defined({ version: seal.version }),
     leader: client.address,
+    origin: originOfSeal(seal),
     ...(problems.length === 0
       ? { health: 'healthy' }
       : { health: 'degraded', reason: problems.join(' ') }),

@@ -2,6 +2,7 @@ import type { ClusterEntry } from '../../runtime/cluster/clusterEntry';
 import { verdictSourcesOf } from '../../runtime/cluster/verdictSources';
 import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
+import { withUnopened } from '../../core/backups/observations';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { VerdictReason } from '../../core/verdict/verdict';
 import { secondsBefore } from '../../core/history/backupAtTime';
@@ -67,7 +68,7 @@ export const verdictsTool = defineTool(
 async function verdictResult(entry: ClusterEntry, context: ToolContext) {
   const sources = await verdictSourcesOf(entry.config, () => context.resolve(entry));
   const list = await context.call('verdictBackups', sources);
-  const verdict = verdictOf(list, entry.judged, context.now);
+  const verdict = verdictOf(withUnopened(list, entry.unopened), entry.judged, context.now);
   const { state, backup, reasons } = verdict;
   return {
     cluster: nameOf(entry, context),

@@ -163,9 +163,10 @@ function scheduleFact({ entry, state, backups }: ClusterFindings, now: Date): Fa
     action: { command: commands.editPolicy, argument: { entry } },
   });
   if (state.lines.some(({ code }) => code === SCHEDULES_NOT_RUNNING)) return fact('Schedules off');
-  // Whether an agent on another machine still runs is not known until then.
-  if (state.next !== undefined)
-    return fact(`Next due ${state.next > now.getTime() ? timeText(state.next, now) : 'now'}`);
+  if (state.next !== undefined) {
+    const time = state.next > now.getTime() ? timeText(state.next, now) : 'now';
+    return fact(`Next due ${time}${state.isRunnerUnknown ? ', if an agent runs' : ''}`);
+  }
   // There is a schedule, but its next time depends on backups that are not known.
   if ((entry.config.policy?.schedules ?? []).length > 0) return fact('Next not known');
   const isAutomated = backups.some((one) => !isStored(one) && one.onPlatform.automated);

@@ -3,6 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { judgedCluster, verdictSourcesOf } from '../../runtime/cluster/verdictSources';
+import { withUnopened } from '../../core/backups/observations';
 import { verdictOf } from '../../core/verdict/verdict';
 import { describeCopyRemotes } from '../../runtime/storage/copyRemotes';
 import { rememberSheet } from '../../runtime/state/printedSheets';
@@ -41,7 +42,7 @@ export async function saveRecoverySheet(
         locations: 'always',
       });
       const now = new Date();
-      const verdict = verdictOf(list, judgedCluster(config), now);
+      const verdict = verdictOf(withUnopened(list, entry.unopened), judgedCluster(config), now);
       return recoverySheetCluster(config, definition, { list, verdict, now, access, env });
     }),
   );

@@ -95,6 +95,8 @@ export class ProblemNotifier extends Observable {
       const key = {
         // A failure already explains why the backup is overdue.
         overdue: !hasFailure && `missed:${cluster}:${verdict?.backup?.created ?? 0}`,
+        keysChanged: `keys:${verdict?.backup?.id ?? ''}`,
+        notOpened: !hasFailure && `notOpened:${verdict?.backup?.id ?? ''}`,
         damaged: `damaged:${id ?? ''}`,
         vanished: `vanished:${cluster}:${entry.vanished[0]?.id ?? ''}`,
         // A manual backup has its own notification.

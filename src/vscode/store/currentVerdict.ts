@@ -15,16 +15,23 @@ const MAX_LISTING_AGE_MS = 15 * 60_000;
 
 type Cluster = Omit<ClusterEntry, 'key' | 'definition' | 'health' | 'warnings'>;
 
-/** Returns a cluster's verdict, or undefined while a list that it depends on is not known. */
+/**
+ * Returns a cluster's verdict, or undefined while a list that it depends on is not known.
+ *
+ * @param hasRunner the schedules are known to run, whatever the backup folder has recorded so far
+ */
 export function currentVerdict(
   entry: Cluster,
   platform: HostedListingState,
   now: Date,
+  hasRunner = false,
 ): Verdict | undefined {
   if (!entry.listed) return undefined;
   const list = entry.dependsOnPlatform ? withPlatform(entry, platform, now) : entry;
   if (list === undefined) return undefined;
-  const verdict = verdictOf<Backup>(list, entry.judged, now);
+  const { unopened } = entry;
+  const observed = { ...entry.observed, unopened, ...(hasRunner && { runners: undefined }) };
+  const verdict = verdictOf<Backup>({ ...list, observed }, entry.judged, now);
   if (verdict.state === 'notRestorable' && entry.awaitsCopies) return undefined;
   return verdict.backup ? { ...verdict, backup: factsOfBackup(verdict.backup) } : verdict;
 }

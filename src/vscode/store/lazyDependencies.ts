@@ -8,3 +8,4 @@ export { backupFolderOptions } from '../../runtime/storage/backupFolderOptions';
 export { openBackupFolder } from '../../backupFolder/backupFolder';
 export { backupsOfCluster } from '../../runtime/cluster/clusterBackups';
 export { dependsOnPlatform, judgedCluster } from '../../runtime/cluster/verdictSources';
+export { readObservations } from '../../runtime/cluster/observations';

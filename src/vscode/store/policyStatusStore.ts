@@ -5,6 +5,7 @@ import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { policyStatusOf } from '../../core/policy/policyStatus';
 import type { LastRun } from '../../core/policy/policyStatus';
 import { backupDueOf } from '../../core/schedule/backupDue';
+import { scheduleRunnerOf } from '../../core/schedule/scheduleRunner';
 import { decideRetention } from '../../core/retention/decide';
 import type { RetentionDecision } from '../../core/retention/decide';
 import { clusterState, hasFailed } from '../../sheets/clusterState';
@@ -83,6 +84,11 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     for (const entry of this.store.entries) this.#fireIfChanged(entry);
   }
 
+  /** Fires if a cluster's status has changed. */
+  refresh(entry: ClusterEntry): void {
+    this.#fireIfChanged(entry);
+  }
+
   #reset(): void {
     this.#reported.clear();
     for (const entry of this.store.entries)
@@ -115,6 +121,8 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const minute = Math.floor(now.getTime() / TICK_MS);
     const inputs = [
       entry.backups,
+      entry.observed,
+      entry.unopened,
       listing.backups,
       listing.error,
       hosted,
@@ -132,14 +140,16 @@ export class PolicyStatusStore extends Observable<ClusterEntry | undefined> {
     const findings: CachedFindings = {
       inputs,
       backups,
-      verdict: currentVerdict(entry, listing, now),
+      verdict: currentVerdict(entry, listing, now, runsInEditor || running),
     };
     if (policy !== undefined && backups !== undefined) {
       const last = toLastRun(run, running, backups);
       const { key } = entry.judged;
       findings.policyStatus = policyStatusOf(policy, key, backups, now, last);
-      const hasRunner = runsInEditor || running || last.failure !== undefined;
-      if (!hasRunner) findings.idle = detectIdleSchedules(policy, key, backups, now);
+      const runner = scheduleRunnerOf({ policy, key }, entry.observed?.runners, backups, now);
+      findings.isRunnerUnknown = !runsInEditor && !running && runner?.state !== 'active';
+      if (findings.isRunnerUnknown && last.failure === undefined)
+        findings.idle = detectIdleSchedules(policy, key, backups, now);
     }
     this.#cache.set(entry, findings);
     return findings;

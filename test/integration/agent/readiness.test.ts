@@ -7,7 +7,14 @@ import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { runDoctor, runSuggestedFix, assertReported } from './support/doctorChecks';
 import { startAgent, type RunningAgent } from './support/runningAgent';
 import { run } from '../../programs/processes';
+import type { ClusterDocument } from '../../../src/cli/commands/setup/clusters';
 import { openBackupFolder } from '../../../src/backupFolder/backupFolder';
+
+async function reasonsOf(at: CliWorkspace, env: Record<string, string> = {}): Promise<string[]> {
+  const { out } = await at.run(['clusters', '--no-status', '--json'], env);
+  const { clusters } = JSON.parse(out) as { clusters: ClusterDocument[] };
+  return clusters.flatMap(({ verdict }) => verdict.reasons.map(({ code }) => code));
+}
 
 describe('doctor, metrics and /healthz', function () {
   this.timeout(180_000);
@@ -34,6 +41,12 @@ describe('doctor, metrics and /healthz', function () {
       const mistyped = await runDoctor(at, { PW: 'a mistyped passphrase' });
       assert.equal(mistyped('schedules').runner, 'once');
       assert.equal(mistyped('restore').state, 'bad');
+      assert.deepEqual(await reasonsOf(at), []);
+      assert.deepEqual(await reasonsOf(at, { PW: 'a mistyped passphrase' }), ['notOpened']);
+      assert.deepEqual(await reasonsOf(at, { PW: '' }), []);
+      const once = await at.run(['agent', '--once'], { PW: 'a mistyped passphrase' });
+      assert.match(once.err, /Verdict: At risk.*Neither the passphrase/);
+      assert.match((await at.run(['agent', '--once'])).err, /is restorable again/);
 
       agent = startAgent(at);
       await agent.waitForOutput(/next backup/);

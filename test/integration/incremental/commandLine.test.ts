@@ -116,6 +116,18 @@ describe('An incremental cluster on the command line @repeatable', () => {
     assert.equal((await readdir(repositories())).length, 2);
   });
 
+  it('has its data read by the agent, although the policy has no "verify"', async () => {
+    await configure({ copies: undefined, policy: { manualCount: 9 } });
+    const areRead = async () =>
+      (await list()).map(({ manifest }) => manifest.verification?.dataRead !== undefined);
+    assert.equal((await areRead())[0], false);
+    const { code, err } = await at.run(['agent', '--once']);
+    assert.equal(code, 0, err);
+    assert.deepEqual(new Set(await areRead()), new Set([true]));
+    assert.match((await at.run(['verify', '--due', 'prod'])).err, /No backups are due/);
+    await configure({ copies: undefined });
+  });
+
   it('is checked by doctor', async () => {
     assert.deepEqual(
       (await doctor()).map(({ state }) => state),

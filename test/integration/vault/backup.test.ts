@@ -139,6 +139,26 @@ describe('Vault: backups', function () {
     );
   });
 
+  it('are at risk after a rekey, which the agent notices, until the next one is made', async () => {
+    const own = await startVault();
+    try {
+      const { cli } = await siteOf(own, { policy: { manualCount: 5 } });
+      const verdict = async (...args: string[]) => (await cli.run(['clusters', ...args])).out;
+      await cli.run(['create', 'prod']);
+      assert.match(await verdict(), /Restorable/);
+      const numbers = { secret_shares: 3, secret_threshold: 2 };
+      const { nonce } = await own.api<{ nonce: string }>('PUT', '/v1/sys/rekey/init', numbers);
+      await own.api('PUT', '/v1/sys/rekey/update', { nonce, key: own.keys[0] });
+      const { err } = await cli.run(['agent', '--once']);
+      assert.match(err, /At risk.*earlier keys \(1 of 1 unseal keys\).*\(2 of 3 unseal keys\)/);
+      assert.match(await verdict('--no-status'), /At risk · keys changed/);
+      await cli.run(['create', 'prod']);
+      assert.match(await verdict(), /Restorable/);
+    } finally {
+      await own.stop();
+    }
+  });
+
   it('fail if a response with status 200 ends early, and prune nothing', async () => {
     let body: Buffer | undefined;
     const relay = await relayTo(vault, ({ url }, to) => url === SNAPSHOT && body && to.end(body));

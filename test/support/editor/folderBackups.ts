@@ -1,6 +1,8 @@
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { buffer } from 'node:stream/consumers';
 import { ulid } from 'ulid';
 import { kv, stateBin } from '../snapshots/records';
 import { snapOf } from '../snapshots/archives';
@@ -16,6 +18,8 @@ export interface SampleBackupOptions {
   label?: string;
   /** What it lacks. */
   incomplete?: string[];
+  /** Encrypts it. */
+  passphrase?: string;
 }
 
 /** Returns a small Consul snapshot, whole or cut off. The editor reads backups in the background, and records damage. */
@@ -24,16 +28,31 @@ export async function sampleSnapshot(value: string, isIntact: boolean): Promise<
   return isIntact ? bytes : bytes.subarray(0, -40);
 }
 
+async function encrypt(content: Buffer, passphrase: string): Promise<Buffer> {
+  const { createEncryptor } = await import('../../../src/openpgp/encryptor');
+  const request = { kind: 'passphrase', passphrase } as const;
+  return buffer((await createEncryptor().encrypt(Readable.from([content]), request)).stream);
+}
+
 /** Writes a sample backup into a cluster's subfolder of a backup folder. */
 export async function writeSampleBackup(
   backupFolder: string,
   cluster: string,
-  { created, origin = { kind: 'manual' }, check, pin, label, incomplete }: SampleBackupOptions,
+  {
+    created,
+    origin = { kind: 'manual' },
+    check,
+    pin,
+    label,
+    incomplete,
+    passphrase,
+  }: SampleBackupOptions,
 ): Promise<Manifest> {
   const folder = join(backupFolder, cluster);
   const id = ulid(created.getTime());
-  const bytes = await sampleSnapshot(created.toISOString(), check === 'ok');
-  const sum = createHash('sha256').update(bytes).digest('hex');
+  const content = await sampleSnapshot(created.toISOString(), check === 'ok');
+  const bytes = passphrase === undefined ? content : await encrypt(content, passphrase);
+  const sumOf = (data: Buffer) => createHash('sha256').update(data).digest('hex');
   const at = created.toISOString();
   const manifest: Manifest = {
     version: 1,
@@ -47,8 +66,8 @@ export async function writeSampleBackup(
     created: at,
     finished: at,
     bytes: bytes.length,
-    sha256: { content: sum, stored: sum },
-    encryption: { kind: 'none' },
+    sha256: { content: sumOf(content), stored: sumOf(bytes) },
+    encryption: { kind: passphrase === undefined ? 'none' : 'passphrase' },
     ...(check === undefined ? {} : { verification: { at, by: 'test', result: check } }),
     ...(pin === true ? { pin } : {}),
     ...(label === undefined ? {} : { label }),

@@ -4,7 +4,11 @@ import type { ErrorInfo } from '../../../core/errors';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { toPolicyBackup } from '../../../core/backups/policyBackup';
 import { isUnwritable } from '../../../core/operations/optionalWrite';
-import { DEFAULT_MB_PER_SECOND, nextToVerify } from '../../../core/schedule/verificationDue';
+import {
+  DEFAULT_MB_PER_SECOND,
+  nextToVerify,
+  verifyScheduleOf,
+} from '../../../core/schedule/verificationDue';
 import type { VerifySchedule } from '../../../core/schedule/verificationDue';
 import type { Verification } from '../../../core/model';
 import type { Cli, WithCli } from '../../cli';
@@ -22,6 +26,7 @@ import type { DecryptionOptions } from '../../lookup/source';
 import { verificationSheet, verifyResultSheet } from '../../../sheets/result';
 import { warningsOf } from '../../../sheets/row';
 import { failureOfCopies, verifyAllCopies, verifyCopiesOf } from './verifyCopies';
+import { listBackupsOf } from '../../lookup/clusterBackups';
 import { availableDecryption } from '../../options/keys';
 
 interface Options extends DecryptionOptions {
@@ -98,10 +103,13 @@ interface VerifiedBackup {
  * @throws the first damage found, after all backups have been read
  */
 async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean): Promise<void> {
-  const clusters = (await selectClustersWithPolicy(cli, name, { all })).filter(
-    ({ policy }) => policy?.verify !== undefined,
-  );
-  if (clusters.length === 0) {
+  const schedules = new Map<ClusterConfig, VerifySchedule>();
+  for (const cluster of await selectClustersWithPolicy(cli, name, { all })) {
+    const { backups } = await listBackupsOf(cli, cluster, { locations: 'never', skipImport: true });
+    const schedule = verifyScheduleOf(cluster.policy, backups);
+    if (schedule !== undefined) schedules.set(cluster, schedule);
+  }
+  if (schedules.size === 0) {
     throw cliErrors.usage({
       message: 'No policy has a schedule for verifying backups.',
       next: 'Add "verify" to the policy, e.g. { "every": "30d" }.',
@@ -109,16 +117,14 @@ async function verifyDueBackups(cli: Cli, name: string | undefined, all: boolean
   }
   const checked: VerifiedBackup[] = [];
   let damage: ErrorInfo | undefined;
-  for (const cluster of clusters) {
-    const { verify } = cluster.policy ?? {};
-    if (verify === undefined) continue;
+  for (const [cluster, verify] of schedules) {
     for await (const one of verifyDueOfCluster(cli, cluster, verify)) {
       checked.push(one);
       cli.out.result(verificationSheet(one.file, one.verification));
       if (one.verification.result !== 'ok') damage ??= toDamageError(one);
     }
   }
-  const copies = await verifyCopiesOf(cli, clusters, 'due');
+  const copies = await verifyCopiesOf(cli, [...schedules.keys()], 'due');
   cli.out.document({ checked, copies });
   if (checked.length === 0) cli.out.note('No backups are due for verification.');
   else cli.out.note(`${counted(checked.length, 'backup')} verified.`);

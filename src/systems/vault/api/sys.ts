@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { hasCode, messageOf } from '../../../core/errors';
+import { defined } from '../../../core/util/defined';
 import { hasHttpStatus } from '../../shared/http/jsonApi';
 import { vaultErrors } from '../errors';
 import type { VaultClient } from './client';
@@ -41,6 +42,12 @@ export const sealStatusSchema = z
   }));
 
 export type SealStatus = z.infer<typeof sealStatusSchema>;
+
+/** See `ClusterStatus.origin`. Vault's API shows only the numbers of the keys. */
+export function originOfSeal({ clusterId, isAutoUnseal, threshold, shares }: SealStatus) {
+  const keys = `${threshold} of ${shares} ${isAutoUnseal ? 'recovery' : 'unseal'} keys`;
+  return { ...defined({ clusterId }), keys };
+}
 
 /** Needs no token, and works on a sealed server. @throws `hashicorpVault.notVault`, `http.*` */
 export async function readSealStatus(

@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import * as vscode from 'vscode';
+import { recordRunner } from '../../../../src/backupFolder/runners';
+import { secretNeeds } from '../../../../src/core/config/secretNeeds';
 import { commands, settings } from '../../../../src/ids';
 import type { Services } from '../../../../src/vscode/services';
 import type { ClusterEntry } from '../../../../src/vscode/store/clusterStore';
@@ -133,6 +135,45 @@ describe('Rows of the Clusters view @repeatable', () => {
       'Verify prod',
       'Verify prod in blog',
     ]);
+  });
+
+  it('show a stopped agent, and its return, without a new listing', async () => {
+    const folder = join(workspaceFolder(), 'vault', 'served');
+    await writeSampleBackup(dirname(folder), 'served', { created: new Date(), check: 'ok' });
+    await recordRunner(folder, 'agent', new Date(Date.now() - HOUR));
+    const policy = { schedules: [{ interval: '1d', count: 3 }] };
+    await configure(services, { clusters: { served: { ...nobody, policy } } });
+    const verdict = () => services.policyStatus.of(entry('served')).verdict;
+    await until('it is at risk', () => verdict()?.reasons[0]?.code === 'notRunning');
+    await recordRunner(folder, 'agent', new Date());
+    await services.store.refreshHealth();
+    await until('it is restorable', () => verdict()?.state === 'restorable');
+  });
+
+  it('show a stored passphrase that does not open the newest backup, or is lost', async () => {
+    const passphrase = 'the right passphrase';
+    const sample = { created: new Date(), check: 'ok', passphrase } as const;
+    await writeSampleBackup(join(workspaceFolder(), 'vault'), 'locked', sample);
+    const encryption = { passphrase: { secret: `locked-${Date.now()}` } };
+    await configure(services, { clusters: { locked: { ...nobody, encryption } } });
+    const [need = assert.fail()] = secretNeeds(entry('locked').config, entry('locked').definition);
+    const store = (value: string) =>
+      services.secrets.store(encryption.passphrase.secret, need.binding, value, () => undefined);
+    const shows = async (label: string | undefined) => {
+      await services.store.refreshHealth();
+      const reason = () => services.policyStatus.of(entry('locked')).verdict?.reasons[0];
+      await until(label ?? 'it opens', () => reason()?.label === label);
+    };
+    const { secrets } = services.context;
+    const keys = new Set<string>();
+    const listener = secrets.onDidChange(({ key }) => keys.add(key));
+    await store('a mistyped passphrase');
+    await shows('wrong passphrase');
+    await store(passphrase);
+    await shows(undefined);
+    listener.dispose();
+    for (const key of keys) await secrets.delete(key);
+    await shows('passphrase lost');
   });
 
   it('show that schedules are not running, until this editor runs them', async () => {

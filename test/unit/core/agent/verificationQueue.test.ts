@@ -38,6 +38,18 @@ describe('the agent’s verifications', () => {
     assert.equal(world.state('a').checksOverdue, 0);
   });
 
+  it('read incremental data without being asked to, which ends its risk', async () => {
+    const { checked: _, ...unread } = madeAt('2026-11-12', { incremental: { size: 1, added: 1 } });
+    world.checkTakes = 10 * MINUTE;
+    world.add('a', {}, [unread]);
+    world.add('b', {}, [madeAt('2026-01-01')]);
+    await world.start();
+    assert.equal(world.state('a').verdict.reasons[0]?.code, 'dataUnread');
+    await world.clock.advance(11 * MINUTE);
+    assert.deepEqual(checks(), ['09:30:00 check a']);
+    assert.equal(world.state('a').verdict.state, 'restorable');
+  });
+
   it('do not delay a backup, and do not start during one', async () => {
     world.add('a', { ...HOURLY, ...CHECKED }, [madeAt('2026-11-12'), madeAt('2026-11-22T09:00Z')]);
     world.checkTakes = 3 * HOUR;

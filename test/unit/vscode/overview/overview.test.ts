@@ -121,6 +121,19 @@ describe('a cluster in the overview', () => {
     assert.equal(summaryOf([undated]).facts.at(-1), '1 backup, 1 without a known time');
   });
 
+  it('is at risk before a backup is overdue, if its agent has stopped', () => {
+    const policy = { schedules: [{ interval: '1y', count: 1 }] };
+    const policyStatus = { lines: [], next: new Date(2026, 4, 4, 2).getTime() };
+    const runners = [{ kind: 'agent', host: 'a', at: now.getTime(), isRunning: false } as const];
+    const stopped = summaryOf([backup()], policy, { observed: { runners } }, { policyStatus });
+    assert.deepEqual(
+      [stopped.label, stopped.facts[1], stopped.buttons],
+      ['At risk · schedules off', 'Schedules off', [['Run Schedules', commands.startSchedules]]],
+    );
+    const unknown = summaryOf([backup()], policy, {}, { policyStatus, isRunnerUnknown: true });
+    assert.equal(unknown.facts[1], 'Next due 4 May 02:00, if an agent runs');
+  });
+
   it('promises no next backup while nothing runs the schedules, and offers to run them', () => {
     const { facts, buttons } = summaryOf(
       [],

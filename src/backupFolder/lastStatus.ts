@@ -1,0 +1,44 @@
+import { constants } from 'node:fs';
+import { join } from 'node:path';
+import * as z from 'zod';
+import { open } from './fs/retryingFs';
+import { readSmallText } from './fs/smallFile';
+import { LAST_SCHEDULED_FILE } from './names';
+import { replaceFile } from './replaceFile';
+
+const recordSchema = z.object({
+  at: z.iso.datetime(),
+  origin: z.record(z.string(), z.string().max(500)).optional(),
+  existing: z.array(z.string()).optional(),
+});
+
+/** What a cluster has answered to its last health check, as far as the verdict needs it. */
+export type LastStatus = z.infer<typeof recordSchema>;
+
+// All releases ignore files whose names start like this.
+const pathOf = (folder: string) => join(folder, `${LAST_SCHEDULED_FILE}.status`);
+
+/** A record that can't be read counts as absent. The next health check writes it again. */
+export async function readLastStatus(folder: string): Promise<LastStatus | undefined> {
+  try {
+    return recordSchema.parse(JSON.parse(await readSmallText(pathOf(folder))));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Creates no folder: the share may not be mounted. @param folder the cluster's folder in the backup folder */
+export async function writeLastStatus(folder: string, { at, origin, existing }: LastStatus) {
+  const textAt = (time: string) => JSON.stringify({ at: time, origin, existing });
+  const before = await readLastStatus(folder);
+  if (before === undefined || JSON.stringify(before) !== textAt(before.at))
+    return replaceFile(pathOf(folder), textAt(at));
+  // Only the digits of the time change. After a rename, every watcher would list the backup folder again.
+  const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
+  const file = await open(pathOf(folder), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+  try {
+    await file.writeFile(`{"at":"${at}"`);
+  } finally {
+    await file.close();
+  }
+}

@@ -1,0 +1,42 @@
+/** What was seen of a cluster besides its backups. What is absent is not known, and never counts against a verdict. */
+export interface Observations {
+  /** The processes that have run the cluster's schedules, newest first. */
+  runners?: Runner[] | undefined;
+  /** Set if the newest restorable backup names the keys that the cluster had. */
+  keys?: BackupKeys | undefined;
+  /** `ClusterStatus.existing` of the last health check, unless the newest restorable backup is more recent. */
+  existing?: string[] | undefined;
+  /** The newest restorable backup, if the passphrase or key of this process does not open it. */
+  unopened?: UnopenedBackup | undefined;
+}
+
+export interface Runner {
+  /** `once` is `agent --once`. */
+  kind: 'agent' | 'editor' | 'once';
+  host: string;
+  /** When it was last seen, in milliseconds since 1970. */
+  at: number;
+  /** At the time of the observation. */
+  isRunning: boolean;
+}
+
+export interface BackupKeys {
+  id: string;
+  ofBackup: string;
+  /** Set if the same cluster has reported its keys since the backup. */
+  ofCluster?: string | undefined;
+}
+
+export interface UnopenedBackup {
+  id: string;
+  /** `lost`: the passphrase was stored, and is gone. */
+  by: 'passphrase' | 'privateKey' | 'lost';
+}
+
+/** Adds the result of testing this process's secrets to a list of backups. */
+export function withUnopened<L extends { observed?: Observations | undefined }>(
+  list: L,
+  unopened: UnopenedBackup | undefined,
+): L {
+  return unopened === undefined ? list : { ...list, observed: { ...list.observed, unopened } };
+}

@@ -1,0 +1,65 @@
+import type { PolicyBackup } from '../backups/policyBackup';
+import type { Runner } from '../backups/observations';
+import { backupDueOf } from './backupDue';
+import type { ScheduleSettings } from './scheduledTimes';
+
+/** A runner can start backups for up to a minute after it has last recorded itself. */
+const RECORD_LAG_MS = 120_000;
+/** The time that any backup may take before it is overdue. */
+export const MIN_RUN_MS = 60_000;
+
+export const START_AGENT =
+  'Run "cluster-backup agent". To keep it running, install the service that "cluster-backup agent unit systemd" prints.';
+
+const RUNNER_NAMES = { agent: 'the agent', editor: 'the editor', once: '"agent --once"' };
+
+/** `unrecorded`: scheduled backups arrive on time from something that leaves no record, such as an earlier release. */
+export type ScheduleRunner =
+  | { state: 'active'; runner: Runner }
+  | { state: 'unrecorded' }
+  | { state: 'none'; runner: Runner | undefined };
+
+/**
+ * Returns what runs a cluster's schedules, on any machine that shares the backup folder. Undefined if there are no
+ * schedules, or the records are not known.
+ *
+ * @param cluster `key` as in `backupDueOf`
+ * @param runners newest first
+ */
+export function scheduleRunnerOf(
+  { policy = {}, key }: { policy?: ScheduleSettings | undefined; key: string },
+  runners: readonly Runner[] | undefined,
+  backups: readonly PolicyBackup[],
+  now: Date,
+): ScheduleRunner | undefined {
+  if (runners === undefined || (policy.schedules ?? []).length === 0) return undefined;
+  const isOnTime = (created: number, took = 0) => {
+    const before = new Date(now.getTime() - MIN_RUN_MS - 2 * took);
+    return !backupDueOf(policy, key, [{ scheduled: true, created }], before)?.missedSince;
+  };
+  // Cron counts as active for as long as a backup made at its last run would be on time.
+  const active = runners.find(
+    ({ kind, at, isRunning }) => isRunning || (kind === 'once' && isOnTime(at)),
+  );
+  if (active !== undefined) return { state: 'active', runner: active };
+  const [last] = runners;
+  const since = last === undefined ? -Infinity : last.at + RECORD_LAG_MS;
+  const newest = backups
+    .filter(({ scheduled, created }) => scheduled && created > since && created <= now.getTime())
+    .sort((a, b) => b.created - a.created)[0];
+  return newest !== undefined && isOnTime(newest.created, newest.took)
+    ? { state: 'unrecorded' }
+    : { state: 'none', runner: last };
+}
+
+/** `the agent on backup1` */
+export function runnerName({ kind, host }: Runner): string {
+  return `${RUNNER_NAMES[kind]} on ${host}`;
+}
+
+/** Says that nothing runs the schedules, and what did. The time is in ISO 8601. */
+export function notRunningText(last: Runner | undefined): string {
+  const before =
+    last && ` They were run by ${runnerName(last)} until ${new Date(last.at).toISOString()}.`;
+  return `Nothing runs the schedules.${before ?? ''}`;
+}

@@ -1,0 +1,63 @@
+import { join } from 'node:path';
+import { readLastStatus, writeLastStatus } from '../../backupFolder/lastStatus';
+import type { LastStatus } from '../../backupFolder/lastStatus';
+import { withFileTimeout } from '../../backupFolder/fs/smallFile';
+import { readRunners } from '../../backupFolder/runners';
+import { isStored } from '../../core/backups/backup';
+import type { Backup } from '../../core/backups/backup';
+import { newestRestorable } from '../../core/backups/restorable';
+import type { ClusterConfig } from '../../core/config/parse';
+import { messageOf } from '../../core/errors';
+import type { ClusterStatus } from '../../core/model';
+import type { Log } from '../../core/ports';
+import { defined } from '../../core/util/defined';
+import type { BackupKeys, Observations } from '../../core/backups/observations';
+
+type Cluster = Pick<ClusterConfig, 'name' | 'backupFolder' | 'policy'>;
+
+/** A health check waits no longer for a slow backup folder. */
+const RECORD_TIMEOUT_MS = 2_000;
+
+/** Reads what other processes have recorded about a cluster in its backup folder. Never throws. */
+export async function readObservations(
+  cluster: Cluster,
+  backups: readonly Backup[],
+  now: Date,
+): Promise<Observations> {
+  const folder = join(cluster.backupFolder, cluster.name);
+  const backup = newestRestorable(backups, cluster, now);
+  const [runners, last] = await Promise.all([
+    cluster.policy?.schedules && readRunners(folder, now).catch(() => undefined),
+    backup && readLastStatus(folder),
+  ]);
+  const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
+  return defined({ runners, keys: backup && keysOf(backup, status), existing: status?.existing });
+}
+
+function keysOf(backup: Backup, status: LastStatus | undefined): BackupKeys | undefined {
+  const { keys: ofBackup, ...source } = (isStored(backup) && backup.files[0].manifest.source) || {};
+  if (ofBackup === undefined) return undefined;
+  const { keys: ofCluster, ...origin } = status?.origin ?? {};
+  // The empty cluster that replaces a lost one has other keys too, and a backup of it would not help.
+  const isSame = Object.entries(origin).every(([name, value]) => (source[name] ?? value) === value);
+  return { id: backup.id, ofBackup, ...(isSame && defined({ ofCluster })) };
+}
+
+/**
+ * Stores the part of a status that the verdict needs, for all processes that use the backup folder. Never throws.
+ *
+ * @param asked when the health check began
+ */
+export async function recordStatus(
+  { backupFolder, name }: Cluster,
+  { origin, existing }: ClusterStatus,
+  asked: Date,
+  log: Log,
+): Promise<void> {
+  if (origin === undefined && existing === undefined) return;
+  const folder = join(backupFolder, name);
+  const write = () => writeLastStatus(folder, { at: asked.toISOString(), origin, existing });
+  await withFileTimeout(folder, write, RECORD_TIMEOUT_MS).catch((error: unknown) =>
+    log.debug(`The status of "${name}" was not recorded: ${messageOf(error)}`),
+  );
+}
