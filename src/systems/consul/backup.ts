@@ -21,7 +21,7 @@ const LEADER_LOSS_DELAY_MS = 3000;
  * stream: Consul sends status 200 before the data, and a forwarding agent ends the response normally even if the leader
  * aborts.
  *
- * @throws `consul.noLeader`, `consul.degraded`, `consul.wrongDatacenter`, `consul.denied`, `consul.staleTooOld`
+ * @throws `consul.noLeader`, `consul.wrongDatacenter`, `consul.denied`, `consul.staleTooOld`
  */
 export async function startBackup(
   client: ConsulClient,
@@ -38,8 +38,11 @@ export async function startBackup(
   const { status, reply } = await sendRequest(client, context);
   try {
     const notes = stale ? checkStaleness(reply, client) : assertKnownLeader(reply, target.where);
-    if (stale && status.health !== 'healthy')
-      notes.push(`The cluster was ${unhealthyText(status)}`);
+    if (status.health !== 'healthy') {
+      const note = `The cluster was ${unhealthyText(status)}`;
+      notes.push(note);
+      context.log.warn(note);
+    }
     if (status.healthView === 'denied') {
       notes.push('The health of the servers is unknown: the token lacked operator = "read".');
     }
@@ -69,14 +72,14 @@ async function requestFromAnyServer(
 /** Retries once after a pause, because Consul still reports a lost leader for a few seconds. */
 function requestFromLeader(client: ConsulClient, context: RunContext): Promise<SnapshotResponse> {
   const { signal } = context;
-  let wasHealthy = false;
+  let hadLeader = false;
   const request = async () => {
     const status = await readSettledStatus(client, signal);
-    assertHealthy(status, client.target.where);
-    wasHealthy = true;
+    assertHasLeader(status, client.target.where);
+    hadLeader = true;
     return { status, reply: await requestSnapshot(client, false, context) };
   };
-  const isLeaderLost = (error: unknown) => wasHealthy && hasCode(error, 'consul.noLeader');
+  const isLeaderLost = (error: unknown) => hadLeader && hasCode(error, 'consul.noLeader');
   const policy = fixedPauses(isLeaderLost, { attempts: 2, pauseMs: LEADER_LOSS_DELAY_MS });
   return retry(request, policy, signal);
 }
@@ -96,16 +99,10 @@ function requestSnapshot(
   });
 }
 
-function assertHealthy(status: ConsulStatus, where: string): void {
-  if (status.health === 'noLeader') {
-    const message = `${where} has no leader. ${status.reason ?? ''}`.trim();
-    throw consulErrors.noLeader({ message });
-  }
-  if (status.health !== 'degraded') return;
-  throw consulErrors.degraded({
-    message:
-      `${where} is degraded, so a consistent backup is refused. ${status.reason ?? ''}`.trim(),
-  });
+/** A leader has all committed writes, whatever the state of the other servers. */
+function assertHasLeader(status: ConsulStatus, where: string): void {
+  if (status.health !== 'noLeader') return;
+  throw consulErrors.noLeader({ message: `${where} has no leader. ${status.reason ?? ''}`.trim() });
 }
 
 function assertKnownLeader(reply: HttpReply, where: string): string[] {

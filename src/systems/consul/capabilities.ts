@@ -16,7 +16,7 @@ export const consulCapabilities: Capabilities = {
     {
       id: 'consistent',
       title: 'Consistent',
-      description: 'From the leader, with everything written so far. Needs a healthy cluster.',
+      description: 'From the leader, with everything written so far. Needs a leader.',
       safetyFallback: 'stale',
     },
     {

@@ -41,10 +41,10 @@ export const consulErrors = errorTable('consul', {
     category: 'refused',
     next: 'Use a server that is connected to the leader, or raise `staleLimit` to accept older data.',
   },
-  /** Consistent backups of a degraded cluster are refused. The message names the unhealthy servers. */
+  /** An earlier version has refused a consistent backup, because a server was not healthy. */
   degraded: {
     category: 'refused',
-    next: 'Repair the failed servers, or back up in mode "stale".',
+    next: 'Back up again, and repair the failed servers.',
   },
   /** Consul rejected the request because of its rate limit, even after several attempts. */
   rateLimited: {

@@ -49,32 +49,28 @@ describe('Consul: three servers @repeatable', function () {
     assert.ok((report.counts['KVS'] ?? 0) >= 1);
   });
 
-  it('refuses a consistent backup but makes a stale one after the leader is stopped', async () => {
+  it('makes a backup in both modes after the leader is stopped, and names that server', async () => {
     const leader = await consul.waitForLeader();
     survivor = (leader + 1) % 3;
     await consul.stopServer(leader);
-    const error = await refused(
-      adapter(survivor)
-        .backup({ mode: 'consistent' }, context())
-        .then(async (source) => {
-          source.stream.destroy();
-          // The other servers had not noticed yet, so wait until they do.
-          await waitFor(
-            'the others to notice',
-            async () =>
-              (await adapter(survivor).status(context())).health === 'degraded' ? true : undefined,
-            { timeoutMs: 60_000 },
-          );
-          return adapter(survivor).backup({ mode: 'consistent' }, context());
-        }),
-      'consul.degraded',
+    await waitFor(
+      'the others to notice',
+      async () => {
+        const { health, quorum } = await adapter(survivor).status(context());
+        return health === 'degraded' && quorum?.alive === 2 ? true : undefined;
+      },
+      { timeoutMs: 60_000 },
     );
-    assert.match(error.message, new RegExp(`server-${leader} \\((failed|behind)\\)`));
     const status = await adapter(survivor).status(context());
     assert.deepEqual(status.quorum, { needed: 2, alive: 2, total: 3 });
-    const { report, notes } = await save(adapter(survivor), 'stale');
-    assert.ok((report.counts['KVS'] ?? 0) >= 1);
-    assert.match(notes.join(), /The cluster was degraded/);
+    for (const mode of ['consistent', 'stale']) {
+      const { report, notes } = await save(adapter(survivor), mode);
+      assert.ok((report.counts['KVS'] ?? 0) >= 1);
+      assert.match(
+        notes.join(),
+        new RegExp(`was degraded.*server-${leader} \\((failed|behind)\\)`),
+      );
+    }
   });
 
   it('reports lost quorum quickly, and makes a stale backup unless it is too old', async () => {
