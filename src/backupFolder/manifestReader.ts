@@ -7,6 +7,7 @@ import { readTextNoFollow } from './fs/files';
 import { parseManifest, backupFolderProblem } from './manifestFile';
 import type { StoredManifest, BackupFolderProblem } from './manifestFile';
 import { MANIFEST_SUFFIX } from './names';
+import { BACKGROUND_CALLS } from './scanCalls';
 
 /** A cached manifest. It is frozen, and lacks the raw JSON that only an update needs. */
 export interface CachedManifest {
@@ -48,17 +49,18 @@ export class ManifestReader {
     cluster: string,
     name: string,
     isFile = false,
+    calls = BACKGROUND_CALLS,
   ): Promise<CachedManifest | BackupFolderProblem | undefined> {
     const path = join(root, cluster, name);
     const { known: cachedByName, ids } = this.cacheOf(root, cluster);
     const cached = cachedByName.get(name);
     try {
       if (cached !== undefined || !isFile) {
-        const stat = await lstat(path);
+        const stat = await calls.lstat(path);
         if (cached !== undefined && isSameStamp(cached.facts, stat)) return cached.reading;
         assertManifestFile(path, stat);
       }
-      const { stat, text } = await readTextNoFollow(path, (seen) => assertManifestFile(path, seen));
+      const { stat, text } = await calls.readText(path, (seen) => assertManifestFile(path, seen));
       return this.parseAndCache(root, cluster, name, stat, text);
     } catch (error) {
       forgetId(ids, cached);

@@ -1,5 +1,5 @@
 import type { Dirent, Stats } from 'node:fs';
-import { lstat, opendir, readdir } from 'node:fs/promises';
+import { opendir, readdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { CLUSTER_NAME_PATTERN, type BackupFile, type Manifest } from '../core/model';
 import { storedSizeError } from '../core/operations/verifySource';
@@ -18,8 +18,8 @@ import { DELETING_SUFFIX, isGeneratedName, MANIFEST_SUFFIX } from './names';
 import { FileLimitError } from './fs/smallFile';
 import { withDataDamage } from '../core/incremental/dataDamage';
 import { missingDataFinder } from './missingData';
+import { BACKGROUND_CALLS, forEachFile } from './scanCalls';
 
-const PARALLEL_READS = 32;
 const MAX_FILES_PER_CLUSTER = 2_000_000;
 
 export interface FoundBackup {
@@ -102,18 +102,18 @@ async function scanCluster(
     (name) => name.endsWith(MANIFEST_SUFFIX) && !name.startsWith('._'),
   );
   const result: ScanResult = { found: [], problems: [] };
-  await mapLimited(names, PARALLEL_READS, async (name) => {
-    const reading = await reader.read(root, cluster, name, entries.get(name));
+  await forEachFile(join(root, cluster), names, async (name, calls) => {
+    const reading = await reader.read(root, cluster, name, entries.get(name), calls);
     if (reading === undefined) return;
     const file = backupFileOf(name);
     const path = join(root, cluster, file);
     try {
-      const facts = entries.get(file) === true ? await statRegularFile(path) : undefined;
+      const facts = entries.get(file) === true ? await statRegularFile(path, calls) : undefined;
       const mayBeDeleted = facts === undefined || entries.has(file + DELETING_SUFFIX);
       if (mayBeDeleted && !('error' in reading) && (await isDeleted(path, facts !== undefined)))
         return;
       if ('error' in reading) result.problems.push(reading);
-      else result.found.push(toFoundBackup(root, reading, facts));
+      else result.found.push(toFoundBackup(path, reading, facts));
     } catch (error) {
       // One unreadable file must not hide the others.
       result.problems.push(backupFolderProblem(path + MANIFEST_SUFFIX, error));
@@ -157,18 +157,17 @@ export async function findAtLastLocation(
   const [folder, file] = await Promise.all([lstatIfExists(dirname(path)), statRegularFile(path)]);
   if (folder?.isDirectory() !== true) return undefined;
   if (await isDeleted(path, file !== undefined)) return undefined;
-  const found = toFoundBackup(root, reading, file);
+  const found = toFoundBackup(path, reading, file);
   await markMissingData(dirname(path), [found]);
   return found;
 }
 
 /** @param file undefined if the file is missing */
 function toFoundBackup(
-  root: string,
+  path: string,
   { manifest, time }: CachedManifest,
   file: FileStamp | undefined,
 ): FoundBackup {
-  const path = join(root, manifest.cluster, manifest.file);
   if (file === undefined) return { time, backup: { manifest, path, state: 'missing' } };
   return {
     time,
@@ -206,14 +205,14 @@ function withCurrentVerification(manifest: Manifest, file: FileStamp): Manifest 
 }
 
 /** Returns undefined unless the path is a regular file. */
-async function statRegularFile(path: string): Promise<Stats | undefined> {
-  const stat = await lstatIfExists(path);
+async function statRegularFile(path: string, calls = BACKGROUND_CALLS): Promise<Stats | undefined> {
+  const stat = await lstatIfExists(path, calls);
   return stat?.isFile() === true ? stat : undefined;
 }
 
 /** Returns the stats of a path without following a link, or undefined if it does not exist. */
-export function lstatIfExists(path: string): Promise<Stats | undefined> {
-  return unlessMissing(lstat(path), 'Looking for the backup', path);
+export function lstatIfExists(path: string, calls = BACKGROUND_CALLS): Promise<Stats | undefined> {
+  return unlessMissing(calls.lstat(path), 'Looking for the backup', path);
 }
 
 /**

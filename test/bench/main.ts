@@ -4,7 +4,7 @@ import { repositoryRoot } from '../programs/folders';
 import type { Bench, BenchRow } from './measure';
 import { ratioOf, verdictOf } from './targets';
 
-const HELPER_FILES = ['main', 'measure', 'targets'];
+const HELPER_FILES = ['inEditor', 'main', 'measure', 'targets'];
 
 /** The file of each benchmark, by its name. */
 const FILES = new Map(

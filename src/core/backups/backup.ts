@@ -160,11 +160,12 @@ export function toBackup(files: Files): StoredBackup {
   const isCopyOnly = first.location !== undefined;
   const own = files.filter(({ location }) => (location !== undefined) === isCopyOnly);
   const facts = own.map(toPolicyBackup);
-  const { id, check, checked, missing, bytes } = toPolicyBackup(first);
+  const [firstFacts = toPolicyBackup(first)] = facts;
+  const { id, check, checked, missing, bytes } = firstFacts;
   // The manifest of an import lacks the purpose, the scope and perhaps the time.
-  const described = own.find((file) => !isImported(file));
-  const description = described ? toPolicyBackup(described) : facts.find(({ undated }) => !undated);
-  const { checked: _, ...rest } = description ?? toPolicyBackup(first);
+  const description =
+    facts.find(({ imported }) => !imported) ?? facts.find(({ undated }) => !undated);
+  const { checked: _, ...rest } = description ?? firstFacts;
   const copies = [...new Set(facts.flatMap((one) => one.copies ?? []))];
   const neededBy = [...new Set(facts.flatMap((one) => one.neededBy ?? []))];
   const intactCopy = files.find(

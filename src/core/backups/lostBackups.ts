@@ -8,7 +8,9 @@ export function lostFilesOf({
   backups,
   vanished,
 }: Pick<BackupList<StoredBackup>, 'backups' | 'vanished'>): VanishedBackup[] {
-  const withoutFile = backups.flatMap((backup) =>
+  // The editor asks after each change of any cluster, and `flatMap` is slow for thousands of backups.
+  const lacking = backups.filter(({ files }) => files.some(({ state }) => state === 'missing'));
+  const withoutFile = lacking.flatMap((backup) =>
     filesInFolder(backup)
       .filter(({ state }) => state === 'missing')
       .map(({ manifest: { id } }) => ({ id, created: backup.created })),

@@ -12,6 +12,8 @@ import type { WorkerReply, WorkerRequest } from '../messages/workerMessages';
 const CANCEL_GRACE_MS = 10_000;
 /** An idle shared process ends after this time, to free its memory. */
 const IDLE_TIMEOUT_MS = 60_000;
+/** All clusters use the shared process, and each call to a disconnected share blocks a thread. Node.js has four. */
+const SHARED_THREADS = 128;
 
 export interface CallOptions {
   signal?: AbortSignal | undefined;
@@ -107,6 +109,7 @@ class OperationsProcess {
         ...process.env,
         CLUSTER_BACKUP_ENCRYPTION_CONFIG: options.env['CLUSTER_BACKUP_ENCRYPTION_CONFIG'],
         ELECTRON_RUN_AS_NODE: '1',
+        ...(idleMs !== undefined && { UV_THREADPOOL_SIZE: String(SHARED_THREADS) }),
       },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
       serialization: 'advanced',

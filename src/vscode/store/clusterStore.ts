@@ -18,6 +18,8 @@ import {
 import type { ClusterEntry, ListedBackup } from '../../runtime/cluster/clusterEntry';
 import { NO_CONFIG, configFiles, readClusters, watchConfigFiles } from './workspaceConfig';
 import type { FileProblem } from './workspaceConfig';
+import { FolderProbes } from './folderProbes';
+import { ListingQueue } from './listingQueue';
 import { LocationListings } from './locationListings';
 import { Observable } from './observable';
 import type { FolderWatch } from '../../backupFolder/watch';
@@ -61,9 +63,10 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #listings = 0;
   #operations = 0;
   readonly #locations: LocationListings;
-  #sequence = 0;
-  /** The sequence number of the listing that each entry's backups came from. */
-  readonly #listedBy = new WeakMap<ClusterEntry, number>();
+  readonly #queue = new ListingQueue((key) => this.#list(key));
+  readonly #probes = new FolderProbes(() => void this.refreshBackups());
+  /** The entries whose newest restorable backup may be a copy. */
+  readonly #needCopies = new WeakSet<ClusterEntry>();
 
   /** The watchers of the configuration files, created on the first load. */
   #watchers: vscode.Disposable | undefined;
@@ -159,9 +162,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     this.#entries = entries;
     this.#closeBackupFolders(entries);
     this.#setState(entries.length + problems.length === 0 ? 'empty' : 'ready');
+    if (this.#checksHealth) void this.refreshHealth();
     await this.refreshBackups();
     void this.#cleanUpBackupFolders();
-    if (this.#checksHealth) void this.refreshHealth();
   }
 
   /** Refreshes the backups after an operation, whether or not it succeeds. */
@@ -174,10 +177,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     }
   }
 
-  /** Lists the backups of every cluster again. Resolves when the backup folders are listed; the locations follow. */
+  /** Lists the backups of every cluster again. Resolves when the backup folders that respond are listed; the locations follow. */
   async refreshBackups(): Promise<void> {
-    await this.#listAll();
-    void this.refreshCopies();
+    await this.#listAll(false, (entry) => void this.refreshCopies(entry));
   }
 
   /** Lists the locations of one cluster or all. */
@@ -188,9 +190,8 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /**
    * @param onlyChanged skips the clusters whose folders have not changed, because they may have thousands of backups
-   * @returns the entries whose newest restorable backup may be a copy
    */
-  async #listAll(onlyChanged = false): Promise<ClusterEntry[]> {
+  async #listAll(onlyChanged = false, onListed?: (entry: ClusterEntry) => void): Promise<void> {
     const watched = [...this.#backupFolders].map(
       async ([folder, { watcher }]) => [folder, await watcher.beforeListing()] as const,
     );
@@ -200,22 +201,23 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     const entries = all.filter(
       ({ config }) => !onlyChanged || changes.get(config.backupFolder)?.(config.name) !== false,
     );
-    const needsCopies = await Promise.all(entries.map((entry) => this.#list(entry)));
+    await this.#queue.runAll(entries.map(listingKeyOf), (key) => {
+      const entry = this.#entryToList(key);
+      if (entry !== undefined) onListed?.(entry);
+    });
     // The configuration was reloaded meanwhile, and its new entries may have outdated lists.
-    if (all !== this.#entries) return this.#listAll();
-    // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
-    for (const entry of entries) this.changed.fire(entry);
-    return entries.filter((_, at) => needsCopies[at]);
+    if (all !== this.#entries) await this.#listAll();
   }
 
-  /**
-   * Lists the backup folder, and adds what the locations responded last.
-   *
-   * @returns whether the newest restorable backup may be a copy
-   */
-  async #list(entry: ClusterEntry): Promise<boolean> {
+  #entryToList(key: string): ClusterEntry | undefined {
+    return this.#entries.find((entry) => listingKeyOf(entry) === key);
+  }
+
+  /** Lists a cluster's backup folder, and adds what the locations responded last. */
+  async #list(key: string): Promise<void> {
+    const entry = this.#entryToList(key);
+    if (entry === undefined) return;
     const { config } = entry;
-    const sequence = ++this.#sequence;
     const { backupsOfCluster } = await loadDependencies();
     const copies = { areNeeded: false, areAwaited: false };
     const context = {
@@ -224,30 +226,39 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
       log: this.log,
     };
     const list = await backupsOfCluster(config, 'always', context, {
-      backupFolder: await this.backupFolderOf(entry),
+      backupFolder: await this.#backupFolderToList(entry),
       listLocation: (at, { isNeeded }) => {
         copies.areNeeded = isNeeded;
         copies.areAwaited = this.#locations.areAwaited(config, isNeeded);
         return this.#locations.last(config, at);
       },
     });
-    // A slow listing must not overwrite a newer one.
-    if (sequence > (this.#listedBy.get(entry) ?? 0)) {
-      this.#listedBy.set(entry, sequence);
-      const backups = list.backups.filter(isStored);
-      Object.assign(entry, list, { backups, listed: true, awaitsCopies: copies.areAwaited });
-    }
-    return copies.areNeeded;
+    const backups = list.backups.filter(isStored);
+    Object.assign(entry, list, { backups, listed: true, awaitsCopies: copies.areAwaited });
+    if (copies.areNeeded) this.#needCopies.add(entry);
+    else this.#needCopies.delete(entry);
+    // Fire for each entry: while the whole tree is redrawn, commands on its rows are lost.
+    if (this.#entries.includes(entry)) this.changed.fire(entry);
+  }
+
+  /** The listing of a backup folder that does not respond fails without another call to it. */
+  async #backupFolderToList(entry: ClusterEntry): Promise<LocalBackupFolder> {
+    const folder = entry.config.backupFolder;
+    if (await this.#probes.responds(folder)) return this.backupFolderOf(entry);
+    const { openBackupFolder, backupFolderOptions, backupFolderErrors } = await loadDependencies();
+    const error = backupFolderErrors.ioFailed({
+      message: `The backup folder ${folder} does not respond, perhaps because it is on a disconnected network share.`,
+    });
+    const fail = () => Promise.reject(error);
+    const backupFolder = openBackupFolder(backupFolderOptions(folder, this.log));
+    return { ...backupFolder, waitingFiles: fail, list: fail };
   }
 
   async #onLocationResponse(cluster: Pick<ClusterConfig, 'name' | 'backupFolder'>): Promise<void> {
     const entries = this.#entries.filter(
       ({ config }) => config.name === cluster.name && config.backupFolder === cluster.backupFolder,
     );
-    for (const entry of entries) {
-      await this.#list(entry);
-      this.changed.fire(entry);
-    }
+    await Promise.all(entries.map((entry) => this.#queue.run(listingKeyOf(entry))));
   }
 
   /** Checks the health of one cluster or all. Never prompts for a secret. */
@@ -326,7 +337,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     // Most likely the operation made this change, and is about to list the backup folder.
     if (this.#operations > 0) await delay(OPERATION_END_MS);
     if ((isUnlisted || hasFailed) && listings === this.#listings) {
-      for (const entry of await this.#listAll(!hasFailed)) void this.refreshCopies(entry);
+      await this.#listAll(!hasFailed, (entry) => {
+        if (this.#needCopies.has(entry)) void this.refreshCopies(entry);
+      });
     }
     // Wait until changes stop, because a file may still be being copied in.
     clearTimeout(this.timer);
@@ -335,26 +348,25 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   /** Imports files that were dropped into the backup folders, and cleans up after crashes. */
   async #cleanUpBackupFolders(): Promise<void> {
-    const { client, log, entries } = this;
-    for (const backupFolder of new Set(entries.map(({ config }) => config.backupFolder))) {
-      const backupFolderEntries = entries.filter(
-        ({ config }) => config.backupFolder === backupFolder,
-      );
-      const clusters = backupFolderEntries.map(({ config: { name, system } }) => ({
-        name,
-        system,
-      }));
-      try {
-        const { adopted, removed } = await client.call('cleanUpBackupFolder', {
-          backupFolder,
-          clusters,
-        });
-        for (const path of adopted) log.info(`Imported ${path}.`);
-        for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
-        if (adopted.length > 0) await this.#listAll();
-      } catch (error) {
-        log.warn(`Cleaning up ${backupFolder}: ${toErrorInfo(error).message}`);
-      }
+    const folders = new Set(this.#entries.map(({ config }) => config.backupFolder));
+    await Promise.all([...folders].map((folder) => this.#cleanUp(folder)));
+  }
+
+  async #cleanUp(backupFolder: string): Promise<void> {
+    const { client, log } = this;
+    if (!(await this.#probes.responds(backupFolder))) return;
+    const clusters = this.#entries
+      .filter(({ config }) => config.backupFolder === backupFolder)
+      .map(({ config: { name, system } }) => ({ name, system }));
+    if (clusters.length === 0) return;
+    try {
+      const request = { backupFolder, clusters };
+      const { adopted, removed } = await client.call('cleanUpBackupFolder', request);
+      for (const path of adopted) log.info(`Imported ${path}.`);
+      for (const path of removed) log.info(`Removed a file that a crash left behind: ${path}.`);
+      if (adopted.length > 0) await this.#listAll();
+    } catch (error) {
+      log.warn(`Cleaning up ${backupFolder}: ${toErrorInfo(error).message}`);
     }
   }
 
@@ -362,4 +374,9 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
     this.#state = state;
     this.changed.fire(undefined);
   }
+}
+
+/** A cluster that gets another backup folder does not wait for its previous one. */
+function listingKeyOf({ key, config }: ClusterEntry): string {
+  return `${key}\n${config.backupFolder}`;
 }

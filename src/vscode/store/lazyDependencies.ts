@@ -9,3 +9,4 @@ export { openBackupFolder } from '../../backupFolder/backupFolder';
 export { backupsOfCluster } from '../../runtime/cluster/clusterBackups';
 export { dependsOnPlatform, judgedCluster } from '../../runtime/cluster/verdictSources';
 export { readObservations } from '../../runtime/cluster/observations';
+export { backupFolderErrors } from '../../backupFolder/errors';

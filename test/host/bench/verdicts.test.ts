@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import * as vscode from 'vscode';
+import { commands } from '../../../src/ids';
+import { activatedServices, until, workspaceFolder } from '../../support/editor/hostServices';
+
+// Measures inside the extension host. The benchmark that starts this test reads its output file.
+
+const { BENCH_FOLDER: backupFolder = '', BENCH_OUT: out = '' } = process.env;
+
+/** The CPU time of a process and its children, also of those that have ended. Linux counts it in steps of 10 ms. */
+function cpuMs(pid = String(process.pid)): number {
+  try {
+    const read = (name: string) => readFileSync(`/proc/${pid}/${name}`, 'utf8');
+    const times = read('stat').split(') ').at(-1)?.split(' ').slice(11, 15) ?? [];
+    const children = read(`task/${pid}/children`).match(/\d+/g) ?? [];
+    return [
+      ...times.map((ticks) => Number(ticks) * 10),
+      ...children.map((one) => cpuMs(one)),
+    ].reduce((sum, ms) => sum + ms);
+  } catch {
+    return 0;
+  }
+}
+
+describe('A new window with many clusters', () => {
+  it('has all verdicts', async () => {
+    const silent = createServer((socket) => socket.on('error', () => undefined).unref());
+    await once(silent.listen(0, '127.0.0.1').unref(), 'listening');
+    const address = `http://127.0.0.1:${(silent.address() as AddressInfo).port}`;
+    const policy = { schedules: [{ interval: '1h', count: 200 }] };
+    const names = readdirSync(backupFolder).filter((name) => !name.startsWith('.'));
+    const clusters = Object.fromEntries(
+      names.map((name) => [name, { system: 'consul', address, backupFolder, policy }]),
+    );
+    writeFileSync(join(workspaceFolder(), 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
+
+    const [started, cpuBefore] = [performance.now(), cpuMs()];
+    const { store, policyStatus } = await activatedServices();
+    void vscode.commands.executeCommand(commands.showOverview);
+    // The views draw a verdict at this event.
+    const shownAfter = new Map<string, number>();
+    policyStatus.onDidChange((changed) => {
+      for (const entry of changed ? [changed] : store.entries) {
+        if (policyStatus.of(entry).verdict !== undefined && !shownAfter.has(entry.key))
+          shownAfter.set(entry.key, performance.now() - started);
+      }
+    });
+    await until('all verdicts', () => shownAfter.size === names.length, 110_000);
+    const times = [...shownAfter.values()];
+    const figures = { all: times.at(-1), first: times[0], cpu: cpuMs() - cpuBefore };
+    assert.ok(store.entries.every((entry) => policyStatus.of(entry).verdict?.backup));
+    writeFileSync(out, JSON.stringify(figures));
+  });
+});
