@@ -4,6 +4,9 @@ import { applicableEntries } from '../core/sheet';
 import type { HistoryMatch, NotSearched } from '../core/search/searchResults';
 import { counted } from '../text/figures';
 
+export const RAW_HINT =
+  'Paths below raw/ are stored records that "ls" does not list. To read one, run "cluster-backup cat" with --show-secrets.';
+
 /** Whether a text is still in the newest backup, in words. */
 export function newestText({ inNewest }: Pick<HistoryMatch, 'inNewest'>): string {
   if (inNewest === null) return 'unknown for the newest backup';
@@ -21,6 +24,8 @@ export function notSearchedText(part: NotSearched): string {
       return `masked secrets in ${counted(part.paths.length, 'object')}`;
     case 'noValue':
       return `${counted(part.paths.length, 'secret value')} that not all backups contain`;
+    case 'undecoded':
+      return counted(part.paths.length, 'encrypted or compressed part');
     case 'notImported':
       return `${counted(part.paths.length, 'file')} waiting for import`;
     case 'onlyCopies':

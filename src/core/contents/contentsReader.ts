@@ -17,6 +17,7 @@ export class ContentsReader extends CheckedWalk {
   /**
    * @param plain reads the backup's files later
    * @param files also gets the files, so that they need not be read again
+   * @param keepsRaw for a search: see `RawRecord`
    * @throws `core.unsupported` if the format has no walker
    */
   constructor(
@@ -24,8 +25,9 @@ export class ContentsReader extends CheckedWalk {
     tempFile: EncryptedTempFile,
     plain: ReadPlainRanges,
     files?: FileVisitor,
+    keepsRaw?: boolean,
   ) {
-    const records = new ObjectRecords(tempFile, plain, files);
+    const records = new ObjectRecords(tempFile, plain, files, keepsRaw);
     super(format, records);
     this.#records = records;
   }

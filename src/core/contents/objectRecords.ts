@@ -4,6 +4,7 @@ import type {
   FileVisitor,
   GzipPiece,
   ObjectVisitor,
+  RawRecord,
   ReadPlainRanges,
   StoredFile,
   WalkedData,
@@ -18,6 +19,7 @@ import { noRepositoriesError } from './errors';
 import { withGzipPieces } from './gzipRanges';
 import { indexedContents } from './indexedContents';
 import { PathIndex } from './pathIndex';
+import { RAW_FOLDER, RAW_KIND, rawObject } from './rawRecords';
 import { addExtent, fileObject, rangesOf } from './storedFile';
 import type { Extent, FileRecord } from './storedFile';
 import { describeValue, valueObject } from './storedValue';
@@ -46,6 +48,9 @@ interface StoredRecord {
 /** Stores the objects of a walk in a temporary file. Only their paths stay in memory. */
 export class ObjectRecords implements ObjectVisitor {
   readonly #index = new PathIndex();
+  readonly raw: ObjectVisitor['raw'];
+  readonly #rawIndex = new PathIndex();
+  readonly #undecoded: string[] = [];
   readonly #readRanges: ReadPlainRanges;
   #batch: Buffer[] = [];
   #writtenBytes = 0;
@@ -62,15 +67,18 @@ export class ObjectRecords implements ObjectVisitor {
     private readonly tempFile: EncryptedTempFile,
     plain: ReadPlainRanges,
     private readonly listener?: FileVisitor,
+    keepsRaw = false,
   ) {
+    this.raw = keepsRaw ? (record) => this.#addRaw(record) : undefined;
     this.#readRanges = withGzipPieces(plain);
   }
 
-  object(object: WalkedObject): void {
+  object(object: WalkedObject, index = this.#index): void {
     const { value, masked, original } = object;
     this.#add(
       describeValue(object),
       [value, masked, original].filter((one) => one !== undefined),
+      index,
     );
   }
 
@@ -94,15 +102,20 @@ export class ObjectRecords implements ObjectVisitor {
   ): Contents {
     this.#flush();
     this.#index.sort();
+    this.#rawIndex.sort();
     const data = summary.data && this.#repositoryFiles(summary.data, openData);
-    const tree = indexedContents(this.#index, (path, { offset }) => {
+    const load = (path: string, offset: number) => {
       const { record, valueOffset } = this.#read(offset);
       if ('source' in record) return (data as RepositoryFiles).objectOf(record);
       const read = (from: number, length: number) => this.tempFile.read(valueOffset + from, length);
       return 'extents' in record
         ? fileObject({ ...this.#resolveHardLink(record), path }, this.#readRanges)
         : valueObject(record, read, summary);
-    });
+    };
+    const tree = indexedContents(this.#index, (path, { offset }) => load(path, offset));
+    const raw = indexedContents(this.#rawIndex, (path, { offset }) =>
+      rawObject(load(path, offset), summary),
+    );
     const files = { size: this.#fileBytes, list: () => this.#files(), read: this.#readRanges };
     const { coverage, model } = summary;
     return {
@@ -112,6 +125,7 @@ export class ObjectRecords implements ObjectVisitor {
       },
       model,
       data,
+      ...(this.raw && { raw, undecoded: this.#undecoded }),
       ...(files.size > 0 && { files }),
     };
   }
@@ -129,11 +143,17 @@ export class ObjectRecords implements ObjectVisitor {
     return new RepositoryFiles(walked, store, openData);
   }
 
-  #add(record: AnyRecord, values: Buffer[]): void {
+  #addRaw({ path, isUndecoded, ...record }: RawRecord): void {
+    if (isUndecoded) this.#undecoded.push(path);
+    if (record.value.length === 0) return;
+    this.object({ ...record, path: RAW_FOLDER + path, kind: RAW_KIND }, this.#rawIndex);
+  }
+
+  #add(record: AnyRecord, values: Buffer[], index = this.#index): void {
     const json = Buffer.from(JSON.stringify(record));
     const bytes = Buffer.concat([Buffer.allocUnsafe(LENGTH_BYTES), json, ...values]);
     bytes.writeUInt32LE(json.length);
-    this.#index.add(Buffer.from(record.path), { offset: this.#bytes, size: record.size });
+    index.add(Buffer.from(record.path), { offset: this.#bytes, size: record.size });
     this.#batch.push(bytes);
     this.#bytes += bytes.length;
     if (this.#bytes - this.#writtenBytes >= BATCH_BYTES) this.#flush();

@@ -101,7 +101,9 @@ function extentAt(extents: readonly Extent[], position: number): number {
 /** What is known about a file without its bytes. */
 export function describeFile(file: Omit<WalkedFile, 'checksum'>) {
   const { path, kind, size, attributes, facts = {}, changed } = file;
-  return { path, kind, size, attributes, facts, changed, secret: false, contains: () => false };
+  const contains = (text: Buffer) =>
+    kind === 'symlink' && Buffer.from(String(attributes?.['link'] ?? '')).includes(text);
+  return { path, kind, size, attributes, facts, changed, secret: false, contains };
 }
 
 export function fileObject(record: FileRecord, read: ReadPlainRanges): ContentsObject {

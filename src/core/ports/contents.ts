@@ -19,6 +19,10 @@ export interface Contents extends Pick<WalkSummary, 'coverage' | 'model'> {
   /** The files in the backup, if it has any. `ContentsObject.contains` does not search them. */
   readonly files?: StoredFiles;
   readonly data?: ContentsData | undefined;
+  /** See `RawRecord`. Their paths begin with `RAW_FOLDER`. Set if the backup was opened to be searched. */
+  readonly raw?: Pick<Contents, 'find' | 'walk'> | undefined;
+  /** The paths of the parts that a search can't read. */
+  readonly undecoded?: readonly string[] | undefined;
 }
 
 /** The files of an incremental backup. The tree neither has nor covers them until they are listed. */

@@ -31,6 +31,17 @@ export interface FileVisitor {
   file(file: WalkedFile): void;
   /** Forgets all files so far, because the backup is read from its start. */
   restart?(): void;
+  /** Set if the backup may be searched. It gets all that the backup stores and no object or file shows. */
+  readonly raw?: ((record: RawRecord) => void) | undefined;
+}
+
+/**
+ * A part of a backup that is searched, but neither listed nor compared, such as a status or an earlier version. If it
+ * belongs to an object, it has that object's path, and may repeat its value.
+ */
+export interface RawRecord extends Pick<WalkedObject, 'path' | 'value' | 'isSecret' | 'masked'> {
+  /** The backup has more of it, encrypted or compressed. A search names it as not searched. */
+  isUndecoded?: boolean;
 }
 
 /** A gzip member in a backup, which can be unpacked on its own. */
@@ -128,6 +139,8 @@ export interface WalkSummary {
   data?: WalkedData | undefined;
   /** The type's own view of the backup, for its `Undoer`. It stays in memory. */
   model?: unknown;
+  /** Makes the value of a raw record readable. Returns undefined if it needs no change. */
+  rawText?: (value: Buffer) => string | undefined;
   /** Converts an object for the import of the vendor's tool. Returns undefined if the tool can't import it. */
   exportObject?: (
     object: Required<Pick<WalkedObject, 'path' | 'kind' | 'value' | 'facts'>>,

@@ -8,6 +8,7 @@ import { searchDataFile, skipReasonOf, StreamedFilesSearch } from './fileSearch'
 import { searchGuarded } from './guardedSearch';
 import { Timeline } from './periods';
 import type { SearchedBackup } from './periods';
+import { RawHistory } from './rawHistory';
 import { searchValue } from './search';
 import type { SearchOutcome, SearchQuery } from './search';
 import { unreadParts } from './searchResults';
@@ -51,7 +52,7 @@ const MAX_LOOKUPS = 5000;
 
 /**
  * Searches all backups of a cluster. Paths are looked up in the index. Each version of a value is searched once, and
- * each backup is read at most once.
+ * each backup is read at most once. Those with new versions come first.
  */
 export class HistorySearch {
   private readonly lowerText: string;
@@ -66,7 +67,10 @@ export class HistorySearch {
     large: [] as string[],
     masked: [] as string[],
     noValue: [] as string[],
+    undecoded: [] as string[],
   };
+  /** Undefined if raw records are not searched. */
+  private readonly raw: RawHistory | undefined;
   private readonly unindexed: DatedBackup[];
 
   constructor(
@@ -78,6 +82,7 @@ export class HistorySearch {
     const { text } = query;
     this.lowerText = text.toLowerCase();
     this.needle = Buffer.from(text);
+    this.raw = query.by === 'path' || query.guarded ? undefined : new RawHistory(text, query);
     const indexed = new Set(source.indexed().map(({ id }) => id));
     this.unindexed = source.backups.filter(({ id }) => !indexed.has(id));
   }
@@ -96,10 +101,22 @@ export class HistorySearch {
     }
     if (this.unindexed.length > 0) await this.report(this.pathMatches(), true);
     await this.searchValues();
-    const skipped = (['masked', 'noValue', 'binary', 'large'] as const)
+    await this.searchRawRecords();
+    const skipped = (['masked', 'noValue', 'undecoded', 'binary', 'large'] as const)
       .map((reason) => ({ reason, paths: this.skipped[reason].sort() }))
       .filter(({ paths }) => paths.length > 0);
     return [...unreadParts(this.unread), ...skipped];
+  }
+
+  private async searchRawRecords(): Promise<void> {
+    const { raw, skipped } = this;
+    if (raw === undefined) return;
+    for (const { id } of this.source.backups.toReversed()) {
+      if (!this.opened.has(id)) await this.read(id, () => []);
+    }
+    await this.send(raw.matches(this.source.indexed(), this.timeline()), true);
+    skipped.masked = [...skipped.masked, ...raw.masked];
+    skipped.undecoded = [...raw.undecoded];
   }
 
   /** Always reading the backup in which the earliest unsearched version ends needs the fewest backups. */
@@ -146,6 +163,7 @@ export class HistorySearch {
     const { needle, outcomes, query } = this;
     const files = new StreamedFilesSearch(needle, query.secrets);
     const matching: IndexedObject[] = [];
+    let newRaw: string[] | undefined;
     const search = async (contents: Contents, progress: Progress = () => undefined) => {
       const at = this.source.indexed().findIndex((backup) => backup.id === id);
       const wanted = new Map<string, { candidate: IndexedObject; key: string }>();
@@ -155,7 +173,7 @@ export class HistorySearch {
         if (key !== undefined && !outcomes.has(key)) wanted.set(candidate.path, { candidate, key });
       }
       const context = { signal: this.signal, progress };
-      await contents.data?.list('', context);
+      if (wanted.size > 0) await contents.data?.list('', context);
       const record = (path: string, outcome: SearchOutcome) => {
         const version = wanted.get(path);
         if (version === undefined) return;
@@ -176,6 +194,7 @@ export class HistorySearch {
       }
       for await (const file of contents.data?.read(toRead, context) ?? [])
         record(file.path, await searchDataFile(file, needle, query.secrets));
+      newRaw = await this.raw?.search(id, contents, this.signal);
     };
     throwIfCancelled(this.signal);
     this.opened.add(id);
@@ -187,6 +206,8 @@ export class HistorySearch {
       throwIfCancelled(this.signal);
       this.unread.push({ id, error: toErrorInfo(error) });
     }
+    if (this.raw && newRaw?.length)
+      await this.send(this.raw.matches(this.source.indexed(), this.timeline(), newRaw), false);
     return matching;
   }
 
@@ -198,6 +219,7 @@ export class HistorySearch {
     const { guarded, text, secrets } = this.query;
     if (guarded) return searchGuarded(object, text);
     if (object.stream === undefined) return searchValue(object, this.needle, secrets);
+    if (object.contains(this.needle, secrets)) return 'match';
     return isInRepository(object) ? skipReasonOf(object) : files.outcomeOf(object.path);
   }
 
@@ -225,8 +247,18 @@ export class HistorySearch {
 
   /** Reports those of the objects that match. */
   private async report(objects: readonly IndexedObject[], isFinal: boolean): Promise<void> {
-    const timeline = new Timeline(this.source.backups, this.source.indexed());
-    const all = objects.flatMap((object) => this.matchOf(object, timeline) ?? []);
+    const timeline = this.timeline();
+    await this.send(
+      objects.flatMap((object) => this.matchOf(object, timeline) ?? []),
+      isFinal,
+    );
+  }
+
+  private timeline(): Timeline {
+    return new Timeline(this.source.backups, this.source.indexed());
+  }
+
+  private async send(all: HistoryMatch[], isFinal: boolean): Promise<void> {
     for (let from = 0; from < all.length; from += MATCHES_PER_REPORT) {
       throwIfCancelled(this.signal);
       await this.onFound({ matches: all.slice(from, from + MATCHES_PER_REPORT), isFinal });

@@ -23,6 +23,8 @@ interface FoundFiles {
   found: SearchMatch[];
   next?: string;
   left: SkippedFiles;
+  /** How many files have a private key that was not searched. Absent if none. */
+  secretsLeft?: number;
 }
 
 /**
@@ -45,6 +47,7 @@ export async function searchFiles(
   const bytes = Buffer.from(text);
   const block = Buffer.allocUnsafe(FILE_BLOCK_BYTES);
   let next: string | undefined;
+  let secretsLeft: number | undefined;
   /** The result for the last file that was read. Its hard links follow it in the list. */
   let seen: SearchOutcome | undefined;
   function* rangesToRead(stored: StoredFiles): Generator<ReadRange> {
@@ -62,11 +65,12 @@ export async function searchFiles(
       seen ??=
         skipReasonOf(file) ?? (yield* searchFile(file, new FileSearch(bytes, secrets), block));
       if (seen === 'binary' || seen === 'large') left[seen]++;
+      if (seen === 'masked') secretsLeft = (secretsLeft ?? 0) + 1;
       if (seen === 'match') found.set(path, { path, kind: 'file', by: 'value' });
     }
   }
   await files.read(rangesToRead(files), context);
-  return { found: [...found.values()], ...defined({ next }), left };
+  return { found: [...found.values()], ...defined({ next, secretsLeft }), left };
 }
 
 /** Reads a file block by block, until the result is known. */
@@ -107,12 +111,15 @@ async function searchData(
   }
   await data.list(below, context);
   let rank = -1;
+  let secretsLeft: number | undefined;
   for await (const file of data.read(paths(), context)) {
     if (++rank < Number(from)) continue;
-    if (found.length === limit) return { found, next: String(rank), left };
+    if (found.length === limit)
+      return { found, next: String(rank), left, ...defined({ secretsLeft }) };
     const outcome = await searchDataFile(file, Buffer.from(text), secrets);
     if (outcome === 'binary') left.binary++;
+    if (outcome === 'masked') secretsLeft = (secretsLeft ?? 0) + 1;
     if (outcome === 'match') found.push({ path: file.path, kind: 'file', by: 'value' });
   }
-  return { found, left };
+  return { found, left, ...defined({ secretsLeft }) };
 }

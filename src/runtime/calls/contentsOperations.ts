@@ -70,7 +70,10 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       }: { source: SourceRef; decryption: DecryptionSecrets; damaged?: boolean },
       context: RunContext,
     ) => {
-      const opened = await openBackupContents(source, decryption, options, context, { damaged });
+      const opened = await openBackupContents(source, decryption, options, context, {
+        damaged,
+        raw: true,
+      });
       return registerSession(damaged === true ? opened : { ...opened, source, decryption });
     },
 
@@ -96,7 +99,8 @@ export function createContentsOperations({ options, onCluster }: Runtime) {
       { session, path, secrets }: PathParams & { secrets: boolean },
       context: RunContext,
     ) {
-      const object = await findObject(sessionContents(session), path, context);
+      const contents = sessionContents(session);
+      const object = contents.raw?.find(path) ?? (await findObject(contents, path, context));
       if (object === undefined) throw pathNotFoundError(path);
       return { kind: object.kind, ...(await object.content(secrets)) };
     },

@@ -29,6 +29,8 @@ interface ReadOptions {
   damaged?: boolean | undefined;
   /** Gets the content of files while they are read. */
   files?: FileVisitor;
+  /** Keeps the raw records, for a search. */
+  raw?: boolean;
 }
 
 /** Reads with temporary files, which last until the caller closes the result. */
@@ -51,13 +53,14 @@ export function openBackupContents(
   decryption: DecryptionSecrets,
   folders: Folders,
   context: RunContext,
-  { damaged = false, files }: ReadOptions = {},
+  { damaged = false, files, raw }: ReadOptions = {},
 ) {
   return withTempFiles(folders, (openTempFile) =>
     readSource(source, context, async (stored) => {
       files?.restart?.();
       const plain = createPlainBytesReader(stored, source, decryption, openTempFile, context);
-      const reader = new ContentsReader(await formatOfSource(stored), openTempFile(), plain, files);
+      const format = await formatOfSource(stored);
+      const reader = new ContentsReader(format, openTempFile(), plain, files, raw);
       const { error } = await readToEnd(stored, decryption, reader, context);
       if (error !== undefined && !damaged) throw fromErrorInfo(error);
       const contents = await reader.contents(openDataOrCopy(stored, source, decryption, context));

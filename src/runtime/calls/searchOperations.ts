@@ -93,6 +93,7 @@ export function createSearchOperations({ options }: Runtime) {
         const { ref, reading } = start(id);
         const { contents, close } = await openBackupContents(ref, decryption, options, reading, {
           files,
+          raw: true,
         });
         try {
           await addToIndex(id, contents);

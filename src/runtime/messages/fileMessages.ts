@@ -57,6 +57,10 @@ export interface ContentsRows {
   files?: number;
   /** The files of this page that are not searched. */
   left?: SkippedFiles;
+  /** How many objects of this page have secrets that are not searched. */
+  secretsLeft?: number;
+  /** As in `Contents`. */
+  undecoded?: string[];
 }
 
 /** From the page to the editor. */

@@ -10,9 +10,13 @@ import type { ToolContext } from './tool';
 /** Limits the memory of the editor's process. */
 const MAX_MATCHES = 2000;
 
+const RAW_RECORDS =
+  'Raw records, such as statuses and earlier versions. "cluster-backup find" searches them.';
+
 const NOT_SEARCHED: Readonly<Record<NotSearched['reason'], string>> = {
   masked: 'Files, and values that may contain a secret, are never searched.',
   noValue: 'Secrets are never searched.',
+  undecoded: 'Encrypted and compressed parts are not searched.',
   binary: 'Binary values are not searched.',
   large: 'Large files are not searched.',
   locked: 'Encrypted backups could not be opened.',
@@ -84,6 +88,7 @@ export const searchTool = defineTool(
         })),
       })),
       tooMany,
+      neverSearched: by === 'value' ? RAW_RECORDS : undefined,
       notSearched: firstOf(skipped, 50, ({ at, part }) => ({
         cluster: names[at],
         reason: NOT_SEARCHED[part.reason],

@@ -240,7 +240,8 @@ export class BackupDocument implements vscode.CustomDocument, BrowsableContents 
       client.call(operation, { session, ...query }, this.#callOptions(signal)),
     );
     // Files are searched only after the last page of the other matches.
-    return files || rest.next === undefined ? { entries, ...rest } : { entries, next: rest.next };
+    if ('files' in rest && rest.next !== undefined) delete rest.files;
+    return { entries, ...rest };
   }
 
   /**

@@ -1,3 +1,4 @@
+import { isRawPath } from '../../core/contents/rawRecords';
 import type { HistoryQuery } from '../../core/search/historySearch';
 import type {
   FoundMatches,
@@ -163,7 +164,7 @@ export class SearchResults {
           ? applicableEntries([changesRow, isNewestUnknown && stateRow])
           : [...periodRows, stateRow],
       isExpanded: true,
-      history,
+      ...(!isRawPath(path) && { history }),
       ...(action !== undefined && { action }),
     };
   }

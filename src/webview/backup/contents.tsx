@@ -1,12 +1,13 @@
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { FileReply, FileRequest } from '../../runtime/messages/fileMessages';
+import { isRawPath } from '../../core/contents/rawRecords';
 import type { ProgressUpdate } from '../../core/ports';
-import { amountText, bytesText, counted, skippedFilesText } from '../../text/figures';
+import { amountText, bytesText, counted } from '../../text/figures';
 import { timeText, withLocalTimes } from '../../text/localTime';
 import { Button, Icon, IconButton, Region, SearchField } from '../components/controls';
 import { announceToScreenReader, post, useMessages, useSavedState } from '../components/page';
 import { ShareCell, SortHeader } from '../components/table';
-import { ContentsTree } from './contentsTree';
+import { ContentsTree, notSearchedIn } from './contentsTree';
 import type { ContentsLine, ContentsNode, ContentsView } from './contentsTree';
 
 /** A request to move the focus to the contents, and to show only `folder` if it is set. */
@@ -154,7 +155,7 @@ export function Contents({ size, jump, hasHistory }: ContentsProps) {
   const note = ({ kind, node }: ContentsLine) => {
     const button = (title: string) => <Button title={title} onClick={() => load(node)} />;
     const cancel = <Button title="Cancel" icon="close" onClick={() => send({ type: 'cancel' })} />;
-    if (kind === 'left') return `Not searched: ${skippedFilesText(node.left)}`;
+    if (kind === 'left') return `Not searched: ${notSearchedIn(node)}`;
     if (kind === 'empty') return text === '' ? 'Empty' : 'No matches';
     if (kind === 'error') return [<span class="error">{node.error}</span>, button('Try Again')];
     if (kind !== 'more' && isLoading(node)) {
@@ -246,14 +247,16 @@ function Cells({
             <code>{name}</code>
             {objectCount !== undefined && <small>{counted(objectCount, 'entry', 'entries')}</small>}
             {node.secret && <Icon name="lock" class="muted" />}
-            {hasHistory && !isFolder && (
+            {hasHistory && !isFolder && !isRawPath(path) && (
               <IconButton
                 icon="history"
                 title={`Show History of ${name}`}
                 onClick={() => send({ type: 'history', on: path })}
               />
             )}
-            <IconButton icon="ellipsis" title={`More for ${name}`} onClick={more} />
+            {!isRawPath(path) && (
+              <IconButton icon="ellipsis" title={`More for ${name}`} onClick={more} />
+            )}
           </div>
         </td>
         <td class="number">

@@ -2,6 +2,8 @@ import { defined } from '../../core/util/defined';
 import type { SkippedFiles } from '../../core/search/searchFiles';
 import type { ContentsRow, ContentsRows, RowsQuery } from '../../runtime/messages/fileMessages';
 import type { ContentsSort } from '../../core/ports';
+import { applicableEntries } from '../../core/sheet';
+import { counted, skippedFilesText, truncatedListText } from '../../text/figures';
 
 /** The user's view settings, which are kept while the page is hidden. */
 export interface ContentsView {
@@ -26,6 +28,8 @@ export interface ContentsNode extends ContentsRow {
   files?: number | undefined;
   /** The numbers of files that the search skipped. */
   left: SkippedFiles;
+  secretsLeft?: number;
+  undecoded?: string[];
   /** Why its rows could not be read. */
   error?: string | undefined;
 }
@@ -36,6 +40,16 @@ export type ContentsLine =
   | { kind: 'more' | 'reading' | 'files' | 'empty' | 'left' | 'error'; node: ContentsNode };
 
 const NO_SKIPPED_FILES: SkippedFiles = { binary: 0, large: 0 };
+
+/** What a search has left out so far. Empty if nothing. */
+export function notSearchedIn({ left, secretsLeft, undecoded }: ContentsNode): string {
+  return applicableEntries([
+    skippedFilesText(left) || undefined,
+    undecoded &&
+      `${counted(undecoded.length, 'encrypted or compressed part')} (${truncatedListText(undecoded, 3)})`,
+    secretsLeft !== undefined && `masked secrets in ${counted(secretsLeft, 'object')}`,
+  ]).join(', ');
+}
 
 /** The part of a backup's contents that is loaded so far. It does not depend on the DOM or on VS Code. */
 export class ContentsTree {
@@ -71,7 +85,8 @@ export class ContentsTree {
     };
   }
 
-  add(node: ContentsNode, { entries, next, files, left = NO_SKIPPED_FILES }: ContentsRows): void {
+  add(node: ContentsNode, page: ContentsRows): void {
+    const { entries, next, files, left = NO_SKIPPED_FILES, secretsLeft, undecoded } = page;
     const rows = entries.map((entry) => ({
       ...entry,
       parent: node,
@@ -83,6 +98,8 @@ export class ContentsTree {
     node.next = next;
     if (files !== undefined || next === undefined) node.files = files;
     node.left = { binary: node.left.binary + left.binary, large: node.left.large + left.large };
+    if (secretsLeft) node.secretsLeft = (node.secretsLeft ?? 0) + secretsLeft;
+    if (undecoded) node.undecoded = undecoded;
   }
 
   /** Paths of the folders that are open. */
@@ -101,7 +118,7 @@ export class ContentsTree {
   lines(): ContentsLine[] {
     const lines: ContentsLine[] = [];
     const addLines = (node: ContentsNode): void => {
-      const { rows, next, files, left, error } = node;
+      const { rows, next, files, error } = node;
       for (const row of rows ?? []) {
         lines.push({ kind: 'node', node: row });
         if (row.isOpen) addLines(row);
@@ -111,7 +128,7 @@ export class ContentsTree {
       else if (files !== undefined) lines.push({ kind: 'files', node });
       else if (rows.length === 0) lines.push({ kind: 'empty', node });
       else if (next !== undefined) lines.push({ kind: 'more', node });
-      if (left.binary + left.large > 0) lines.push({ kind: 'left', node });
+      if (notSearchedIn(node) !== '') lines.push({ kind: 'left', node });
     };
     addLines(this.root);
     return lines;

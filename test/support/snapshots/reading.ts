@@ -4,6 +4,7 @@ import { isClusterBackupError } from '../../../src/core/errors';
 import type {
   Contents,
   EncryptedTempFile,
+  ReadPlainRanges,
   SnapshotChecker,
   SnapshotFormat,
   SnapshotReport,
@@ -44,10 +45,15 @@ export async function contentsOf(
 }
 
 /** Returns a reader for these bytes that needs no disk. */
-export function memoryReader(format: SnapshotFormat, bytes: Uint8Array): ContentsReader {
-  return new ContentsReader(format, memoryTempFile(), async (ranges) => {
+export function memoryReader(
+  format: SnapshotFormat,
+  bytes: Uint8Array,
+  keepsRaw = false,
+): ContentsReader {
+  const plain: ReadPlainRanges = async (ranges) => {
     for await (const { from, into } of ranges) into.set(bytes.subarray(from, from + into.length));
-  });
+  };
+  return new ContentsReader(format, memoryTempFile(), plain, undefined, keepsRaw);
 }
 
 /** An unencrypted in-memory replacement for the encrypted temporary file. */

@@ -1,7 +1,9 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { comparePaths } from '../../../core/contents/pathIndex';
-import { counted, skippedFilesText } from '../../../text/figures';
+import { isRawPath } from '../../../core/contents/rawRecords';
+import { notSearchedText, RAW_HINT } from '../../../sheets/search';
+import { counted, skippedFilesText, truncatedListText } from '../../../text/figures';
 import { readAllPages, openContents } from '../../lookup/openContents';
 import type { WithCli } from '../../cli';
 import { sourceDocument, SOURCE_HELP, withDecryptionOptions } from '../../lookup/source';
@@ -38,29 +40,43 @@ export function findCommand(program: Command, withCli: WithCli): void {
       const { source, operations, session } = await openContents(cli, text, options);
       const { by, showSecrets: secrets = false } = options;
       const request = { session, text: searchText, by, secrets };
-      const backupHas = { files: false, secretsLeft: 0 };
+      const backupHas = { files: false, secretsLeft: 0, undecoded: [] as string[] };
       const inObjects = await readAllPages(async (query) => {
         const page = await operations.contentsFind({ ...request, ...query }, cli.context);
         backupHas.files = page.files !== undefined && by !== 'path';
         backupHas.secretsLeft += page.secretsLeft ?? 0;
+        backupHas.undecoded = page.undecoded ?? [];
         return { ...page, items: page.found };
       });
       // No paging, because each page would read the whole backup again.
       const unpagedRequest = { ...request, limit: Infinity };
-      const { found: inFiles, left: skipped } = backupHas.files
+      const {
+        found: inFiles,
+        left: skipped,
+        secretsLeft: keysLeft = 0,
+      } = backupHas.files
         ? await operations.contentsFindInFiles(unpagedRequest, cli.context)
         : { found: [], left: { binary: 0, large: 0 } };
       const found = [...inObjects, ...inFiles].sort((a, b) => comparePaths(a.path, b.path));
+      const { undecoded } = backupHas;
+      const secretsLeft = backupHas.secretsLeft + keysLeft;
       cli.out.document({
         source: sourceDocument(source),
         found,
         ...(backupHas.files && { left: skipped }),
+        ...(secretsLeft > 0 && { secretsLeft }),
+        ...(undecoded.length > 0 && { undecoded }),
       });
       cli.out.text(found.map(({ path }) => `${path}\n`).join(''));
       if (found.length === 0) cli.out.note(`No matches in ${source.name}.`);
+      if (found.some(({ path }) => isRawPath(path))) cli.out.note(RAW_HINT);
       const skippedText = skippedFilesText(skipped);
       if (skippedText !== '') cli.out.note(`Not searched: ${skippedText}.`);
-      if (backupHas.secretsLeft > 0) cli.out.note(secretsLeftText(backupHas.secretsLeft, secrets));
+      if (undecoded.length > 0) {
+        const parts = notSearchedText({ reason: 'undecoded', paths: undecoded });
+        cli.out.note(`Not searched: ${parts} (${truncatedListText(undecoded, 3)}).`);
+      }
+      if (secretsLeft > 0) cli.out.note(secretsLeftText(secretsLeft, secrets));
     }),
   );
 }

@@ -2,6 +2,7 @@ import { text as readText } from 'node:stream/consumers';
 import type { SearchedCluster } from '../../../runtime/calls/searchOperations';
 import type { ClusterConfig } from '../../../core/config/parse';
 import { comparePaths } from '../../../core/contents/pathIndex';
+import { isRawPath } from '../../../core/contents/rawRecords';
 import type { SearchMatch } from '../../../core/search/search';
 import { unreadPart } from '../../../core/search/searchResults';
 import type { HistoryMatch, NotSearched } from '../../../core/search/searchResults';
@@ -9,7 +10,7 @@ import { toErrorInfo } from '../../../core/errors';
 import type { ErrorInfo } from '../../../core/errors';
 import type { DecryptionSecrets } from '../../../core/ports';
 import { untilCancelled } from '../../../core/util/untilCancelled';
-import { newestText } from '../../../sheets/search';
+import { newestText, RAW_HINT } from '../../../sheets/search';
 import { counted, truncatedListText } from '../../../text/figures';
 import type { Cli } from '../../cli';
 import { cliErrors, EXIT } from '../../cliErrors';
@@ -103,6 +104,7 @@ export async function findInAllBackups(
   );
   out.document({ found, notSearched });
   out.note(found.length === 0 ? 'No matches.' : `Found in ${counted(found.length, 'object')}.`);
+  if (found.some(({ path }) => isRawPath(path))) out.note(RAW_HINT);
   for (const part of notSearched) printNotSearched(cli, part.cluster, part);
   // A script must not conclude that the text occurs nowhere else.
   if (notSearched.some((part) => 'error' in part)) cli.outcome.exit = EXIT.failed;

@@ -82,6 +82,15 @@ function intentionEndName(intention: RecordFields, end: 'Source' | 'Destination'
   return Buffer.from(!space || space === 'default' ? (name ?? '') : `${space}/${name ?? ''}`);
 }
 
+/** Returns what `decodeRecord` leaves out of a registration: the output of its check. */
+export function checkOutputOf(record: Buffer): Buffer {
+  const { Check = null, Checks } = fieldsOf(decodeMsgpack(record, 1).value);
+  const checks = [Check, ...(Array.isArray(Checks) ? Checks : [])];
+  return Buffer.concat(
+    checks.map((one) => fieldsOf(one)['Output']).filter((one) => Buffer.isBuffer(one)),
+  );
+}
+
 /** Consul writes one record for each node, service and check (fsm/snapshot_ce.go, persistNodes). */
 function registrationPathAndFields(record: RecordFields): ReturnType<RecordLayout> {
   const { Service, Check, Checks, NodeMeta, SkipNodeUpdate: _, Token: __, ...node } = record;

@@ -1,17 +1,32 @@
 import { notUnderstoodError } from '../../../core/contents/errors';
 import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
 import { snapshotReader } from '../snapshot/reader';
-import { KVS } from '../snapshot/recordTypes';
+import { KVS, mayHaveSecrets, recordTypeName, REGISTER } from '../snapshot/recordTypes';
 import { exportKey, keyObject, recordObject } from './objects';
-import { isBrowsableType } from './records';
+import { checkOutputOf, isBrowsableType } from './records';
+import { recordNumbering, recordText } from '../../shared/raft/recordText';
 import { WholeRecords } from '../../shared/raft/wholeRecords';
 
 /** Walks the keys of a snapshot, and the other records that people manage. */
 export function consulWalker(visitor: ObjectVisitor): ObjectWalker {
+  const numbered = recordNumbering();
   const reader = snapshotReader(
     new WholeRecords((type, record) => {
       if (type === KVS) visitor.object(keyObject(record));
-      else if (isBrowsableType(type)) visitor.object(recordObject(record));
+      else if (isBrowsableType(type)) {
+        const object = recordObject(record);
+        visitor.object(object);
+        visitor.raw?.({
+          path: object.path,
+          // Services and checks repeat the fields of their node.
+          ...(type === REGISTER
+            ? { value: checkOutputOf(record) }
+            : { value: record, isSecret: object.masked !== undefined }),
+        });
+      } else {
+        const isSecret = mayHaveSecrets(type);
+        visitor.raw?.({ path: numbered(recordTypeName(type)), value: record, isSecret });
+      }
     }),
   );
   return {
@@ -19,7 +34,7 @@ export function consulWalker(visitor: ObjectVisitor): ObjectWalker {
     async finish() {
       await reader.finish();
       if (reader.notUnderstood !== undefined) throw notUnderstoodError(reader.notUnderstood);
-      return { exportObject: exportKey };
+      return { exportObject: exportKey, rawText: recordText };
     },
     destroy: () => reader.destroy(),
   };

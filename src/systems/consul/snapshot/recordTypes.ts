@@ -76,6 +76,14 @@ export function recordTypeName(id: number): string {
   return byId.get(id)?.name ?? `Unknown(${id})`;
 }
 
+/** A root of the CA can have its signing key, and the chunks of a large write can be anything. */
+export function mayHaveSecrets(id: number): boolean {
+  const type = byId.get(id);
+  return (
+    type === undefined || (type.sensitive ?? ['ConnectCA', 'ChunkingState'].includes(type.name))
+  );
+}
+
 export function recordTypeByName(name: string): RecordType | undefined {
   return byName.get(name);
 }

@@ -7,6 +7,7 @@ import type {
   FileVisitor,
   ObjectVisitor,
   ObjectWalker,
+  RawRecord,
   WalkedObject,
   WalkSummary,
 } from '../../../core/ports';
@@ -19,7 +20,14 @@ import { SwarmState } from '../restore/undo/swarmState';
 import { ArchiveReader } from '../archive/archiveReader';
 import { omitKeys, textAt, toJson } from '../../shared/jsonValues';
 import type { Json } from '../../shared/jsonValues';
-import { definitionId, isPlainContent, PER_NODE_KINDS } from '../archive/layout';
+import {
+  definitionId,
+  isPlainContent,
+  MANIFEST_MEMBER,
+  PER_NODE_KINDS,
+  RAFT_FOLDER,
+  SUMMARY_MEMBER,
+} from '../archive/layout';
 import type { Definition, SwarmManifest, SwarmSummary } from '../archive/layout';
 import { portable, portableText, readableText } from '../objects/portable';
 import type { NameMap } from '../objects/portable';
@@ -68,11 +76,32 @@ export class SwarmWalker implements ObjectWalker {
       const value = head.secrets.get(definition.id);
       this.visitor.object(definitionObject(definition, state.names, value));
     }
+    const { raw } = this.visitor;
+    if (raw !== undefined) for (const record of this.#rawRecords()) raw(record);
     if (manifest === undefined) return { model: state };
     const coverage = coverageOf(manifest, summary, this.#definitions);
     const data =
       summary?.incremental && walkedDataOf(manifest, summary.incremental, this.#definitions);
     return { coverage, data, model: state };
+  }
+
+  /** The Compose files of stacks are left out, because they are generated from the definitions. */
+  *#rawRecords(): Generator<RawRecord> {
+    const { manifest, summary, head } = this.#reader;
+    for (const definition of this.#definitions) {
+      const path = pathName(Buffer.from(definition.id));
+      const record = jsonRecord(path, definition.value);
+      // The object shows binary data in Base64.
+      const secret = head.secrets.get(definition.id);
+      const data = secret ?? Buffer.from(textAt(definition.value, 'Spec', 'Data') ?? '', 'base64');
+      const value = Buffer.concat([record.value, data]);
+      yield secret ? { path, value, masked: record.masked ?? record.value } : { ...record, value };
+    }
+    if (manifest !== undefined) yield jsonRecord(MANIFEST_MEMBER, manifest);
+    if (summary !== undefined) yield jsonRecord(SUMMARY_MEMBER, summary);
+    const images = (manifest?.images ?? []).map(({ name }) => `image/${name}`);
+    for (const path of manifest?.raft ? [...images, RAFT_FOLDER] : images)
+      yield { path, value: Buffer.alloc(0), isUndecoded: true };
   }
 
   #contentWalker(folder: string): ContentWalker | undefined {
@@ -122,9 +151,17 @@ function definitionObject(definition: Definition, names: NameMap, secret?: Buffe
   const described = portableText(form);
   const text = `${secret === undefined ? described : withValue(described, textOrBase64(secret))}\n`;
   const shown = secret === undefined ? text : `${withValue(described, MASK)}\n`;
-  const masked = maskSharePasswords(shown.replace(SECRET_VARIABLE, `"$1=${MASK}"`));
   const base = definition.kind === 'secret' ? Buffer.from(`${described}\n`) : undefined;
-  return { ...named, ...textValue(text, masked), base };
+  return { ...named, ...textValue(text, maskedJson(shown)), base };
+}
+
+function maskedJson(text: string): string {
+  return maskSharePasswords(text.replace(SECRET_VARIABLE, `"$1=${MASK}"`));
+}
+
+function jsonRecord(path: string, value: object): RawRecord {
+  const text = `${toJson(value as Json)}\n`;
+  return { path, ...textValue(text, maskedJson(text)) };
 }
 
 function oneLine(value: Json): string {

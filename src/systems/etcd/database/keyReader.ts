@@ -6,19 +6,26 @@ import { snapshotErrors } from '../../shared/snapshotErrors';
 import { parseKeyValue } from './keyValue';
 import type { KeyValue } from './keyValue';
 import { SnapshotReader } from './snapshotReader';
+import type { Snapshot } from './snapshotReader';
 
 /** So that a cancellation is noticed. */
 const KEYS_BETWEEN_PAUSES = 1000;
+const PIECE_BYTES = 4 << 20;
+/** So that a search finds a text on the border of two pieces. */
+const OVERLAP_BYTES = 64 << 10;
 
 /** Reads the values of a snapshot. Only its end shows which values are current, so they wait in a temporary file. */
 export class KeyReader extends SnapshotReader {
+  #snapshot: Snapshot | undefined;
+
   constructor(private readonly file: EncryptedTempFile) {
     super((chunk) => file.write(chunk));
   }
 
   /** Replaces `finish`. */
   async *keys(): AsyncGenerator<KeyValue> {
-    for (const [index, { at, size }] of (await this.finish()).keys.entries()) {
+    this.#snapshot = await this.finish();
+    for (const [index, { at, size }] of this.#snapshot.keys.entries()) {
       if (index % KEYS_BETWEEN_PAUSES === 0) await pause();
       // A copy, so that a kept key does not keep a page of the file.
       const bytes = Buffer.from(this.file.read(at, size));
@@ -27,6 +34,27 @@ export class KeyReader extends SnapshotReader {
         throw snapshotErrors.badRecord({ message: `The key at byte ${at} can't be decoded.` });
       yield keyValue;
     }
+  }
+
+  /** After `keys`: yields all other bytes in pieces. They have earlier revisions, deleted values, users and members. */
+  async *rest(): AsyncGenerator<Buffer> {
+    const { keys = [], size: end = 0 } = this.#snapshot ?? {};
+    let parts: Buffer[] = [];
+    let bytes = 0;
+    let from = 0;
+    for (const { at, size } of [...keys.toSorted((a, b) => a.at - b.at), { at: end, size: 0 }]) {
+      for (; from < at; from += PIECE_BYTES) {
+        const part = Buffer.from(this.file.read(from, Math.min(PIECE_BYTES, at - from)));
+        parts.push(part);
+        if ((bytes += part.length) < PIECE_BYTES) continue;
+        const piece = Buffer.concat(parts);
+        yield piece;
+        [parts, bytes] = [[piece.subarray(-OVERLAP_BYTES)], 0];
+        await pause();
+      }
+      from = at + size;
+    }
+    if (bytes > 0) yield Buffer.concat(parts);
   }
 
   override destroy(): void {

@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { generatedKind } from '../../../core/contents/compare';
-import type { WalkedObject } from '../../../core/ports';
+import type { RawRecord, WalkedObject } from '../../../core/ports';
 import { truncatedListText } from '../../../text/figures';
 import { pathOfKey } from '../database/keyValue';
 import type { KeyValue } from '../database/keyValue';
@@ -8,12 +8,17 @@ import { EncryptionKeys } from '../kubernetes/encryptionKeys';
 import { objectOfKey } from '../kubernetes/storedObject';
 import type { Environment } from '../../shared/http/settings';
 import { pathOf } from '../../kubernetes/objects/paths';
+import { rawRecordOf } from '../../kubernetes/objects/rawRecord';
 import { walkedObject } from '../../kubernetes/objects/walkedObject';
 import { SECRET_PATH } from '../../shared/secretNames';
 import type { DecodedObject, UnreadableObject } from '../../kubernetes/objects/objectFormat';
 
 /** The API servers keep changing these. */
 const BOOKKEEPING = /^key\/(compact_rev_key$|\/registry\/(masterleases|peerserverleases|ranges)\/)/;
+
+/** The start of a value that Kubernetes has encrypted. */
+export const ENCRYPTED = 'k8s:enc:';
+const UNKNOWN_FIELDS = 'Unknown fields';
 
 /** Returns the function that shows a key as an object of Kubernetes, or else as it is. */
 export async function loadDecoder(env: Environment): Promise<(stored: KeyValue) => WalkedObject> {
@@ -22,13 +27,25 @@ export async function loadDecoder(env: Environment): Promise<(stored: KeyValue) 
     const found = objectOfKey(stored, keys);
     if (found === undefined) return plainKey(stored);
     const isReadable = 'object' in found;
-    if (isReadable && !startsWith(stored.value, 'k8s:enc:')) return decoded(found);
+    if (isReadable && !startsWith(stored.value, ENCRYPTED)) return decoded(found);
     // The stored bytes can be compared whether or not the keys were at hand for each side.
     const digest = hash('sha256', stored.value);
     return {
       ...(isReadable ? decoded(found) : unreadable(found, digest)),
       base: Buffer.from(digest),
     };
+  };
+}
+
+/** For an object of Kubernetes. What was not decoded is searched as it is stored. */
+export function rawOfKey(object: WalkedObject, { value }: KeyValue): RawRecord {
+  const record = rawRecordOf(object);
+  if (object.original !== undefined && object.facts?.[UNKNOWN_FIELDS] === undefined) return record;
+  return {
+    path: object.path,
+    value: Buffer.concat([record.value, value]),
+    isSecret: true,
+    isUndecoded: record.isUndecoded === true || startsWith(value, ENCRYPTED),
   };
 }
 
@@ -65,7 +82,7 @@ function decoded(found: DecodedObject): WalkedObject {
     ...object,
     value: Buffer.concat([comment, object.value]),
     masked: object.masked && Buffer.concat([comment, object.masked]),
-    facts: { ...object.facts, 'Unknown fields': fields },
+    facts: { ...object.facts, [UNKNOWN_FIELDS]: fields },
   };
 }
 

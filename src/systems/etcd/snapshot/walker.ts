@@ -9,8 +9,19 @@ export function etcdWalker(visitor: ObjectVisitor, settings?: WalkSettings): Obj
     async finish() {
       try {
         // A backup does not need the large table of Kubernetes' fields.
-        const objectOf = await (await import('./objects')).loadDecoder(settings?.env ?? {});
-        for await (const stored of reader.keys()) visitor.object(objectOf(stored));
+        const { ENCRYPTED, loadDecoder, rawOfKey } = await import('./objects');
+        const objectOf = await loadDecoder(settings?.env ?? {});
+        for await (const stored of reader.keys()) {
+          const object = objectOf(stored);
+          visitor.object(object);
+          // A plain key has nothing but its value.
+          if (object.value !== stored.value) visitor.raw?.(rawOfKey(object, stored));
+        }
+        let count = 0;
+        for await (const value of visitor.raw ? reader.rest() : []) {
+          const isUndecoded = value.includes(ENCRYPTED);
+          visitor.raw?.({ path: `database/${++count}`, value, isSecret: true, isUndecoded });
+        }
         return {};
       } finally {
         reader.destroy();

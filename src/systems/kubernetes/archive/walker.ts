@@ -1,15 +1,27 @@
 import type { ObjectVisitor, ObjectWalker } from '../../../core/ports';
 import { coverageOf } from './selection';
+import { rawRecordOf } from '../objects/rawRecord';
 import { walkedObject } from '../objects/walkedObject';
 import { dataCoverage, walkedDataOf } from './storedData';
+import { HEADER_FILE } from './formatInfo';
+import { SUMMARY_FILE } from './layout';
 import { ArchiveReader } from './reader';
 
 export function kubernetesWalker(visitor: ObjectVisitor): ObjectWalker {
-  const reader = new ArchiveReader((stored) => visitor.object(walkedObject(stored)));
+  const reader = new ArchiveReader((stored) => {
+    const object = walkedObject(stored);
+    visitor.object(object);
+    visitor.raw?.(rawRecordOf(object));
+  });
   return {
     push: (chunk) => reader.push(chunk),
     async finish() {
       const { header, summary } = await reader.finish();
+      for (const [path, json] of [
+        [HEADER_FILE, header],
+        [SUMMARY_FILE, summary],
+      ] as const)
+        visitor.raw?.({ path, value: Buffer.from(JSON.stringify(json, undefined, 2)) });
       // Only a snapshot of etcd has raw keys.
       const noKeys = { prefix: 'key/', depth: 0, isCovered: false };
       return {

@@ -2,10 +2,11 @@ import { setImmediate } from 'node:timers/promises';
 import { contentsErrors, notUnderstoodError } from '../../../core/contents/errors';
 import type { ObjectVisitor, ObjectWalker, WalkedObject, WalkSummary } from '../../../core/ports';
 import { textAt, type JsonObject } from '../../shared/jsonValues';
+import { recordNumbering, recordText } from '../../shared/raft/recordText';
 import { WholeRecords } from '../../shared/raft/wholeRecords';
 import { Keyring } from '../snapshot/keyring';
 import { decodeRecord, snapshotReader } from '../snapshot/records';
-import { RecordType } from '../snapshot/recordTypes';
+import { RecordType, recordTypeName } from '../snapshot/recordTypes';
 import { toApiJson } from './apiJson';
 import { maskOfComputed, maskOfValues, submittedValues } from './masking';
 import { jobObject, LAYOUTS, recordObject, sourceObject, variableObject } from './objects';
@@ -22,6 +23,22 @@ const JOINED_TYPES: readonly number[] = [
   RecordType.Variables,
   RecordType.WrappedRootKeys,
 ];
+/** The raw records of all other types are searched only with secrets. An allocation, for example, has its whole job. */
+const WITHOUT_SECRETS: readonly number[] = [
+  RecordType.ACLPolicy,
+  RecordType.ACLRole,
+  RecordType.ClusterMetadata,
+  RecordType.Deployment,
+  RecordType.Eval,
+  RecordType.Index,
+  RecordType.JobSummary,
+  RecordType.PeriodicLaunch,
+  RecordType.ScalingEvents,
+  RecordType.SchedulerConfig,
+  RecordType.ServiceRegistration,
+  RecordType.TimeTable,
+  RecordType.VariablesQuota,
+];
 
 interface Submissions {
   newest?: { version: number; record: Buffer };
@@ -37,7 +54,8 @@ interface Submissions {
 export class NomadWalker implements ObjectWalker {
   readonly #reader = snapshotReader(
     new WholeRecords((type, record) => this.#add(type, record), {
-      wants: (type) => type in LAYOUTS || JOINED_TYPES.includes(type),
+      wants: (type) =>
+        this.visitor.raw !== undefined || type in LAYOUTS || JOINED_TYPES.includes(type),
     }),
   );
   readonly #keyring = new Keyring();
@@ -45,6 +63,7 @@ export class NomadWalker implements ObjectWalker {
   readonly #variables: Buffer[] = [];
   /** By the path of the job. */
   readonly #submissions = new Map<string, Submissions>();
+  readonly #numbered = recordNumbering();
   #keptBytes = 0;
 
   constructor(
@@ -67,7 +86,7 @@ export class NomadWalker implements ObjectWalker {
         this.visitor.object(object);
         if (++count % OBJECTS_BETWEEN_PAUSES === 0) await setImmediate();
       }
-      return {};
+      return { rawText: recordText };
     } finally {
       this.destroy();
     }
@@ -81,11 +100,16 @@ export class NomadWalker implements ObjectWalker {
 
   #add(type: number, record: Buffer): void {
     const layout = LAYOUTS[type];
-    if (layout) this.visitor.object(recordObject(layout, decodeRecord(record)));
-    else if (type === RecordType.Job) this.#jobs.push(this.#keep(record));
+    if (type === RecordType.Job) this.#jobs.push(this.#keep(record));
     else if (type === RecordType.Variables) this.#variables.push(this.#keep(record));
-    else if (type === RecordType.JobSubmission) this.#addSubmission(record);
-    else this.#keyring.add(decodeRecord(record));
+    else {
+      const object = layout && recordObject(layout, decodeRecord(record));
+      if (object) this.visitor.object(object);
+      else if (type === RecordType.JobSubmission) this.#addSubmission(record);
+      else if (type === RecordType.WrappedRootKeys) this.#keyring.add(decodeRecord(record));
+      const path = object?.path ?? this.#numbered(recordTypeName(type));
+      this.visitor.raw?.({ path, value: record, isSecret: !WITHOUT_SECRETS.includes(type) });
+    }
   }
 
   #addSubmission(record: Buffer): void {
@@ -118,10 +142,19 @@ export class NomadWalker implements ObjectWalker {
       const jobMask = family.some((one) => one?.mayLackValues)
         ? maskOfComputed(textAt(submission, 'Source') ?? '', mask)
         : mask;
-      yield jobObject(job, submission, jobMask);
+      const object = jobObject(job, submission, jobMask);
+      yield object;
+      // Nomad compresses the payload of a dispatched job.
+      const isUndecoded = Boolean(job['Payload']);
+      this.visitor.raw?.({ path: object.path, value: record, isSecret: true, isUndecoded });
       if (submission) yield sourceObject(submission, mask);
     }
-    for (const record of this.#variables) yield variableObject(decodeRecord(record), this.#keyring);
+    for (const record of this.#variables) {
+      const object = variableObject(decodeRecord(record), this.#keyring);
+      yield object;
+      const isUndecoded = object.value === object.base;
+      this.visitor.raw?.({ path: object.path, value: record, isUndecoded });
+    }
   }
 
   /** Copies the record, so that the rest of its chunk can be freed. */

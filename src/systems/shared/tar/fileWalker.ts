@@ -55,6 +55,12 @@ export class TarFileWalker {
     this.entry = entry;
     this.hash = createHash('sha256');
     if (entry.type === 'directory') this.emptyFolder = entry;
+    if (entry.xattrs === undefined || this.visitor.raw === undefined) return;
+    // With SELinux, each file has a label.
+    const lines = [...entry.xattrs]
+      .filter(([name]) => name !== 'security.selinux')
+      .flatMap(([name, value]) => [Buffer.from(`${name}=`), value, Buffer.from('\n')]);
+    this.visitor.raw({ path: this.pathOf(entry.rawPath), value: Buffer.concat(lines) });
   }
 
   private end(): void {

@@ -180,7 +180,7 @@ describe('Searching all backups', () => {
     }
   });
 
-  it('reads no backup for paths, and as few as possible for values', async () => {
+  it('reads no backup for paths, and each backup once for values', async () => {
     for (let day = 1; day <= 6; day++) {
       await writeKeys('prod', day, {
         a: day <= 3 ? 'needle' : 'a needle',
@@ -192,7 +192,34 @@ describe('Searching all backups', () => {
     assert.deepEqual((await search(['prod'], { by: 'path' })).opened, []);
     const { lines, opened } = await search(['prod']);
     assert.deepEqual(lines, ['kv/a value 1-6 true', 'kv/needle path 1-6 true']);
-    assert.equal(opened.length, 2);
+    assert.equal(opened.length, 6);
+  });
+
+  it('finds a text that only raw records have, also if no object has changed', async () => {
+    const envs = [
+      ['A=needle', 'A=old'],
+      ['A=new', 'A=needle'],
+      ['A=new', 'A=new'],
+      ['A=new', 'PASSWORD=needle'],
+    ];
+    for (const [at, [now, previous]] of envs.entries()) {
+      const specOf = (Env: unknown[]) => ({
+        Name: 'web',
+        TaskTemplate: { ContainerSpec: { Env } },
+      });
+      const value = { Spec: specOf([now]), PreviousSpec: specOf([previous]) };
+      const raft = await tarWith([{ name: 'swarm/state.json', content: '{}' }]);
+      await writeSwarm(at + 1, { definitions: [{ kind: 'service', name: 'web', value }], raft });
+    }
+    await search(['swarm'], { by: 'path' });
+    const { lines, notSearched } = await search(['swarm']);
+    assert.deepEqual(lines, ['raw/service/web value 1-2 null', 'service/web value 1-1 false']);
+    assert.deepEqual(notSearched, [
+      { at: 0, reason: 'masked', paths: ['raw/service/web'] },
+      { at: 0, reason: 'undecoded', paths: ['raft'] },
+    ]);
+    const withSecrets = await search(['swarm'], { secrets: true });
+    assert.equal(withSecrets.lines[0], 'raw/service/web value 1-2 4-4 true');
   });
 
   it('reports the paths of all clusters before it reads a backup, and values as it finds them', async () => {
@@ -208,7 +235,7 @@ describe('Searching all backups', () => {
         ['kv/a', 1],
       ],
     );
-    assert.equal(opened.length, 4);
+    assert.equal(opened.length, 5);
   });
 
   it('searches a backup with too many new values to look each one up', async () => {
