@@ -189,7 +189,7 @@ describe('Browsing a backup from the command line', function () {
       {
         code: 0,
         out: '',
-        err: 'No matches in standard input.\nNot searched: masked secrets in 2 objects. To search them, add --show-secrets.\n',
+        err: 'No matches in standard input.\nNot searched: masked secrets in 3 objects. To search them, add --show-secrets.\n',
       },
     );
     const closed = at.start(['ls', '-'], { stdio: ['pipe', 'pipe', 'pipe'] });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { sortRows } from '../../../../src/core/sheet';
 import type { Cell } from '../../../../src/core/sheet';
-import { ContentsTree } from '../../../../src/webview/backup/contentsTree';
+import { ContentsTree, notSearchedIn } from '../../../../src/webview/backup/contentsTree';
 
 const folder = (path: string) => ({ path, kind: 'folder', objectCount: 2, size: 10 });
 const thing = (path: string) => ({ path, kind: 'key', size: 5 });
@@ -36,6 +36,17 @@ describe('The contents on the page of a backup', () => {
     assert.deepEqual(shown(tree).slice(1, 3), ['2:(the key with this name)', '2:a']);
     kv.error = 'Gone.';
     assert.equal(shown(tree)[3], '(error kv/)');
+  });
+
+  it('say what all pages of a search have left out', () => {
+    const tree = new ContentsTree({ folder: '', text: 'needle', sort });
+    tree.add(tree.root, { entries: [], next: 'there', secretsLeft: 2 });
+    tree.add(tree.root, { entries: [], secretsLeft: 1, undecoded: ['raft'] });
+    assert.deepEqual(shown(tree), ['(empty )', '(left )']);
+    assert.equal(
+      notSearchedIn(tree.root),
+      '1 encrypted or compressed part (raft), masked secrets in 3 objects',
+    );
   });
 
   it('keep their folders open when the sort order changes', () => {
