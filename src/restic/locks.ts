@@ -1,14 +1,12 @@
-import { createHash } from 'node:crypto';
-import { hostname } from 'node:os';
 import { basename } from 'node:path';
 import { text } from 'node:stream/consumers';
 import * as z from 'zod';
-import { ownerHasEnded, pidScope } from '../backupFolder/locks/processOwner';
 import { hasCode } from '../core/errors';
 import { tryParse } from '../core/util/catchErrors';
 import { withFiles } from './files';
 import { Marks } from './marks';
 import type { RepositoryPlace } from './places';
+import { hasEnded, holderOf } from './processMarks';
 import type { Repository } from './repository';
 import { isDamagedFile } from './storedFiles';
 
@@ -20,44 +18,6 @@ const lockSchema = z.object({
   hostname: z.string(),
   pid: z.number(),
 });
-
-interface ResticProcess {
-  host: string;
-  pid: number;
-  /** `cutOff`: a helper that has ended, or that reaches the repository only through our run. `node`: any other helper. */
-  where: 'here' | 'cutOff' | 'node';
-}
-
-const digestOf = (value: string) =>
-  createHash('sha256').update(value.toLowerCase()).digest('hex').slice(0, 16);
-
-/** How a lock names its process. */
-const holderOf = (host: string, pid: number) => `${digestOf(host)}.${pid}`;
-
-/**
- * Records a restic of ours that takes a lock. It never fails: without the mark, a dead lock is only deleted later.
- *
- * @returns a function for when restic has deleted its lock itself
- */
-export async function markProcess(
-  place: RepositoryPlace,
-  { host, pid, where }: ResticProcess,
-): Promise<(signal: AbortSignal) => Promise<void>> {
-  const name = `${holderOf(host, pid)}.${where === 'here' ? digestOf(pidScope()) : where}`;
-  const marks = await Marks.ofRuns(place, 'process').catch(() => undefined);
-  await marks?.add(name).catch(() => undefined);
-  return async (signal) => marks?.remove(name, signal).catch(() => undefined);
-}
-
-/** Our runs have ended, because the caller has the cluster's lock. But restic can outlive a killed run. */
-function hasEnded(mark: string, areHelpersRemoved: boolean): boolean {
-  const [host, pid, where] = mark.split('.');
-  if (where === 'cutOff') return true;
-  if (where === 'node') return areHelpersRemoved;
-  if (where === digestOf(pidScope())) return ownerHasEnded({ pid: Number(pid), space: pidScope() });
-  // This machine or container has been restarted.
-  return host === digestOf(hostname());
-}
 
 /**
  * Deletes the locks of our own restics that have ended, and those that their restic no longer renews. "restic unlock"

@@ -2,7 +2,7 @@ import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { isRemote, locationText } from '../core/copies/copyAddress';
 import { accessTo } from './access';
-import { markProcess } from './locks';
+import { markProcess } from './processMarks';
 import { lineSplitter } from './output';
 import type { RepositoryPlace } from './places';
 import { runRestic, type ResticRun } from './program';

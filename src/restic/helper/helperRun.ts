@@ -4,7 +4,7 @@ import { readSmallFile } from '../../backupFolder/fs/smallFile';
 import { isRemote } from '../../core/copies/copyAddress';
 import type { HelperShell } from '../../core/ports';
 import { accessTo, type ResticAccess } from '../access';
-import { markProcess } from '../locks';
+import { markProcess } from '../processMarks';
 import { lineSplitter } from '../output';
 import type { Repository } from '../repository';
 import { CA_FILE, RESTIC_SCRIPT, STARTING, TUNNEL_ARGS } from './helperScripts';
@@ -36,7 +36,10 @@ export async function runInHelper(
   let restic: { host: string; pid: number } | undefined;
   let marked: ReturnType<typeof markProcess> | undefined;
   const onErrorOutput = lineSplitter((line) => {
-    if (restic !== undefined || !line.startsWith(STARTING)) return onLine(line);
+    if (restic !== undefined || !line.startsWith(STARTING)) {
+      onLine(line);
+      return;
+    }
     const [pid, host = ''] = line.slice(STARTING.length).split(' ');
     restic = { host, pid: Number(pid) };
     if (!args.includes('--no-lock'))

@@ -14,7 +14,8 @@ import { waitFor } from '../../../programs/wait';
 import { IncrementalSite, NEVER, type MadeIncremental } from '../support/incrementalSite';
 import { decryption, flipByte, IS_FULL_RUN, twoBackups, type TwoBackups } from '../support/upkeep';
 import { snapshotsAround } from '../support/snapshots';
-import { markProcess, removeDeadLocks } from '../../../../src/restic/locks';
+import { removeDeadLocks } from '../../../../src/restic/locks';
+import { markProcess } from '../../../../src/restic/processMarks';
 import { isSuspect } from '../../../../src/restic/upkeep/repair';
 import { useQuickResticKeys } from '../../../programs/storage/restic';
 
