@@ -67,8 +67,3 @@ export interface FoundInventory extends Pick<Inventory, 'stored' | 'excluded' | 
   /** Whether the configuration leaves something out, also if it no longer exists. */
   isExcluded(id: string): boolean;
 }
-
-/** The ID under which a pattern of the configuration is reported. */
-export function patternId(field: string, pattern: string): string {
-  return `${field}/${pattern.replace(/^\//, '')}`;
-}

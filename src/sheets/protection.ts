@@ -54,14 +54,12 @@ function detailsOf(one: Protection, entries: number): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
   if (reason !== undefined) return reason.label;
   if (isGone) return `no longer found; backup ${backupId} is kept for it`;
-  if (state === 'leftOut') {
-    if (cause === undefined) return 'excluded by the configuration';
-    return cause === 'emptied' ? 'acknowledged: may be emptied' : 'acknowledged';
-  }
+  if (one.isAcknowledged) return cause === 'emptied' ? 'may be emptied' : 'acknowledged';
+  if (state === 'leftOut') return 'excluded by the configuration';
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';
-  if (/^(stack|namespace)\//.test(id)) return counted(amount.files, 'object');
   if (/^(dump|image)\//.test(id)) return bytesText(amount.bytes);
+  if (!/^(volume|folder)\//.test(id)) return counted(amount.files, 'object');
   return amount.files === 0
     ? 'empty'
     : `${counted(amount.files, 'file')}, ${bytesText(amount.bytes)}`;

@@ -41,7 +41,7 @@ const entriesOf = (row: string, menu = 'view/item/context') =>
     .filter((entry) => applies(entry, row))
     .sort((a, b) => a.group.localeCompare(b.group));
 
-/** `create restore manage(pin export)`. */
+/** `create restore manage(showProtection pin export)`. */
 function menuOf(row: string, menu?: string): string {
   return entriesOf(row, menu)
     .filter((entry) => !isInline(entry))
@@ -68,17 +68,17 @@ describe('The menus of the Clusters view', () => {
     assert.deepEqual(
       systems.map(({ id }) => `${id}: ${withoutHistory(menuOf(clusterRow(withBackup(id))))}`),
       [
-        `consul: create restore show history edit manage(${inFolder} recover remove)`,
-        `nomad: create restore show history edit manage(${inFolder} remove)`,
-        `vault: create restore show edit manage(${inFolder} recover remove)`,
-        `docker: create restore show history edit manage(${mounting} remove)`,
-        `swarm: create restore show history edit manage(${mounting} recover remove)`,
-        `kubernetes: create restore show history edit manage(${inFolder} remove)`,
-        `etcd: create restore show history edit manage(${inFolder} remove)`,
-        `ucp: create restore show history edit manage(${inFolder} recover remove)`,
-        `dcos: create restore show history edit manage(${inFolder} remove)`,
-        'upsun: create restore show edit edit manage(refresh openConfig remove)',
-        `openbao: create restore show edit manage(${inFolder} recover remove)`,
+        `consul: create restore show history edit manage(showProtection ${inFolder} recover remove)`,
+        `nomad: create restore show history edit manage(showProtection ${inFolder} remove)`,
+        `vault: create restore show edit manage(showProtection ${inFolder} recover remove)`,
+        `docker: create restore show history edit manage(showProtection ${mounting} remove)`,
+        `swarm: create restore show history edit manage(showProtection ${mounting} recover remove)`,
+        `kubernetes: create restore show history edit manage(showProtection ${inFolder} remove)`,
+        `etcd: create restore show history edit manage(showProtection ${inFolder} remove)`,
+        `ucp: create restore show history edit manage(showProtection ${inFolder} recover remove)`,
+        `dcos: create restore show history edit manage(showProtection ${inFolder} remove)`,
+        'upsun: create restore show edit edit manage(showProtection refresh openConfig remove)',
+        `openbao: create restore show edit manage(showProtection ${inFolder} recover remove)`,
       ],
     );
   });
@@ -131,13 +131,13 @@ describe('The menus of the Clusters view', () => {
   it('offer for a backup in the backup folder what its type and state allow', () => {
     const of = (system: string, backup = sampleBackup()) =>
       menuOf(backupMenu(sampleEntry(system), backup));
-    const manage = 'manage(label pin export reveal copyPath) delete';
+    const manage = 'manage(showProtection label pin export reveal copyPath) delete';
     for (const system of ['consul', 'swarm'])
       assert.equal(of(system), `restore planRestore rehearse lookInside compare verify ${manage}`);
     assert.equal(of('ucp'), `restore planRestore lookInside compare verify ${manage}`);
     assert.equal(
       of('dcos'),
-      'lookInside compare verify manage(label export reveal copyPath) delete',
+      'lookInside compare verify manage(showProtection label export reveal copyPath) delete',
     );
     assert.equal(of('consul', damaged), `verify ${manage}`);
     assert.equal(of('consul', sampleBackup({}, 'missing')), 'delete');

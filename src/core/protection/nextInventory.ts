@@ -4,7 +4,7 @@ import type { Manifest } from '../model';
 import { defined } from '../util/defined';
 
 /** A manifest may have 1 MiB. */
-const MAX_ENTRIES = { stored: 2000, other: 300 };
+const MAX_ENTRIES = { stored: 1500, lost: 500, other: 300 };
 /** Below both, losing most of the bytes is ordinary. */
 const NOTABLE = { files: 10, bytes: 100_000 };
 
@@ -19,8 +19,13 @@ type State = Omit<Loss, 'cause'> & { cause?: string };
  * between may be pruned, and a slow change would then look like a sudden one.
  *
  * @param earlier the cluster's manifests, newest first
+ * @param made what the new backup has not read
  */
-export function nextInventory(found: FoundInventory, earlier: readonly Earlier[]): Inventory {
+export function nextInventory(
+  found: FoundInventory,
+  earlier: readonly Earlier[],
+  made: Pick<Manifest, 'scope' | 'incomplete'> = {},
+): Inventory {
   const compared = earlier.filter(isCompared);
   const previous = compared.find(({ inventory }) => inventory) ?? compared[0];
   const { stored: before = {}, lost: carried = [], acknowledged } = previous?.inventory ?? {};
@@ -29,7 +34,9 @@ export function nextInventory(found: FoundInventory, earlier: readonly Earlier[]
   const lost = [...carried, ...(previous ? statesOf(previous, found) : [])]
     .filter(({ id }) => !found.isExcluded(id))
     .flatMap((was): Loss[] => {
-      const cause = causeOf(was, found.stored[was.id], before[was.id]);
+      const now = found.stored[was.id];
+      const isUnread = isPartialScope(made.scope) || made.incomplete?.includes(was.id) === true;
+      const cause = now ? causeOf(was, now, before[was.id]) : (isUnread && was.cause) || 'gone';
       const isIntended = cause === 'emptied' && mayBeEmptied(was.id);
       return cause === undefined || isIntended ? [] : [{ ...was, cause }];
     });
@@ -55,12 +62,7 @@ export function nextInventory(found: FoundInventory, earlier: readonly Earlier[]
 }
 
 /** Whether a backup was meant to have the whole cluster, or at least some of its parts. */
-export function isCompared({
-  origin,
-  scope,
-}: Pick<Manifest, 'origin'> & {
-  scope?: { only?: readonly unknown[] | undefined } | undefined;
-}): boolean {
+export function isCompared({ origin, scope }: Pick<Manifest, 'origin' | 'scope'>): boolean {
   return (origin.kind === 'manual' || origin.kind === 'schedule') && !scope?.only?.length;
 }
 
@@ -88,8 +90,7 @@ function storedByOlderVersion(
 }
 
 /** @param between what the previous backup has of it */
-function causeOf(was: State, now?: Amount, between?: Amount): LossCause | undefined {
-  if (now === undefined) return 'gone';
+function causeOf(was: State, now: Amount, between?: Amount): LossCause | undefined {
   const mount = now.mount ?? (was.cause === 'unmounted' ? between?.mount : undefined);
   if (was.mount !== undefined && mount !== undefined && mount.length < was.mount.length)
     return 'unmounted';
@@ -109,7 +110,7 @@ function isEmptied(was: Amount, now: Amount): boolean {
 
 /** Over the limit, the first loss of each backup comes first, so that all these backups are still kept. */
 function withinLimit(lost: readonly Loss[]): Loss[] {
-  const limit = MAX_ENTRIES.stored;
+  const limit = MAX_ENTRIES.lost;
   if (lost.length <= limit) return [...lost];
   const firsts = new Set(new Map(lost.toReversed().map((one) => [one.at, one])).values());
   return [...firsts, ...lost.filter((one) => !firsts.has(one))].slice(0, limit);

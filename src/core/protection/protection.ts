@@ -25,6 +25,7 @@ export interface Protection {
   reason?: ProtectionReason;
   /** The cause that the user can acknowledge, or has acknowledged permanently. */
   cause?: string;
+  isAcknowledged?: true;
 }
 
 export interface ProtectedCluster extends Requirement {
@@ -65,7 +66,7 @@ export function protectionOf(
       unprotected(ids, { code: 'gap', label, text, ...pickNextStep(gap) }),
     ),
   ];
-  const listed = new Set(problems.map(({ id }) => id));
+  const listed = new Set([...problems, ...acknowledged].map(({ id }) => id));
   const kept = (id: string, amount?: Amount): Protection => ({
     id,
     state: 'protected',
@@ -82,8 +83,14 @@ export function protectionOf(
   ];
   return [
     ...problems,
-    ...rest.filter(({ id }) => !listed.has(id)),
-    ...acknowledged.map(({ id, cause }): Protection => ({ id, state: 'leftOut', cause })),
+    ...rest.filter(({ id, isGone }) =>
+      isGone ? !problems.some((one) => one.id === id) : !listed.has(id),
+    ),
+    ...acknowledged.map(({ id, cause }): Protection => {
+      const isKept = id in stored && !problems.some((one) => one.id === id);
+      const entry = isKept ? kept(id, stored[id]) : { id, state: 'leftOut' as const };
+      return { ...entry, cause, isAcknowledged: true };
+    }),
   ];
 }
 
@@ -106,8 +113,8 @@ export function inventoryReasons(
 }
 
 /** Whether `acknowledge` ends its reason, or releases its backup. */
-export function canAcknowledge({ cause, state }: Protection): boolean {
-  return cause !== undefined && state !== 'leftOut';
+export function canAcknowledge({ cause, isAcknowledged }: Protection): boolean {
+  return cause !== undefined && !isAcknowledged;
 }
 
 function unprotected(ids: readonly string[], reason: ProtectionReason): Protection[] {

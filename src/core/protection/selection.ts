@@ -1,4 +1,4 @@
-import { patternId, type Inventory, type SelectionRule } from '../inventory';
+import type { Inventory, SelectionRule } from '../inventory';
 import type { FolderDecisions } from '../ports';
 
 /** What a cluster's configuration says about the contents of its backups. */
@@ -6,6 +6,11 @@ export interface Selection {
   rules: readonly SelectionRule[];
   /** Set if the cluster type has mounted folders. */
   folders?: FolderDecisions | undefined;
+}
+
+/** The ID under which a pattern of the configuration is reported. */
+export function patternId(field: string, pattern: string): string {
+  return `${field}/${pattern.replace(/^\//, '')}`;
 }
 
 /** `*` stands for any characters. */

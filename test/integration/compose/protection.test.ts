@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { CliWorkspace } from '../cli/support/cliWorkspace';
 import { ComposeMachine } from './support/composeMachine';
+import { run } from '../../programs/processes';
 
 const SHOP = `services:
   web:
@@ -28,14 +29,20 @@ describe('What is protected on a machine with Compose', () => {
   let at: CliWorkspace;
   const configure = (more: object = {}) =>
     at.configure({
-      shop: { system: 'docker', host: machine.engine.host, policy: { manualCount: 1 }, ...more },
+      shop: {
+        system: 'docker',
+        host: machine.engine.host,
+        policy: { manualCount: 1, smallerBy: 100 },
+        ...more,
+      },
     });
   const status = async () =>
     statusSchema.parse(JSON.parse((await at.run(['status', '--json'])).out)).clusters[0];
   const codes = async () => (await status()).verdict.reasons.map(({ code }) => code);
   const backUp = (...args: string[]) => at.run(['create', 'shop', ...args]);
   const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
-  const onMachine = (script: string) => machine.engine.inside('sh', '-ec', script);
+  const onMachine = (script: string) =>
+    run('nsenter', ['-t', String(machine.engine.node.pid), '--mount', 'sh', '-ec', script]);
 
   /** Runs the `acknowledge` of the first reason, as it is printed. */
   async function acknowledge(): Promise<void> {

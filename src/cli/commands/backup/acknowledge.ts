@@ -34,7 +34,10 @@ export function acknowledgeCommand(program: Command, withCli: WithCli): void {
       'accept that backups have vanished, or that data is gone or not backed up, and stop reporting it',
     )
     .argument('<cluster>', 'name of a cluster of the configuration')
-    .argument('[ids...]', 'IDs as in "status", with * for any text; default: the vanished backups')
+    .argument(
+      '[objects...]',
+      'IDs as in "status", with * for any text; default: the vanished backups',
+    )
     .addOption(new Option('--always', 'also accept that these are emptied again').conflicts('undo'))
     .option('--undo', 'report these again')
     .option('--yes', 'do not ask for confirmation')

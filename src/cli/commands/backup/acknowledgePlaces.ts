@@ -22,7 +22,7 @@ export async function acknowledgePlaces(
   const { name, backupFolder } = config;
   const { list, verdict } = await judgeCluster(cli, config);
   const isOpen = (one: Protection) =>
-    how === 'undo' ? one.state === 'leftOut' && one.cause !== undefined : canAcknowledge(one);
+    how === 'undo' ? one.isAcknowledged === true : canAcknowledge(one);
   const open = (verdict.protection ?? []).filter(isOpen);
   const matching = (pattern: string) => {
     const exact = open.filter(({ id }) => id === pattern);

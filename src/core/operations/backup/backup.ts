@@ -156,9 +156,10 @@ async function writeAndCommit(
     if (options.origin?.kind !== 'safety')
       await guardClusterChange(deps, source, options.newCluster === true, context);
     const origin = options.origin ?? { kind: 'manual' };
-    const found =
-      isCompared({ origin, scope: options.scope }) && (await source.inventory?.(report));
-    const inventory = found && nextInventory(found, await manifestsOf(deps));
+    const scope = options.scope && manifestScope(options.scope, definition);
+    const found = isCompared({ origin, scope }) && (await source.inventory?.(report));
+    const { incomplete } = source;
+    const inventory = found && nextInventory(found, await manifestsOf(deps), { scope, incomplete });
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
     const backup = await writer.commit({
@@ -170,7 +171,7 @@ async function writeAndCommit(
       ...defined({ mode: options.mode }),
       ...(options.label && { label: options.label }),
       ...(source.origin !== undefined && { source: { ...source.origin } }),
-      ...(options.scope !== undefined && { scope: manifestScope(options.scope, definition) }),
+      ...defined({ scope }),
       origin,
       created: options.created.toISOString(),
       finished,

@@ -1,4 +1,4 @@
-import { patternId, type Amount, type FoundInventory } from '../../../core/inventory';
+import type { Amount, FoundInventory } from '../../../core/inventory';
 import type { RunContext, SnapshotReport } from '../../../core/ports';
 import type { DockerConnections } from '../cluster/connections';
 import { selectionRulesOf } from '../config/selection';
@@ -7,6 +7,7 @@ import { matchesPatterns } from '../objects/folders/pathRules';
 import type { BackupPlan } from './backupPlan';
 import { isExcluded } from './leftOut';
 import { findOutsideData } from './outsideData';
+import { patternId } from '../../../core/protection/selection';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 

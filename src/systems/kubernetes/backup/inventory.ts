@@ -1,5 +1,5 @@
 import { posix } from 'node:path';
-import { patternId, type Amount, type FoundInventory } from '../../../core/inventory';
+import type { Amount, FoundInventory } from '../../../core/inventory';
 import { truncatedListText } from '../../../text/figures';
 import { listAt, textAt, valueAt } from '../../shared/jsonValues';
 import type { Discovery } from '../api/discovery';
@@ -14,6 +14,7 @@ import type { ObjectRef } from '../objects/paths';
 import { controllerOf, isRunning, PODS } from '../objects/pods';
 import { selectionRulesOf } from '../selectionRules';
 import type { Settings } from '../settings';
+import { patternId } from '../../../core/protection/selection';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 

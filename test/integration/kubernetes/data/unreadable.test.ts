@@ -161,6 +161,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
     const copy = await addDisk(cluster, 'un-copy');
     await restore(site, backup, {
       ...only(`namespace:${STRICT}`),
+      except: [`namespace/${STRICT}/persistentvolumeclaims/foreign`],
       rename: { [`namespace/${STRICT}`]: 'un-copy' },
       answers: { storageClass: 'un-copy' },
     });

@@ -66,6 +66,15 @@ describe('A place that loses its contents', () => {
     assert.deepEqual(emptyAgain(), ['emptied']);
   });
 
+  it('is still reported after a backup that left out all data', () => {
+    backUpWith();
+    const scope = { parts: ['definitions'] };
+    const earlier = cluster.backups.map(({ manifest }) => manifest);
+    const inventory = nextInventory({ stored: {}, isExcluded: () => false }, earlier, { scope });
+    cluster.backups.unshift(made(0, { scope, inventory }));
+    assert.deepEqual(cluster.codes, ['emptied']);
+  });
+
   it('keeps an earlier backup if the last one with the contents is damaged', () => {
     backUpWith(1e6);
     cluster.backups = cluster.backups.map((one, at) => (at === 0 ? damaged(one) : one));
