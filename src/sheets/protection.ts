@@ -37,7 +37,7 @@ export function protectionSheet(cluster: string, verdict: Verdict, now: Date): S
 export function protectionTable(protection: readonly Protection[]): Table {
   return {
     id: 'protection',
-    title: 'What the cluster had at its last backup',
+    title: 'What the cluster has',
     noun: ['object', 'objects'],
     columns: [{ title: 'ID' }, { title: 'State' }, { title: 'Details' }],
     rows: protection.map((one): Row => {
@@ -52,7 +52,7 @@ export function protectionTable(protection: readonly Protection[]): Table {
 
 function detailsOf(one: Protection, entries: number): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
-  if (reason !== undefined) return reason.label;
+  if (state === 'unprotected') return reason?.label ?? 'new: waits for the next scheduled backup';
   if (isGone) return `no longer found; backup ${backupId} is kept for it`;
   if (one.isAcknowledged) return cause === 'emptied' ? 'may be emptied' : 'acknowledged';
   if (state === 'leftOut') return 'excluded by the configuration';

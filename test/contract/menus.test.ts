@@ -41,7 +41,7 @@ const entriesOf = (row: string, menu = 'view/item/context') =>
     .filter((entry) => applies(entry, row))
     .sort((a, b) => a.group.localeCompare(b.group));
 
-/** `create restore manage(showProtection pin export)`. */
+/** `create restore manage(pin export)`. */
 function menuOf(row: string, menu?: string): string {
   return entriesOf(row, menu)
     .filter((entry) => !isInline(entry))
@@ -131,13 +131,13 @@ describe('The menus of the Clusters view', () => {
   it('offer for a backup in the backup folder what its type and state allow', () => {
     const of = (system: string, backup = sampleBackup()) =>
       menuOf(backupMenu(sampleEntry(system), backup));
-    const manage = 'manage(showProtection label pin export reveal copyPath) delete';
+    const manage = 'manage(label pin export reveal copyPath) delete';
     for (const system of ['consul', 'swarm'])
       assert.equal(of(system), `restore planRestore rehearse lookInside compare verify ${manage}`);
     assert.equal(of('ucp'), `restore planRestore lookInside compare verify ${manage}`);
     assert.equal(
       of('dcos'),
-      'lookInside compare verify manage(showProtection label export reveal copyPath) delete',
+      'lookInside compare verify manage(label export reveal copyPath) delete',
     );
     assert.equal(of('consul', damaged), `verify ${manage}`);
     assert.equal(of('consul', sampleBackup({}, 'missing')), 'delete');

@@ -4,7 +4,8 @@ import type { Manifest } from '../model';
 import { defined } from '../util/defined';
 
 /** A manifest may have 1 MiB. */
-const MAX_ENTRIES = { stored: 1500, lost: 500, other: 300 };
+export const MAX_STORED = 1500;
+const MAX_ENTRIES = { stored: MAX_STORED, lost: 500, other: 300 };
 /** Below both, losing most of the bytes is ordinary. */
 const NOTABLE = { files: 10, bytes: 100_000 };
 

@@ -1,8 +1,8 @@
-import { listText } from '../../text/figures';
+import { listText, truncatedListText } from '../../text/figures';
 import { pickNextStep } from '../advice';
 import { missingObjectsOf } from '../backups/halfRestored';
 import { backupName, type PolicyBackup } from '../backups/policyBackup';
-import { lacksParts, type Requirement } from '../backups/restorable';
+import { lacksParts } from '../backups/restorable';
 import type { Amount, Inventory } from '../inventory';
 import { missingObjectsText } from '../model';
 import { folderReasons } from '../mountedFolders/undecided';
@@ -10,6 +10,8 @@ import { defined } from '../util/defined';
 import { lossesOf, newestInventoried } from './lastGood';
 import { lackReason, lossReason, type KeptLoss, type ProtectionReason } from './reasons';
 import { hasPattern, widerFields, type Selection } from './selection';
+import type { PolicyConfig } from '../config/policy';
+import { MAX_STORED } from './nextInventory';
 
 /** One thing that a cluster has, and whether it could be restored. */
 export interface Protection {
@@ -21,16 +23,19 @@ export interface Protection {
   amount?: Amount;
   /** Newer backups do not have it, so the backup is kept for it. */
   isGone?: true;
-  /** Set if it is not protected. */
+  /** Set if it is not protected, unless it is new and waits for its scheduled backup. */
   reason?: ProtectionReason;
   /** The cause that the user can acknowledge, or has acknowledged permanently. */
   cause?: string;
   isAcknowledged?: true;
 }
 
-export interface ProtectedCluster extends Requirement {
+export interface ProtectedCluster {
   name: string;
   selection?: Selection | undefined;
+  /** See `Observations.existing`. */
+  existing?: readonly string[] | undefined;
+  policy?: Pick<PolicyConfig, 'parts' | 'verify' | 'schedules'> | undefined;
 }
 
 interface Judged {
@@ -45,7 +50,8 @@ interface Judged {
 export const CLUSTER_ID = 'cluster';
 
 /**
- * Compares what a cluster had at its backups with what they protect. It never asks the cluster.
+ * Compares what a cluster has with what its backups protect. It never asks the cluster, so it uses the inventory of the
+ * backup, and what the last health check has added.
  *
  * @returns what is not protected first, with the most important reason first; an ID can have several reasons
  */
@@ -66,6 +72,7 @@ export function protectionOf(
       unprotected(ids, { code: 'gap', label, text, ...pickNextStep(gap) }),
     ),
   ];
+  problems.push(...newPlaces(cluster, judged, problems));
   const listed = new Set([...problems, ...acknowledged].map(({ id }) => id));
   const kept = (id: string, amount?: Amount): Protection => ({
     id,
@@ -170,6 +177,26 @@ function missingPlaces(cluster: ProtectedCluster, { backup, newer, backUp }: Jud
       next: backUp,
     }),
   ];
+}
+
+/** What has appeared since the backup. A schedule takes care of it, as of any other change, so it is then no reason. */
+function newPlaces(
+  { existing = [], policy }: ProtectedCluster,
+  { backup: { inventory, part }, backUp }: Judged,
+  named: readonly Protection[],
+): Protection[] {
+  if (inventory === undefined || part === true) return [];
+  const { stored, excluded = [] } = inventory;
+  if (Object.keys(stored).length >= MAX_STORED) return [];
+  const known = new Set([...Object.keys(stored), ...excluded, ...named.map(({ id }) => id)]);
+  const ids = existing.filter((id) => !known.has(id));
+  if (policy?.schedules?.length) return ids.map((id) => ({ id, state: 'unprotected' }));
+  return unprotected(ids, {
+    code: 'newPlace',
+    label: 'new data not backed up',
+    text: `These are newer than the backup, and there is no schedule: ${truncatedListText(ids)}.`,
+    next: backUp,
+  });
 }
 
 function incompletePlaces(backup: PolicyBackup): Protection[] | undefined {

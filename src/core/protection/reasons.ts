@@ -10,6 +10,7 @@ export type ProtectionCode =
   | 'foldersUndecided'
   | 'foldersPending'
   | 'selectionWider'
+  | 'newPlace'
   | 'emptied'
   | 'unmounted'
   | LackCause;

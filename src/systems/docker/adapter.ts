@@ -35,6 +35,7 @@ import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './restore/undo/replaceConfig';
 import { dockerSite } from './restore/places/site';
 import { interruptedStops, migrateStops } from './restore/places/earlierJournals';
+import { existingVolumes } from './inventory/existingVolumes';
 
 /** Creates the adapter for Docker and Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createDockerAdapter(
@@ -152,8 +153,9 @@ export async function readStatus(
   const { main, manager } = reached;
   const version = main.info.ServerVersion;
   const common = { ...(version && { version }), warnings };
+  const volumes = () => existingVolumes(reached, connections.connection.excludeVolumes, signal);
   if (await runsWithoutSwarm(connections, main, signal))
-    return { ...common, health: 'healthy', servers: [] };
+    return { ...common, ...(await volumes()), health: 'healthy', servers: [] };
   if (manager === undefined) return { ...common, ...swarmHealth(reached, undefined) };
   try {
     const request = { purpose: 'say how its swarm is', signal, timeout: NO_LEADER_TIMEOUT_SECONDS };
@@ -172,8 +174,11 @@ export async function readStatus(
         'Autolock is on: without the unlock key, nobody can start a manager again or read a copy of its Raft state.',
       );
     }
-    warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedHostNameNotes(nodeList));
-    return { ...common, ...swarmHealth(reached, nodeList) };
+    const sharedNames = sharedHostNameNotes(nodeList);
+    warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedNames);
+    // Nodes that share a host name have other names in a backup.
+    const existing = sharedNames.length === 0 && (await volumes());
+    return { ...common, ...existing, ...swarmHealth(reached, nodeList) };
   } catch (error) {
     if (!isLeaderlessError(error)) throw error;
     return { ...common, ...swarmHealth(reached, undefined) };

@@ -51,7 +51,7 @@ export const createKubernetesAdapter: AdapterFactory = (cluster, env, folders) =
   };
   return {
     connections,
-    status: async ({ signal }) => readStatus(await connections.client(), signal),
+    status: async ({ signal }) => readStatus(await connections.client(), signal, settings),
     setupOptions: (field) => setupOptions(cluster, env, field),
     testAccess: (_mode, { signal }) => testAccess(connections, signal),
     backup: (request, context) => startBackup(connections, request, context),

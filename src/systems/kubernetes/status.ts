@@ -7,6 +7,10 @@ import type { Resource } from './objects/resource';
 import { reasonOf } from './api/responses';
 import type { KubernetesClient } from './connection/client';
 import { readinessOf } from './objects/readiness';
+import type { Settings } from './settings';
+import { passes, selectionOf } from './archive/selection';
+import { listNamespaces } from './cluster/survey';
+import { defined } from '../../core/util/defined';
 
 const NODES: Resource = { id: 'nodes', apiVersion: 'v1', kind: 'Node', namespaced: false };
 
@@ -14,13 +18,18 @@ const NODES: Resource = { id: 'nodes', apiVersion: 'v1', kind: 'Node', namespace
 export async function readStatus(
   client: KubernetesClient,
   signal: AbortSignal,
+  settings: Partial<Settings> = {},
 ): Promise<ClusterStatus> {
   const version = await readVersion(client, signal);
   const { unavailable } = await discover(client, signal);
   // A server without its etcd would let the list of nodes time out.
   const reason = (await serverProblem(client, signal)) ?? (await nodesProblem(client, signal));
+  const { namespaces: selected } = selectionOf(settings, []);
+  const names = reason === undefined ? await listNamespaces(client, signal) : undefined;
+  const existing = names?.flatMap((name) => (passes(selected, name) ? `namespace/${name}` : []));
   return {
     version,
+    ...defined({ existing }),
     ...(reason === undefined ? { health: 'healthy' } : { health: 'degraded', reason }),
     servers: [],
     warnings: unavailable.map((api) => `The API ${api} does not respond.`),

@@ -35,6 +35,7 @@ const PLAIN_REASONS: ReadonlySet<VerdictReason['code']> = new Set([
   'gap',
   'foldersPending',
   'selectionWider',
+  'newPlace',
   'emptied',
   'unmounted',
   'notReached',

@@ -42,6 +42,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   foldersUndecided: CHOOSE_FOLDERS,
   foldersPending: BACK_UP,
   selectionWider: BACK_UP,
+  newPlace: BACK_UP,
   gap: SHOW_WHY,
   emptied: SHOW_WHY,
   unmounted: SHOW_WHY,

@@ -85,7 +85,8 @@ describe('What is protected on a machine with Compose', () => {
     await configure();
     assert.deepEqual(await codes(), ['selectionWider']);
     await backUp('--no-part', 'images');
-    assert.deepEqual(await codes(), ['imageNotSaved']);
+    await machine.engine.docker('volume', 'create', 'later');
+    assert.deepEqual(await codes(), ['newPlace', 'imageNotSaved']);
   });
 
   it('keeps the last backup of an emptied volume and of a project that is down', async () => {

@@ -8,6 +8,8 @@ import type { WithCli } from '../../cli';
 import { assertAllClustersValid, requireCluster } from '../../configuration';
 import { EXIT } from '../../cliErrors';
 import { judgeCluster } from '../../lookup/clusterVerdict';
+import { queryClusterStatuses } from '../../lookup/clusterStatuses';
+import { parsePositiveInteger } from '../../options/optionValues';
 
 /** A cluster in the `--json` output. Fields may be added, never changed. */
 interface StatusDocument {
@@ -21,20 +23,29 @@ export function statusCommand(program: Command, withCli: WithCli): void {
     .command('status')
     .description('show whether you could restore, what is protected, and what to do if not')
     .argument('[cluster]', 'name of a cluster of the configuration; default: all')
+    .option('--timeout <seconds>', 'how long to wait for each cluster', parsePositiveInteger, 10)
     .action(
-      withCli(async (cli, [name]) => {
+      withCli<{ timeout: number }>(async (cli, [name], { timeout }) => {
         const { out } = cli;
         const configuration = await cli.configuration();
         const clusters =
           name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
+        // The verdict uses what the clusters report, such as new volumes or keys.
+        const asked = await queryClusterStatuses(cli, clusters, timeout, { testAccess: false });
         const judged = await Promise.all(
-          clusters.map(async (one) => ({ name: one.name, ...(await judgeCluster(cli, one)) })),
+          clusters.map(async (one, at) => {
+            const { error } = asked[at] ?? {};
+            const options = { platformError: error, platformTimeoutMs: timeout * 1000 };
+            return { name: one.name, error, ...(await judgeCluster(cli, one, options)) };
+          }),
         );
         const now = cli.services.clock.now();
-        const documents = judged.map(({ name: cluster, verdict }, at): StatusDocument => {
+        const documents = judged.map(({ name: cluster, verdict, error }, at): StatusDocument => {
           const { protection = [] } = verdict;
           if (at > 0) out.text('\n');
           out.sheet(protectionSheet(cluster, verdict, now));
+          if (error !== undefined)
+            out.note(`${cluster} was not asked for changes since its backup: ${error.message}`);
           const gone = protection.flatMap(({ id, isGone }) => (isGone ? id : []));
           if (gone.length > 0) {
             const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));

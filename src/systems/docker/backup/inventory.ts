@@ -5,7 +5,7 @@ import { selectionRulesOf } from '../config/selection';
 import { findMountPoints } from '../data/folders/backup/mountPoints';
 import { matchesPatterns } from '../objects/folders/pathRules';
 import type { BackupPlan } from './backupPlan';
-import { isExcluded } from './leftOut';
+import { isExcluded } from '../inventory/existingVolumes';
 import { findOutsideData } from './outsideData';
 import { patternId } from '../../../core/protection/selection';
 

@@ -17,7 +17,7 @@ import {
 } from '../inventory/volumes';
 import type { SwarmService } from '../engine/apiSchemas';
 import type { LeftOutObject, LeftOut } from '../archive/layout';
-import { matchesName } from '../objects/namePattern';
+import { isExcluded } from '../inventory/existingVolumes';
 
 /** Lists the requested volumes that could not be read. */
 export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftOut {
@@ -39,13 +39,6 @@ function leftOutVolume(
   message: string,
 ): LeftOutObject {
   return { kind: 'volume', name, ...defined({ node }), reason, message };
-}
-
-/** Whether `excludeVolumes` matches a volume, by its name or as `node/name`. `*` stands for any text. */
-export function isExcluded(patterns: readonly string[], name: string, node: string): boolean {
-  return patterns.some(
-    (pattern) => matchesName(pattern, name) || matchesName(pattern, `${node}/${name}`),
-  );
 }
 
 /**

@@ -21,7 +21,6 @@ import {
 } from '../inventory/volumes';
 import { contentFolderOf } from '../data/contents';
 import {
-  isExcluded,
   leftOutExcluded,
   leftOutNotes,
   leftOutUnreachable,
@@ -29,6 +28,7 @@ import {
   missingVolumeNotes,
 } from './leftOut';
 import { volumeEntry } from './manifest';
+import { isExcluded } from '../inventory/existingVolumes';
 
 /** The time limit for measuring volumes. The backup does not wait for the result. */
 const VOLUME_SIZES_TIMEOUT_SECONDS = 30;

@@ -264,7 +264,7 @@ function isPredefined(value: Value): boolean {
   return isPredefinedNetwork({ name: parseName(value.Name), value });
 }
 
-async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
+export async function readVolumes(engine: NodeEngine, signal: AbortSignal) {
   const request = { purpose: 'list its volumes', signal };
   const { Volumes } = await callEngine(
     engine.engine,

@@ -32,7 +32,7 @@ function connections(answer: (path: string) => unknown): DockerConnections {
   };
   const info = { ServerVersion: '20.10.24', Swarm: { Managers: 3 } };
   const main = { node: 'node1', state: 'active', info, engine: { json } };
-  const reached = { main, manager: main, engines: [main], unreached: [] };
+  const reached = { main, manager: main, all: [main], unreached: [] };
   return {
     cluster: { system: 'swarm' },
     connection: { host: 'unix:///run/docker.sock' },
