@@ -56,7 +56,10 @@ describe('The contents of a Nomad backup', function () {
     assert.match(await output('ls', id, 'variable/bakery/oven/'), /door/);
     assert.match(await output('cat', id, 'job/bakery/oven'), /--say=\*{8}!/);
     assert.match(await output('find', id, 'oven:7'), /source\/bakery\/oven/);
-    assert.doesNotMatch(await output('find', id, 'hush'), /bakery/);
+    assert.match(
+      await output('find', id, 'hush'),
+      /^No matches.*\n.*compressed part \(job\/bakery/,
+    );
   });
 
   it('differs from the cluster only after a change, and stores no secret beside the snapshot', async () => {

@@ -491,9 +491,9 @@ describe('Clusters in the editor @repeatable', function () {
       const older = services.store.refreshBackups();
       await until('the older one has looked', () => listingCount >= 1);
       const { id } = await lay();
-      await services.store.refreshBackups();
+      const newer = services.store.refreshBackups();
       releaseListings();
-      await older;
+      await Promise.all([older, newer]);
       assert.deepEqual(shown(), [id]);
     });
 
@@ -504,10 +504,7 @@ describe('Clusters in the editor @repeatable', function () {
       const asked = services.store.refreshBackups().then(() => (isListed = true));
       await until('it has looked', () => listingCount >= 1);
       const reading = reload();
-      await until(
-        'the configuration is read, and the backup folder with it',
-        () => services.store.entries !== entries && listingCount >= 2,
-      );
+      await until('the configuration is read', () => services.store.entries !== entries);
       const { id } = await lay();
       assert.equal(isListed, false);
       releaseListings();
