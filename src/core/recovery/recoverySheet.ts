@@ -167,6 +167,9 @@ function timeText(time: string): string {
   return `${time.slice(0, 16).replace('T', ' ')} UTC`;
 }
 
+const WITH_PROGRAM =
+  'With Cluster Backup, a location of copies and the passphrase or private key are enough: run `cluster-backup init --from LOCATION`, then `cluster-backup restore CLUSTER`. The steps below work without Cluster Backup.';
+
 /**
  * Returns the text to print: what the reader needs, where backups and copies are, what opens them, and the commands that restore them without
  * this program. It is Markdown, with names and paths as code, so that they look the same as plain text and rendered.
@@ -191,6 +194,9 @@ export function recoverySheet(
           `**Missing on this page: ${missing.map(markdownCode).join(', ')}.** Fix the configuration, then print the page again.`,
         ]),
     ...clusters.flatMap(({ unread = [] }) => unread.map(unreadText)),
+    ...(clusters.some(({ copies, steps }) => copies.length > 0 && steps.length > 0)
+      ? [WITH_PROGRAM]
+      : []),
     needsText(clusters),
   ];
   const steps = clusters.flatMap((cluster) => cluster.steps);

@@ -17,6 +17,7 @@ import { placeOf } from '../../places';
 import { damagedFileText } from './serveFiles';
 import { VerifiedFiles, type RemoteFile } from './verifiedFiles';
 
+const OTHER_COPY = 'Use another copy or another backup.';
 const noPasswordText = ({ where }: VerifiedFiles) =>
   `The password of the repository ${where} is missing or damaged.`;
 
@@ -35,7 +36,7 @@ async function listFiles({ backups, manifest }: HiddenCopy, name: string, signal
     if (copied === undefined || needs === undefined) {
       const where = locationText(placeOf(backups, { name }).address);
       const message = `The list of the files of the repository ${where} is missing or damaged.`;
-      throw copyErrors.hiddenData({ message });
+      throw copyErrors.hiddenData({ message, next: OTHER_COPY });
     }
     return [...needs.files.filter((file) => !isList(file.name)), ...copied.passwords()].map(
       (file) => ({
@@ -71,7 +72,10 @@ export function openHiddenCopy(
       remove: (file) =>
         Promise.reject(copyErrors.readOnly({ message: `${file} is part of a copy.` })),
     };
-    let failure: Error = copyErrors.hiddenData({ message: noPasswordText(files) });
+    let failure: Error = copyErrors.hiddenData({
+      message: noPasswordText(files),
+      next: OTHER_COPY,
+    });
     for await (const { result } of tryPasswordFiles(passwords, keys, signal)) {
       if (typeof result === 'string') return { password: result, files: [...files.files.values()] };
       failure = result;

@@ -29,7 +29,10 @@ export class RemoteRepository extends Repository {
 
   /** restic itself reads only current versions, so hidden ones are served to it. */
   override async *stream(...[args, options]: Parameters<Repository['stream']>) {
-    if (this.hiddenFiles === undefined) return yield* super.stream(args, options);
+    if (this.hiddenFiles === undefined) {
+      yield* super.stream(args, options);
+      return;
+    }
     const { VerifiedFiles } = await import('./verifiedFiles');
     const { serveLocally } = await import('./serveFiles');
     const { address } = this.place;

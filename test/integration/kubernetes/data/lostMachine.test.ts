@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { rm } from 'node:fs/promises';
+import { mkdir, rm } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { ensureDebianPackage } from '../../../programs/debian';
 import { removeFolder, temporaryFolder } from '../../../programs/folders';
@@ -11,6 +11,7 @@ import { useQuickResticKeys } from '../../../programs/storage/restic';
 import { keysEnvironment } from '../../../programs/storage/s3Server';
 import { objectOf } from '../../../support/kubernetes/archives';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { callsIn, runPrinted, sectionOf } from '../../cli/support/docsCommands';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { startApiRelay } from '../support/apiRelay';
 import { addDisk, claimOf, filesIn, importRestic, inFolder } from '../support/disks';
@@ -48,9 +49,9 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
       incremental: true,
       copies,
     });
-  const machine = (name: string, keys: Record<string, string> = readOnly) =>
+  const machine = (name: string, env: Record<string, string> = readOnly) =>
     new CliWorkspace(join(folder, name), {
-      ...keys,
+      ...env,
       PASSPHRASE,
       PATH: process.env['PATH'] ?? '',
       RCLONE_CONFIG_NAS_TYPE: 'local',
@@ -105,16 +106,20 @@ describe('Kubernetes volumes after the loss of the machine with the backups @rep
     await Promise.all([minio.stop(), removeFolder(folder)]);
   });
 
-  it('come back from a bucket that may only be read, by the name of the cluster', async () => {
-    const at = machine('new');
-    await at.configure({ prod: entryWith(location) });
-    await succeed(at, 'restore', 'prod', '--yes');
+  it('come back from a bucket that may only be read, as the manual says', async () => {
+    const at = machine('new', { ...readOnly, CLUSTER_BACKUP_CONFIG: '' });
+    await mkdir(at.folder);
+    await runPrinted(at, callsIn(await sectionOf('disaster-recovery.md', 'Kubernetes')), {
+      's3://backups/clusters': location,
+      'new-cluster.yaml': cluster.kubeconfig,
+    });
     await untilReady(cluster, NAMESPACE, 'deploy/web');
     assert.equal(await filesIn(disk), saved);
     assert.match(await cluster.kubectl(['logs', '-n', NAMESPACE, 'deploy/web']), /random/);
 
     await cluster.kubectl(['label', '-n', NAMESPACE, 'deploy/web', 'mistake=yes']);
-    await succeed(at, 'undo', 'prod', 'now', '--yes');
+    const only = `namespace/${NAMESPACE}/deployments.apps/web`;
+    await succeed(at, 'undo', 'prod', 'now', '--only', only, '--yes');
     const labels = await cluster.kubectl(['get', '-n', NAMESPACE, 'deploy', '--show-labels']);
     assert.doesNotMatch(labels, /mistake/);
   });
