@@ -2,6 +2,7 @@
 
 export const commands = {
   addCluster: 'clusterBackup.cluster.add',
+  recoverFromLocation: 'clusterBackup.cluster.recoverFromLocation',
   removeCluster: 'clusterBackup.cluster.remove',
   openConfig: 'clusterBackup.cluster.openConfig',
   refreshClusters: 'clusterBackup.cluster.refresh',

@@ -62,7 +62,10 @@ export function createServices(terminal: Terminal, hangUp: HangUpHandler): Servi
     async readConfig(file, log) {
       const { readConfigFile } = await import('../runtime/setup/configFiles');
       await (await import('../runtime/storage/snapMigration')).migrateFromSnap(terminal.env, log);
-      return readConfigFile(file, await systems(), (await folders()).backupFolder);
+      const parsed = await readConfigFile(file, await systems(), (await folders()).backupFolder);
+      const { followRenames } = await import('../runtime/setup/followRenames');
+      if (parsed !== undefined) await followRenames(parsed, await folders(), log);
+      return parsed;
     },
     async operations(runner, file) {
       const { createOperations } = await import('../runtime/operations');

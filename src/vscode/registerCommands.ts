@@ -54,6 +54,8 @@ const loadActivities = () => import('./activity/activities');
  */
 const HANDLERS: Record<CommandId, Handler> = {
   [commands.addCluster]: async (s) => (await import('./clusters/addCluster')).addCluster(s),
+  [commands.recoverFromLocation]: async (s) =>
+    (await import('./clusters/recoverFromLocation')).recoverFromLocation(s),
   [commands.removeCluster]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).removeCluster(s, a),
   ),

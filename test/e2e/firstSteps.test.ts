@@ -43,6 +43,7 @@ describe('A new user with a Consul cluster @repeatable', function () {
     await workbench.welcome().getByText('No cluster is configured yet').waitFor();
     const text = await workbench.welcome().innerText();
     assert.match(text, /Add Cluster…/);
+    assert.match(text, /Recover from a Location…/);
     assert.match(text, /open the configuration/);
   });
 

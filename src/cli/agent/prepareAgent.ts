@@ -35,13 +35,15 @@ export interface PreparedAgent {
  */
 export async function prepareAgent(cli: Cli): Promise<PreparedAgent> {
   const { file } = await cli.configuration();
-  const { backupFolder: defaultBackupFolder, state } = await cli.services.folders();
+  const folders = await cli.services.folders();
+  const { backupFolder: defaultBackupFolder, state } = folders;
   const { signal } = cli.context;
   const log = createAgentLog(cli.out, systemClock);
   const lookup = createSecretLookup(cli, false);
   const fileConfiguration = createAgentConfiguration({
     files: () => [file],
     defaultBackupFolder,
+    folders,
     log,
   });
   let lastClusters: AgentCluster[] | undefined;

@@ -16,12 +16,16 @@ import { policyKey } from '../../core/policy/effectivePolicy';
 import type { Log, SystemDefinition } from '../../core/ports';
 import { systemById, systems } from '../../systems/registry';
 import { readConfigFile, readConfigText } from './configFiles';
+import { followRenames } from './followRenames';
+import type { UserFolders } from '../environment/userFolders';
 
 export interface AgentConfigurationOptions {
   /** Returns the absolute paths of the current configuration files. */
   files: () => readonly string[] | Promise<readonly string[]>;
   /** The absolute backup folder for files that name no backup folder. */
   defaultBackupFolder: string;
+  /** If set, the backups of renamed clusters are moved. */
+  folders?: UserFolders;
   log: Log;
 }
 
@@ -77,7 +81,9 @@ export function createAgentConfiguration(options: AgentConfigurationOptions): Ag
       throw configErrors.invalid({ message: formatConfigProblem(file, fileProblem) });
     if (before !== undefined) log.info(`Read the configuration ${file} again.`);
     for (const warning of parsed.warnings ?? []) log.warn(formatConfigProblem(file, warning));
-    return { stamp, ...(await clustersWithFallbacks(parsed, before)) };
+    const isMoving = options.folders && (await followRenames(parsed, options.folders, log));
+    // Without its stamp, the file is read again, and the move is tried again.
+    return { stamp: isMoving ? '' : stamp, ...(await clustersWithFallbacks(parsed, before)) };
   }
 
   /** Returns the clusters of a file. An invalid entry is replaced with its previous version or its readable part. */

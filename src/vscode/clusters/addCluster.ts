@@ -123,7 +123,7 @@ function findClusters({ store, log }: Services): Promise<WizardInputs['discovere
 }
 
 /** Returns a probe that uses only the address, to identify the cluster and see whether it needs a login. */
-function createProbe({ client }: Services): Probe {
+export function createProbe({ client }: Services): Probe {
   return async (draft, signal) => {
     const cluster = await resolveDraft(draft, () => Promise.resolve(undefined));
     const status = await client.call('status', { cluster }, { signal });
@@ -163,7 +163,7 @@ async function confirmPassphrase(services: Services, cluster: NewCluster): Promi
 /**
  * Returns a loader that uses the answers so far, including secrets. Nothing is stored until all questions are answered.
  */
-function createOptionLoader({ client, secrets }: Services): OptionLoader {
+export function createOptionLoader({ client, secrets }: Services): OptionLoader {
   return async (draft, field, signal) => {
     const cluster = await resolveDraft(draft, (reference) =>
       'env' in reference

@@ -48,14 +48,18 @@ export const WIZARD_TITLE = 'Add Cluster';
  * again.
  */
 export class ClusterWizard {
-  readonly #history: WizardDraft[] = [{ answers: {}, secrets: [] }];
+  readonly #history: WizardDraft[];
   /** Everything that was typed or picked so far, by question. */
   readonly #previousAnswers = new Map<string, string>();
 
+  /** @param known the answers that are not asked for */
   constructor(
     private readonly ui: Ui,
     private readonly inputs: WizardInputs,
-  ) {}
+    known: WizardDraft = { answers: {}, secrets: [] },
+  ) {
+    this.#history = [known];
+  }
 
   /** Asks the remaining questions. Returns undefined if the user cancels. */
   async ask(): Promise<NewCluster | undefined> {

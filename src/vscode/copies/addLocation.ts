@@ -39,13 +39,17 @@ export async function addLocation(services: Services, argument?: ClusterArgument
     showAdvice(services, ON_PLATFORM);
     return;
   }
-  const { name, file } = entry.config;
+  const { name, file, backupFolder } = entry.config;
   const wizard = new LocationWizard(ui, {
     title: `Add Location for Copies of ${name}`,
     problemOf: (address) => problemOf(entry, address),
     loadRemotes: () => loadRemotes(services),
   });
-  const address = await askUntilItWorks(services, entry, wizard);
+  const address = await askUntilItWorks(services, wizard, async (typed, signal) => {
+    const params = { backupFolder, cluster: name, at: resolvedAddress(entry, typed) };
+    await services.client.call('testLocation', params, { signal });
+    return typed;
+  });
   if (address === undefined || !(await confirmEncryption(services, entry, address))) return;
   await changeConfigText(file, (text) => addCopyLocation(text, name, address));
   await store.reload();
@@ -74,7 +78,7 @@ function problemOf(entry: ClusterEntry, address: string): string | undefined {
 }
 
 /** @throws `copies.noRclone`, `editor.noItems` */
-async function loadRemotes({ client }: Services): Promise<string[]> {
+export async function loadRemotes({ client }: Services): Promise<string[]> {
   const remotes = await client.call('rcloneRemotes', {});
   if (remotes.length > 0) return remotes;
   throw editorErrors.noItems({
@@ -83,26 +87,22 @@ async function loadRemotes({ client }: Services): Promise<string[]> {
   });
 }
 
-/** Returns an address that has passed the test, or undefined if the user cancels. */
-async function askUntilItWorks(
-  { client, log, ui }: Services,
-  entry: ClusterEntry,
+/** Asks until an address passes a test, and returns its result. Undefined if the user cancels. */
+export async function askUntilItWorks<T>(
+  { log, ui }: Services,
   wizard: LocationWizard,
-): Promise<string | undefined> {
-  const { name: cluster, backupFolder } = entry.config;
+  test: (address: string, signal: AbortSignal) => Promise<T>,
+): Promise<T | undefined> {
   let address = await wizard.ask();
   while (address !== undefined) {
-    const params = { backupFolder, cluster, at: resolvedAddress(entry, address) };
+    const typed = address;
     const location = locationText(address);
     try {
-      await withProgress(`Testing ${location}`, ({ signal }) =>
-        client.call('testLocation', params, { signal }),
-      );
-      return address;
+      return await withProgress(`Testing ${location}`, ({ signal }) => test(typed, signal));
     } catch (error) {
       if (isCancellation(error)) throw error;
       const info = toErrorInfo(error);
-      log.warn(`Add location ${location}: ${info.code}: ${info.message}`);
+      log.warn(`Location ${location}: ${info.code}: ${info.message}`);
       const title = 'The test of the location failed.';
       const { text, more, next } = errorMessage(info);
       const fits = dialogLines(title, text) <= MAX_DIALOG_LINES;

@@ -1,6 +1,6 @@
 import * as vscode from 'vscode';
 import { join } from 'node:path';
-import { CONFIG_FILE } from '../../runtime/environment/userFolders';
+import { CONFIG_FILE, userFolders } from '../../runtime/environment/userFolders';
 import type { ClusterConfig, ConfigProblem, ParsedConfig } from '../../core/config/parse';
 import { toErrorInfo } from '../../core/errors';
 import { pathKey } from '../../core/util/paths';
@@ -79,6 +79,7 @@ export async function readClusters(
       }),
     );
     const { clusters = [], problems = [] } = parsed ?? {};
+    if (parsed !== undefined) await followRenamesIn({ file, clusters, problems });
     const known = before.clusters.filter((one) => one.file === file);
     // After a syntax error the parser guesses, and may drop settings such as the encryption.
     const isFileInvalid = problems.some(({ cluster }) => cluster === undefined);
@@ -96,4 +97,16 @@ export async function readClusters(
     result.problems.push(...problems.map((problem) => ({ ...problem, file })));
   }
   return result;
+}
+
+/** Moves the backups of renamed clusters before they are listed, and shows what was moved. */
+async function followRenamesIn(parsed: ParsedConfig): Promise<void> {
+  const [{ followRenames }, { editorUi }, { messageFrom }] = await Promise.all([
+    import('../../runtime/setup/followRenames'),
+    import('../ui/ui'),
+    import('../ui/messages/message'),
+  ]);
+  const show = (text: string) => void editorUi.warn(messageFrom(text));
+  const log = { debug: () => undefined, info: () => undefined, warn: show, error: show };
+  await followRenames(parsed, userFolders(process.env), log);
 }

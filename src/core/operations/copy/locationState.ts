@@ -129,6 +129,8 @@ async function ownCopies(
     (one) =>
       !isKnown(one) &&
       currentNameOf(renames, folderOf(one), one.backup.manifest.created) === cluster &&
+      // Its data can't be moved, so it is reported as left behind.
+      (folderOf(one) === cluster || one.backup.manifest.incremental === undefined) &&
       ownIds.includes(one.backup.manifest.vault),
   );
   // Another cluster may now have this cluster's previous name.

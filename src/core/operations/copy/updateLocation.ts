@@ -104,7 +104,7 @@ export async function updateLocation(
         remarks.push(await extendDefaultLocks(location, all, context)),
       );
     await removeExpired(location, expired, report, context);
-    // The data of an incremental copy is sent again from the backup folder, so one that is only a copy can't move.
+    // The data of an incremental copy is sent again from the backup folder, so it can't move without its backup.
     const canMove = ({ source, backup }: LocatedBackup) => source ?? !backup.incremental;
     const staying = backups
       .filter((one) => kept.has(one) && canMove(one))

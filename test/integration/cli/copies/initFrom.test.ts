@@ -169,6 +169,19 @@ describe('init --from', function () {
     assert.match(err, /core\.needsKey/);
   });
 
+  it('finds a renamed cluster under its new name, with the copies of its pruned backups', async () => {
+    const copies = [{ to: location, keep: { manualCount: 5 } }];
+    const old = await backedUp({ ...ENCRYPTED, copies, policy: { manualCount: 1 } });
+    await old.json(['create', 'prod']);
+    await old.json(['prune', 'prod', '--yes']);
+    await writeFile(old.config, (await readFile(old.config, 'utf8')).replace('"prod"', '"live"'));
+    assert.match((await old.run(['copy', 'live'])).err, /were moved to its new name "live"/);
+    const { clusters } = z
+      .object({ clusters: z.array(z.object({ cluster: z.string(), backups: z.number() })) })
+      .parse(await (await machine('new')).json(init(...OPEN)));
+    assert.deepEqual(clusters, [{ cluster: 'live', backups: 2 }]);
+  });
+
   it('finds the configuration that was overwritten and deleted in a locked bucket', async () => {
     const s3 = await startMinio();
     try {

@@ -1,0 +1,168 @@
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { mkdir, readdir } from 'node:fs/promises';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import * as z from 'zod';
+import { writeFileAtomic } from '../../backupFolder/fs/retryingFs';
+import { readSmallText } from '../../backupFolder/fs/smallFile';
+import type { ClusterConfig, ParsedConfig } from '../../core/config/parse';
+import { secretReferenceSchema } from '../../core/config/secrets';
+import { locationsOf } from '../../core/copies/copyAddress';
+import { messageOf } from '../../core/errors';
+import type { Log } from '../../core/ports';
+import type { UserFolders } from '../environment/userFolders';
+
+const entrySchema = z.object({ name: z.string(), folder: z.string(), digest: z.string() });
+const renameSchema = z.object({
+  from: z.string(),
+  to: z.string(),
+  at: z.string(),
+  folder: z.string(),
+});
+/** What a configuration file contained when it was last read, and the renames that are not done yet. */
+const recordSchema = z.object({
+  file: z.string(),
+  entries: z.array(entrySchema),
+  pending: z.array(renameSchema),
+});
+type Entry = z.infer<typeof entrySchema>;
+type Rename = z.infer<typeof renameSchema>;
+type FileRecord = z.infer<typeof recordSchema>;
+
+const digestOf = (text: string) => createHash('sha256').update(text).digest('hex').slice(0, 32);
+
+/**
+ * Moves the backups of clusters that were renamed in a configuration file. A cluster counts as renamed only if, since the
+ * file was last read, one name has gone and one has come with the same type, backup folder, address and selection.
+ * Never throws: what can't be moved now is tried again by the next call.
+ *
+ * @returns whether a move is left to do
+ */
+export async function followRenames(
+  { file, clusters, problems }: Pick<ParsedConfig, 'file' | 'clusters' | 'problems'>,
+  folders: UserFolders,
+  log: Log,
+): Promise<boolean> {
+  if (problems.some(({ cluster }) => cluster === undefined)) return false;
+  const records = join(folders.state, 'configurations');
+  const path = join(records, `${digestOf(file)}.json`);
+  let saved = (await readRecord(path)) ?? { file, entries: [], pending: [] };
+  const save = async (record: FileRecord) => {
+    if (isDeepStrictEqual(record, saved)) return;
+    await mkdir(records, { recursive: true, mode: 0o700 });
+    await writeFileAtomic(path, JSON.stringify(record), { mode: 0o600 });
+    saved = record;
+  };
+  const current = clusters.map(entryOf);
+  const invalid = problems.filter(({ cluster }) => !clusters.some(({ name }) => name === cluster));
+  const absent = without(saved.entries, current);
+  const gone = absent.filter(({ name }) => !invalid.some(({ cluster }) => cluster === name));
+  const added = without(current, saved.entries);
+  const found = findRenames(gone, added);
+  const unexplained = absent.filter(({ name }) => !found.some(({ from }) => from === name));
+  // An entry that is invalid for now may turn out to be a renamed one.
+  const entries = invalid.length > 0 ? [...current, ...unexplained] : current;
+  const pending = [...saved.pending, ...found];
+  try {
+    await save({ file, entries, pending });
+    const unmatched = added.filter(({ name }) => !found.some(({ to }) => to === name));
+    for (const one of gone) if (unexplained.includes(one)) await explain(one, unmatched, log);
+    // In order, because a cluster may have been renamed twice.
+    for (const [at, rename] of pending.entries()) {
+      const isWanted = !current.some(({ name }) => name === rename.from);
+      if (isWanted && !(await move(rename, { file, clusters, records, folders }, log))) break;
+      await save({ file, entries, pending: pending.slice(at + 1) });
+    }
+  } catch (error) {
+    log.debug(`Renamed clusters in ${file} are not noticed: ${messageOf(error)}`);
+  }
+  return saved.pending.length > 0;
+}
+
+/** The names of secrets are left out, because they often contain the cluster's name. */
+function entryOf({ name, system, backupFolder: folder, connection }: ClusterConfig): Entry {
+  const fields = Object.entries(connection).filter(
+    ([, value]) => !secretReferenceSchema.safeParse(value).success,
+  );
+  return { name, folder, digest: digestOf(JSON.stringify([system, folder, fields])) };
+}
+
+function without(entries: readonly Entry[], others: readonly Entry[]): Entry[] {
+  const names = new Set(others.map(({ name }) => name));
+  return entries.filter(({ name }) => !names.has(name));
+}
+
+function findRenames(gone: readonly Entry[], added: readonly Entry[]): Rename[] {
+  const at = new Date().toISOString();
+  return gone.flatMap(({ name: from, folder, digest }) => {
+    const [same, ...more] = added.filter((one) => one.digest === digest);
+    const isOnly = more.length === 0 && gone.filter((one) => one.digest === digest).length === 1;
+    return same !== undefined && isOnly ? { from, to: same.name, at, folder } : [];
+  });
+}
+
+/** Says where the backups of a removed cluster are, if a new one may be the same. */
+async function explain({ name, folder }: Entry, added: readonly Entry[], log: Log): Promise<void> {
+  if (!added.some((one) => one.folder === folder)) return;
+  const backups = join(folder, name);
+  if ((await readdir(backups).catch(() => [])).length === 0) return;
+  log.warn(
+    `"${name}" is no longer in the configuration, and its backups stay in ${backups}. If you have renamed the cluster, give that folder the new name too.`,
+  );
+}
+
+interface Surroundings extends Pick<ParsedConfig, 'file' | 'clusters'> {
+  records: string;
+  folders: UserFolders;
+}
+
+/** @returns false if it has to be tried again */
+async function move(rename: Rename, around: Surroundings, log: Log): Promise<boolean> {
+  const { folder, ...renamed } = rename;
+  const { from, to } = renamed;
+  const stay = `The backups of "${from}" were not moved to its new name "${to}"`;
+  const other = await otherFileWith(rename, around);
+  if (other !== undefined) {
+    log.warn(`${stay}, because ${other} still has "${from}". Rename it there too.`);
+    return true;
+  }
+  try {
+    const [{ openBackupFolder }, { backupFolderOptions }, { renameCluster }] = await Promise.all([
+      import('../../backupFolder/backupFolder'),
+      import('../storage/backupFolderOptions'),
+      import('../../backupFolder/renameCluster'),
+    ]);
+    const backupFolder = openBackupFolder(backupFolderOptions(folder, log, around.folders));
+    const locations = locationsOf(around.clusters.find(({ name }) => name === to) ?? {});
+    const result = await renameCluster(backupFolder, renamed, locations);
+    if (result === 'moved')
+      log.warn(`The backups of "${from}" were moved to its new name "${to}".`);
+    if (result === 'taken')
+      log.warn(
+        `${stay}, because ${join(folder, to)} has other backups. Use the old name again, and then choose another one.`,
+      );
+    return true;
+  } catch (error) {
+    log.warn(`${stay} yet. ${messageOf(error)} This is tried again.`);
+    return false;
+  }
+}
+
+/** Returns another configuration file of this user that uses the backups under their old name. */
+async function otherFileWith({ from, folder }: Rename, { file, records }: Surroundings) {
+  for (const name of await readdir(records)) {
+    const other = await readRecord(join(records, name));
+    if (other === undefined || other.file === file || !existsSync(other.file)) continue;
+    if (other.entries.some((one) => one.name === from && one.folder === folder)) return other.file;
+  }
+  return undefined;
+}
+
+async function readRecord(path: string): Promise<FileRecord | undefined> {
+  try {
+    return recordSchema.parse(JSON.parse(await readSmallText(path)));
+  } catch {
+    return undefined;
+  }
+}
