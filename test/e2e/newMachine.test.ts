@@ -64,11 +64,15 @@ describe('A user on a new machine @repeatable', function () {
   it('restores from the copy with the stored passphrase', async () => {
     await workbench.answerNotification('Added prod', 'Restore…');
     await workbench.pick(/\d\d:\d\d/);
-    await workbench.customEditorFrame().getByText('Ready to restore').waitFor();
+    await workbench
+      .customEditorFrame()
+      .getByRole('heading', { name: 'Ready to restore' })
+      .waitFor();
   });
 
   it('keeps the backups of a cluster that is renamed by hand', async () => {
     await workbench.runCommand('Cluster Backup: Back Up Now…');
+    await workbench.pick('prod');
     await workbench.pick('Back Up Now');
     await workbench.notification('Backed up prod');
     await workbench.hideNotifications();

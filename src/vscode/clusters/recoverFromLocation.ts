@@ -1,3 +1,4 @@
+import * as vscode from 'vscode';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
 import { resolveConfigPath } from '../../core/config/parse';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -11,6 +12,8 @@ import { offLines, offText, remarkOf, settingLines, sizeText } from '../../sheet
 import { systemById } from '../../systems/registry';
 import { counted, truncatedListText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
+import type { ClusterArgument } from '../commands/choose';
+import { runCommand, withCurrentEntry } from '../commands/runCommand';
 import { changeConfigText, readConfigText } from '../configText';
 import { askUntilItWorks, loadRemotes } from '../copies/addLocation';
 import { LocationWizard } from '../copies/locationSteps';
@@ -22,6 +25,7 @@ import { ClusterWizard, targetFiles } from './clusterWizard';
 import { openAtLocation, RECOVER_TITLE as title } from './openAtLocation';
 import type { TypedSecrets } from './openAtLocation';
 
+const RESTORE = 'Restore…';
 const MAX_LISTED_BACKUPS = 10;
 
 /** *Recover from a Location…*: finds the clusters at a location, shows what is stored about one, and adds it. */
@@ -55,12 +59,20 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   await changeConfigText(file, (text) => addTo(text).text);
   await store.reload();
   const entry = store.entries.find((one) => one.config.name === found.name);
-  notify(
-    ui.info,
-    { text: `Added ${found.name}: you can restore it now.`, next: offText(proposed.off) },
-    ['Restore…', commands.restoreBackup, { entry }],
-    ['Open Configuration', commands.openConfig, { entry }],
-  );
+  const text = `Added ${found.name}: you can restore it now.`;
+  void ui
+    .info({ text, next: offText(proposed.off) }, RESTORE, 'Open Configuration')
+    .then((answer) =>
+      answer === undefined
+        ? undefined
+        : runCommand(services, commands.recoverFromLocation, async () => {
+            // The locations may not be listed yet, and the file's watcher has replaced the entry.
+            const current = () => withCurrentEntry(services, { entry }) as ClusterArgument;
+            if (answer === RESTORE) await store.refreshCopies(current().entry);
+            const command = answer === RESTORE ? commands.restoreBackup : commands.openConfig;
+            await vscode.commands.executeCommand(command, current());
+          }),
+    );
   if (entry !== undefined) await services.reveal(entry);
 }
 
@@ -158,12 +170,13 @@ function confirm({ ui }: Services, proposed: ProposedCluster, config: ClusterCon
       `Add cluster "${found.name}" with these settings?`,
       [
         config.encryption === 'none' && 'Its backups are not encrypted.',
-        stored === undefined && 'No configuration is stored, so it has no policy yet.',
+        stored === undefined && 'No stored configuration could be read.',
         ...settingLines({ ...connection, ...settings, ...ownLocation }),
         off.length > 0 && `Off until you turn them on: ${offNames}`,
       ],
       [
         off.length > 0 && offLines(off).join('\n'),
+        stored !== undefined && `The configuration is from ${timeText(stored.written)}.`,
         `Backup folder: ${config.backupFolder}`,
         [`${counted(found.backups.length, 'backup')} at ${locationText(at)}:`, ...backups].join(
           '\n',

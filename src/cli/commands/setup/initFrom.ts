@@ -157,7 +157,7 @@ function show({ out, context }: Cli, proposed: ProposedCluster, isPlain: boolean
       ['Location', locationText(at)],
       ['Encryption', isPlain && 'none'],
       stored === undefined
-        ? ['Configuration', 'none is stored, so only the cluster type is known']
+        ? ['Configuration', 'none could be read, so only the cluster type is known']
         : ['Configuration', stored.written, { as: 'time' }],
     ],
     notices: [

@@ -2,7 +2,7 @@ import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../
 import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
 import { copyFolders, copyName } from '../../copies/copyNames';
-import { currentNameOf, previousNamesOf } from '../../copies/renamedClusters';
+import { currentNameOf, previousNamesOf } from './renamedClusters';
 import type { BackupFile, Manifest } from '../../model';
 import type { RunContext, StoredCopy } from '../../ports';
 import type { ClusterRename } from '../../ports/backupFolder';

@@ -1,4 +1,4 @@
-import type { ClusterRename } from '../ports/backupFolder';
+import type { ClusterRename } from '../../ports/backupFolder';
 
 /**
  * Returns today's name of the cluster that a backup was made for. Another cluster may have taken its name since.
