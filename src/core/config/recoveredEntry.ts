@@ -29,12 +29,11 @@ export interface SortedEntry {
 
 /** A field that is in no list stays off. */
 const HARMLESS_FIELDS = [
-  ...['timeouts', 'staleLimit', 'encryptedBy', 'dataDir', 'walDir', 'swarmFolder'],
+  ...['timeouts', 'staleLimit', 'encryptedBy', 'dataDir', 'walDir'],
   ...['excludeVolumes', 'folders', 'neverPause', 'projectSecrets'],
   ...['namespaces', 'resources', 'clusterObjects', 'claims'],
 ];
 const ADDRESS_FIELDS = ['address', 'host', 'context', 'kubeconfig', 'clientBundle'];
-const CONNECTION_FIELDS = ['datacenter', 'region', 'appRoleMount', 'tlsServerName'];
 /** The user chooses them on the new machine. */
 const LOCAL_FIELDS = ['system', 'backupFolder', 'encryption'];
 
@@ -72,12 +71,17 @@ export function sortEntry(entry: Fields, system: SystemDefinition, from: string)
     else if (field === 'incremental' && members !== undefined)
       takeMembers(field, members, () => false);
     else if (field === 'incremental' || HARMLESS_FIELDS.includes(field)) settings[field] = value;
-    else if (connecting.includes(field)) connection[field] = value;
+    else if (connecting.includes(field) || isName(field, value)) connection[field] = value;
     else off.push({ path: [field], value });
   }
   for (const value of recipientsSchema.safeParse(entry['encryption']).data?.publicKeys ?? [])
     off.push({ path: ['encryption', 'publicKeys', 0], value });
   return sorted;
+}
+
+/** A single word names a part of the cluster, such as its region. Only an image is a program. */
+function isName(field: string, value: unknown): boolean {
+  return field !== 'image' && typeof value === 'string' && /^[\w-]+$/.test(value);
 }
 
 function isSameLocation(one: string, other: string): boolean {
@@ -90,7 +94,7 @@ function connectionFieldsOf({ setup = [], secretFields, pathFields }: SystemDefi
     questions.flatMap((one) =>
       one.kind === 'choice' ? one.options.flatMap(({ ask = [] }) => asked(ask)) : one.field,
     );
-  return [...ADDRESS_FIELDS, ...CONNECTION_FIELDS, ...secretFields, ...pathFields, ...asked(setup)];
+  return [...ADDRESS_FIELDS, 'tlsServerName', ...secretFields, ...pathFields, ...asked(setup)];
 }
 
 /** Whether these fields say where a cluster is. */

@@ -57,7 +57,7 @@ function maskField(field: string, value: unknown): unknown {
 }
 
 /** Removes the logins of URLs, and the settings in the name of an rclone remote, which may be its keys. */
-export function addressWithoutSecrets(text: string): string {
+function addressWithoutSecrets(text: string): string {
   return maskSharePasswords(
     text
       .replace(/^(rclone:[^:,]*),(?:"[^"]*"|'[^']*'|[^:])*/i, `$1,${MASK}`)

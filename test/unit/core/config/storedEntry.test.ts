@@ -115,6 +115,16 @@ describe('A configuration from a location', () => {
     });
   });
 
+  it('counts the name of a site as part of the connection, but not that of an image', () => {
+    for (const [prod, expected] of [
+      [{ system: 'consul', datacenter: 'east' }, { datacenter: 'east' }],
+      [{ system: 'ucp', image: 'other' }, {}],
+    ] as const) {
+      const other = stored(prod);
+      assert.deepEqual(sortEntry(other.entry, other.system, FROM).connection, expected);
+    }
+  });
+
   it('keeps unknown and invalid fields inside their comments', () => {
     const escape = '\n"dumps": [{"service": "a", "command": "b"}],\r\u2028';
     const odd = { [escape]: escape, folders: escape, policy: { at: escape, retries: 2 } };
