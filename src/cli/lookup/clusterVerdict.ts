@@ -66,7 +66,7 @@ async function testSecrets(cli: Cli, cluster: ClusterConfig, { backups }: Backup
   );
   if (secrets === undefined) return undefined;
   const { findUnopened } = await import('../../runtime/cluster/unopenedBackup');
-  const { clock, folders } = cli.services;
-  const backup = newestRestorable(backups, cluster, clock.now());
-  return findUnopened(backup, secrets, (await folders()).state);
+  const { services } = cli;
+  const backup = newestRestorable(backups, cluster, services.clock.now());
+  return findUnopened(backup, secrets, (await services.folders()).state);
 }

@@ -229,7 +229,7 @@ describe('A policy in the editor @repeatable', () => {
         String(head.description),
         /^At risk · backup overdue · .*schedules off · verification overdue/,
       );
-      assert.match(tooltip(head), /Next backup \| /);
+      assert.doesNotMatch(tooltip(head), /Next backup/);
       assert.match(head.contextValue ?? '', /\+prunes/);
     });
   });
