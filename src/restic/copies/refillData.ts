@@ -12,7 +12,7 @@ import { verifyErrors } from '../../core/operations/verifySource';
 import type { CopyStore, RunContext } from '../../core/ports';
 import { PASSWORDS_FOLDER } from '../passwords';
 import { addressIn, placeOf, readRecord, writeRecord } from '../places';
-import { versionsToTry } from './fileVersions';
+import { versionsToTry } from '../fileVersions';
 import { transferInOrder } from './inOrder';
 import { withLiveRepository, type LiveRepository } from './liveRepository';
 

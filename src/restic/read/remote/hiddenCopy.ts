@@ -9,7 +9,7 @@ import { REPOSITORIES_FOLDER } from '../../../core/incremental/incrementalData';
 import type { Manifest } from '../../../core/model';
 import type { DataResult } from '../../../core/operations/verify/dataResult';
 import type { RunContext } from '../../../core/ports';
-import { versionsToTry } from '../../copies/fileVersions';
+import { versionsToTry } from '../../fileVersions';
 import { resticErrors } from '../../errors';
 import { withStore, type RepositoryFiles } from '../../files';
 import { PASSWORDS_FOLDER, tryPasswordFiles, type PasswordKeys } from '../../passwords';

@@ -1,6 +1,6 @@
-import type { CopiedRepository } from '../../backupFolder/copies/data/copiedRepository';
-import type { DataFile } from '../../backupFolder/copies/data/fileLists';
-import type { FileVersion } from '../../core/ports';
+import type { CopiedRepository } from '../backupFolder/copies/data/copiedRepository';
+import type { DataFile } from '../backupFolder/copies/data/fileLists';
+import type { FileVersion } from '../core/ports';
 
 /** Returns the versions that may have a file's checksum, the most likely first. */
 export function versionsToTry(copied: CopiedRepository, file: DataFile): FileVersion[] {
