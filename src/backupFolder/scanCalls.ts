@@ -48,7 +48,7 @@ let lastTurn = Promise.resolve();
 
 /**
  * Works on the files of a folder. Passing a call to another thread costs several times as much as the call, so many
- * files on a local disk are read directly, unless that turns out to be slow.
+ * files on a local disk are read directly, unless the disk turns out to be slow.
  */
 export async function forEachFile(
   folder: string,
@@ -60,9 +60,11 @@ export async function forEachFile(
   for (; isDirect && done < names.length; done += FILES_PER_TURN) {
     await (lastTurn = lastTurn.then(() => setImmediate()));
     const started = performance.now();
+    const { fsRead } = process.resourceUsage();
     for (const name of names.slice(done, done + FILES_PER_TURN)) await work(name, DIRECT_CALLS);
-    // The first turn may have to compile the code.
-    isDirect = done === 0 || performance.now() - started < MAX_TURN_MS;
+    // A turn is also slow on a busy machine, where other threads would only add work.
+    isDirect =
+      performance.now() - started < MAX_TURN_MS || process.resourceUsage().fsRead === fsRead;
   }
   await mapLimited(names.slice(done), PARALLEL_READS, (name) => work(name, BACKGROUND_CALLS));
 }

@@ -26,6 +26,7 @@ export async function bench(): Promise<BenchRow[]> {
       all = Infinity,
       first = Infinity,
       cpu = Infinity,
+      main = Infinity,
     } = await measureInEditor('verdicts', {
       BENCH_FOLDER: folder.path,
     });
@@ -33,6 +34,7 @@ export async function bench(): Promise<BenchRow[]> {
     return [
       { what, floor: 'the limit', floorValue: LIMIT_MS, ours: all, unit: 'ms', atMost: 1 },
       { what: 'The first of these verdicts', ours: first, unit: 'ms' },
+      { what: 'CPU time of the main thread', ours: main, unit: 'ms' },
       { what: 'CPU time of the extension host and its processes', ours: cpu, unit: 'ms' },
     ];
   } finally {

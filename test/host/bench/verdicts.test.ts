@@ -27,6 +27,9 @@ function cpuMs(pid = String(process.pid)): number {
   }
 }
 
+/** What the time would be at least on an idle machine. Linux reports it in nanoseconds. */
+const mainThreadMs = () => Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[0]) / 1e6;
+
 describe('A new window with many clusters', () => {
   it('has all verdicts', async () => {
     const silent = createServer((socket) => socket.on('error', () => undefined).unref());
@@ -39,7 +42,7 @@ describe('A new window with many clusters', () => {
     );
     writeFileSync(join(workspaceFolder(), 'cluster-backup.jsonc'), JSON.stringify({ clusters }));
 
-    const [started, cpuBefore] = [performance.now(), cpuMs()];
+    const [started, cpuBefore, mainBefore] = [performance.now(), cpuMs(), mainThreadMs()];
     const { store, policyStatus } = await activatedServices();
     void vscode.commands.executeCommand(commands.showOverview);
     // The views draw a verdict at this event.
@@ -52,7 +55,12 @@ describe('A new window with many clusters', () => {
     });
     await until('all verdicts', () => shownAfter.size === names.length, 110_000);
     const times = [...shownAfter.values()];
-    const figures = { all: times.at(-1), first: times[0], cpu: cpuMs() - cpuBefore };
+    const figures = {
+      all: times.at(-1),
+      first: times[0],
+      cpu: cpuMs() - cpuBefore,
+      main: mainThreadMs() - mainBefore,
+    };
     assert.ok(store.entries.every((entry) => policyStatus.of(entry).verdict?.backup));
     writeFileSync(out, JSON.stringify(figures));
   });

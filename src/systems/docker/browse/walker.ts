@@ -160,7 +160,7 @@ function maskedJson(text: string): string {
 }
 
 function jsonRecord(path: string, value: object): RawRecord {
-  const text = `${toJson(value as Json)}\n`;
+  const text = `${toJson(value)}\n`;
   return { path, ...textValue(text, maskedJson(text)) };
 }
 
