@@ -15,27 +15,37 @@ const recordSchema = z.object({
 /** What a cluster has answered to its last health check, as far as the verdict needs it. */
 export type LastStatus = z.infer<typeof recordSchema>;
 
+/** `keys` has a `keyId` in its origin, which only some health checks read. */
+type Kind = 'status' | 'keys';
+
 // All releases ignore files whose names start like this.
-const pathOf = (folder: string) => join(folder, `${LAST_SCHEDULED_FILE}.status`);
+const pathOf = (folder: string, kind: Kind) => join(folder, `${LAST_SCHEDULED_FILE}.${kind}`);
 
 /** A record that can't be read counts as absent. The next health check writes it again. */
-export async function readLastStatus(folder: string): Promise<LastStatus | undefined> {
+export async function readLastStatus(
+  folder: string,
+  kind: Kind = 'status',
+): Promise<LastStatus | undefined> {
   try {
-    return recordSchema.parse(JSON.parse(await readSmallText(pathOf(folder))));
+    return recordSchema.parse(JSON.parse(await readSmallText(pathOf(folder, kind))));
   } catch {
     return undefined;
   }
 }
 
 /** Creates no folder: the share may not be mounted. @param folder the cluster's folder in the backup folder */
-export async function writeLastStatus(folder: string, { at, origin, existing }: LastStatus) {
+export async function writeLastStatus(
+  folder: string,
+  { at, origin, existing }: LastStatus,
+  kind: Kind = 'status',
+) {
   const textAt = (time: string) => JSON.stringify({ at: time, origin, existing });
-  const before = await readLastStatus(folder);
+  const before = await readLastStatus(folder, kind);
   if (before === undefined || JSON.stringify(before) !== textAt(before.at))
-    return replaceFile(pathOf(folder), textAt(at));
+    return replaceFile(pathOf(folder, kind), textAt(at));
   // Only the digits of the time change. After a rename, every watcher would list the backup folder again.
   const { O_WRONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
-  const file = await open(pathOf(folder), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
+  const file = await open(pathOf(folder, kind), O_WRONLY | O_NOFOLLOW | O_NONBLOCK);
   try {
     await file.writeFile(`{"at":"${at}"`);
   } finally {

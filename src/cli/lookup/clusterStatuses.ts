@@ -32,19 +32,24 @@ export interface StatusResult {
   error?: Omit<ErrorInfo, 'detail'>;
 }
 
+interface StatusOptions {
+  /** Also reports an error if a cluster's credentials do not allow a backup. Default: true. */
+  testAccess?: boolean;
+  keysMaxAgeMs?: number;
+}
+
 /**
  * Queries the status of clusters: a limited number at once while servers respond, and more while none does. The results
  * are in the order of the clusters.
  *
  * @param timeoutSeconds for each cluster, counted from the start of its query
- * @param testAccess also reports an error if a cluster's credentials do not allow a backup
  * @throws `core.cancelled`
  */
 export async function queryClusterStatuses(
   cli: Cli,
   clusters: readonly ClusterConfig[],
   timeoutSeconds: number,
-  { testAccess = true } = {},
+  options: StatusOptions = {},
 ): Promise<StatusResult[]> {
   const limit = pLimit(INITIAL_CONCURRENCY);
   const total = clusters.length;
@@ -56,7 +61,7 @@ export async function queryClusterStatuses(
   void raiseConcurrencyWhenIdle(limit, finished.signal);
   try {
     return await limit.map(clusters, async (cluster) => {
-      const result = await queryClusterStatus(cli, cluster, timeoutSeconds, testAccess);
+      const result = await queryClusterStatus(cli, cluster, timeoutSeconds, options);
       done += 1;
       reportProgress();
       return result;
@@ -92,7 +97,7 @@ async function queryClusterStatus(
   cli: Cli,
   cluster: ClusterConfig,
   timeoutSeconds: number,
-  testAccess: boolean,
+  { testAccess = true, keysMaxAgeMs }: StatusOptions,
 ): Promise<StatusResult> {
   const { context } = cli;
   throwIfCancelled(context.signal);
@@ -109,7 +114,7 @@ async function queryClusterStatus(
     const resolvedCluster = await resolveClusterSecrets(cli, cluster, { ask: false });
     const operations = await cli.operations();
     const request = operations.status(
-      { cluster: resolvedCluster, testAccess, mode: cluster.policy?.mode },
+      { cluster: resolvedCluster, testAccess, keysMaxAgeMs, mode: cluster.policy?.mode },
       { ...context, progress: () => undefined, signal },
     );
     return { status: await Promise.race([request, failOnTimeout()]) };

@@ -108,6 +108,8 @@ export interface Capabilities {
    * `PlanQuestion.answer`, or its beginning up to a colon.
    */
   answers?: Readonly<Record<string, string>>;
+  /** Identifies the keys that a new backup would need, as `keyId` in its `source`. That can cost as much as a backup. */
+  keyId?(connections: unknown, context: RunContext): Promise<string | undefined>;
   /** A guided recovery from a lost quorum. */
   recovery?: {
     read(connections: unknown, context: RunContext): Promise<Recovery>;

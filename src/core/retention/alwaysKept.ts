@@ -57,9 +57,7 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
         : 'newest complete backup';
     return { backup, by: 'newestVerified', why: `the ${which} is always kept` };
   });
-  // Without scheduled verification, no newer backup would ever take its place.
-  const waits =
-    requirement.policy?.verify !== undefined && all.some(({ backup }) => isUnread(backup));
+  const waits = all.some(({ backup }) => isUnread(backup));
   const read =
     waits &&
     newestRestorable(

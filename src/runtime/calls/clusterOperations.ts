@@ -10,7 +10,7 @@ import { hostedRetentionOf, writeRetention } from '../../core/operations/prune/p
 import { lockIfPossible, runWithLock } from '../../core/operations/optionalWrite';
 import { listUnfinished } from '../../core/operations/replace/resumeRestores';
 import type { RunContext, RetentionChange, RetentionPlan } from '../../core/ports';
-import { recordStatus } from '../cluster/observations';
+import { recordStatus, recordKeyId } from '../cluster/observations';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
 import type { Runtime, ActivityParams } from './runtime';
 
@@ -20,6 +20,8 @@ interface StatusParams {
   testAccess?: boolean;
   /** The backup mode to test. */
   mode?: string | undefined;
+  /** Also reads `Capabilities.keyId`, if the last answer is older than this. */
+  keysMaxAgeMs?: number | undefined;
 }
 
 interface ResumeParams extends ActivityParams {
@@ -46,12 +48,13 @@ export function createClusterOperations({ onCluster, asActivity }: Runtime) {
       const { adapter, encryptor, encryption } = deps;
       const asked = c.clock.now();
       const status = await adapter.status(c);
-      await recordStatus(
-        { name: deps.name, backupFolder: p.cluster.backupFolder },
-        status,
-        asked,
-        c.log,
-      );
+      const cluster = { name: deps.name, backupFolder: p.cluster.backupFolder };
+      await recordStatus(cluster, status, asked, c.log);
+      const { capabilities } = deps.definition;
+      if (capabilities.keyId && p.keysMaxAgeMs !== undefined && status.origin !== undefined) {
+        const read = async () => capabilities.keyId?.(adapter.connections, c);
+        await recordKeyId(cluster, status, { maxAgeMs: p.keysMaxAgeMs, read }, c);
+      }
       // Without a leader, a cluster can't look up permissions.
       if (p.testAccess && status.health !== 'noLeader') await adapter.testAccess?.(p.mode, c);
       const keyWarnings = (await encryptor.warnings?.(encryption)) ?? [];

@@ -7,9 +7,9 @@ import { isStored } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { newestRestorable } from '../../core/backups/restorable';
 import type { ClusterConfig } from '../../core/config/parse';
-import { messageOf } from '../../core/errors';
+import { messageOf, throwIfCancelled } from '../../core/errors';
 import type { ClusterStatus } from '../../core/model';
-import type { Log } from '../../core/ports';
+import type { Log, RunContext } from '../../core/ports';
 import { defined } from '../../core/util/defined';
 import type { BackupKeys, Observations } from '../../core/backups/observations';
 
@@ -31,7 +31,48 @@ export async function readObservations(
     backup && readLastStatus(folder),
   ]);
   const status = backup && last && Date.parse(last.at) >= backup.created ? last : undefined;
-  return defined({ runners, keys: backup && keysOf(backup, status), existing: status?.existing });
+  const keys = backup && ((await rekeyOf(backup, folder)) ?? keysOf(backup, status));
+  return defined({ runners, keys, existing: status?.existing });
+}
+
+/** Finds new keys whose numbers are those of the backup's keys. */
+async function rekeyOf(backup: Backup, folder: string): Promise<BackupKeys | undefined> {
+  const { keyId, keys, clusterId } = (isStored(backup) && backup.files[0].manifest.source) || {};
+  if (keyId === undefined || keys === undefined) return undefined;
+  const { at = '', origin = {} } = (await readLastStatus(folder, 'keys')) ?? {};
+  const isComparable =
+    Date.parse(at) >= backup.created &&
+    origin['clusterId'] === clusterId &&
+    origin['keys'] === keys;
+  if (!isComparable || origin['keyId'] === keyId) return undefined;
+  return { id: backup.id, ofBackup: keys, ofCluster: `other ${keys}` };
+}
+
+/**
+ * Asks the cluster for the ID of its keys and stores it, unless that was done recently. Throws only if it is cancelled.
+ *
+ * @param read see `Capabilities.keyId`
+ */
+export async function recordKeyId(
+  { backupFolder, name }: Cluster,
+  { origin }: ClusterStatus,
+  { maxAgeMs, read }: { maxAgeMs: number; read: () => Promise<string | undefined> },
+  { clock, log, signal }: RunContext,
+): Promise<void> {
+  const folder = join(backupFolder, name);
+  const asked = clock.now();
+  const inTime = <T>(work: () => Promise<T>) => withFileTimeout(folder, work, RECORD_TIMEOUT_MS);
+  try {
+    const last = await inTime(() => readLastStatus(folder, 'keys'));
+    if (last !== undefined && Math.abs(asked.getTime() - Date.parse(last.at)) < maxAgeMs) return;
+    const keyId = await read();
+    if (keyId === undefined) return;
+    const record = { at: asked.toISOString(), origin: { ...origin, keyId } };
+    await inTime(() => writeLastStatus(folder, record, 'keys'));
+  } catch (error) {
+    throwIfCancelled(signal);
+    log.info(`It is not known whether "${name}" has new keys: ${messageOf(error)}`);
+  }
 }
 
 function keysOf(backup: Backup, status: LastStatus | undefined): BackupKeys | undefined {

@@ -26,6 +26,9 @@ import type { RunnerKind } from '../../backupFolder/runners';
 import { recordRunner } from '../../backupFolder/runners';
 import { secretsToFreeSpace } from '../storage/unusedData';
 
+/** Reading the ID of a cluster's keys can take a snapshot. */
+const KEYS_INTERVAL_MS = 3_600_000;
+
 /** The operations that the agent calls. In the editor, they run in separate processes. */
 export type AgentOperations = Pick<
   Operations,
@@ -154,7 +157,10 @@ export function createAgentWork(options: AgentWorkOptions): AgentWork {
     async checkHealth(cluster, stopped) {
       const signal = AbortSignal.any([stopped, AbortSignal.timeout(HEALTH_TIMEOUT_MS)]);
       const resolved = await resolveWithSecrets(configOf(cluster));
-      await untilCancelled(operations.status({ cluster: resolved }, context(signal)), signal);
+      await untilCancelled(
+        operations.status({ cluster: resolved, keysMaxAgeMs: KEYS_INTERVAL_MS }, context(signal)),
+        signal,
+      );
     },
 
     async backUp(cluster, { schedule, since, before, reportProgress }, signal) {

@@ -8,6 +8,7 @@ import type { Leader } from './api/leader';
 import { originOfSeal, readCapabilities, SNAPSHOT_PATH } from './api/sys';
 import { KEY_SERVICE_ADVICE, vaultErrors } from './errors';
 import { tokenWarnings } from './tokenExpiry';
+import { vaultFactsOf } from './snapshot/facts';
 
 /** With Vault's default timing, an election takes up to 10 seconds. */
 const ELECTION_WAIT = { attempts: 7, pauseMs: 2000 };
@@ -56,6 +57,7 @@ async function requestSnapshot(
     signal: context.signal,
   });
   const { clusterId, clusterName, version } = seal;
+  const origin: Record<string, string> = { ...originOfSeal(seal), ...defined({ clusterName }) };
   return {
     stream: body,
     ...defined({ systemVersion: version }),
@@ -63,7 +65,9 @@ async function requestSnapshot(
     damageAdvice: seal.isAutoUnseal
       ? KEY_SERVICE_ADVICE
       : "Check the leader's log and the limits of any proxy, then back up again.",
-    origin: { ...originOfSeal(seal), ...defined({ clusterName }) },
+    origin,
+    validate: (report) =>
+      void Object.assign(origin, defined({ keyId: vaultFactsOf(report).keyId })),
     isSameCluster: ({ clusterId: earlier }) =>
       earlier && clusterId ? earlier === clusterId : undefined,
   };

@@ -147,13 +147,21 @@ describe('Vault: backups', function () {
       await cli.run(['create', 'prod']);
       assert.match(await verdict(), /Restorable/);
       const numbers = { secret_shares: 3, secret_threshold: 2 };
-      const { nonce } = await own.api<{ nonce: string }>('PUT', '/v1/sys/rekey/init', numbers);
-      await own.api('PUT', '/v1/sys/rekey/update', { nonce, key: own.keys[0] });
+      const rekey = async (current: readonly string[]) => {
+        const { nonce } = await own.api<{ nonce: string }>('PUT', '/v1/sys/rekey/init', numbers);
+        let made: { keys?: string[] } = {};
+        for (const key of current.slice(0, 2))
+          made = await own.api('PUT', '/v1/sys/rekey/update', { nonce, key });
+        return made.keys ?? [];
+      };
+      const keys = await rekey(own.keys);
       const { err } = await cli.run(['agent', '--once']);
       assert.match(err, /At risk.*earlier keys \(1 of 1 unseal keys\).*\(2 of 3 unseal keys\)/);
       assert.match(await verdict('--no-status'), /At risk · keys changed/);
       await cli.run(['create', 'prod']);
-      assert.match(await verdict(), /Restorable/);
+      assert.match((await cli.run(['status'])).out, /Restorable/);
+      await rekey(keys);
+      assert.match((await cli.run(['status'])).out, /At risk[^]*keys were replaced/);
     } finally {
       await own.stop();
     }

@@ -31,7 +31,10 @@ export function statusCommand(program: Command, withCli: WithCli): void {
         const clusters =
           name === undefined ? configuration.clusters : [requireCluster(configuration, name)];
         // The verdict uses what the clusters report, such as new volumes or keys.
-        const asked = await queryClusterStatuses(cli, clusters, timeout, { testAccess: false });
+        const asked = await queryClusterStatuses(cli, clusters, timeout, {
+          testAccess: false,
+          keysMaxAgeMs: 0,
+        });
         const judged = await Promise.all(
           clusters.map(async (one, at) => {
             const { error } = asked[at] ?? {};

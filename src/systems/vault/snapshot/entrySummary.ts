@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import type { RecordStat } from '../../../core/ports';
 import { tryParse } from '../../../core/util/catchErrors';
@@ -14,7 +15,12 @@ const ENTRY_TYPES = [
 ] as const;
 
 const name = z.string().max(200);
-const sealSchema = z.object({ type: name, secret_shares: z.int(), secret_threshold: z.int() });
+const sealSchema = z.object({
+  type: name,
+  secret_shares: z.int(),
+  secret_threshold: z.int(),
+  nonce: name.nullish(),
+});
 const clusterSchema = z.object({ name, id: name }).partial();
 
 /** Adds up the entries of a snapshot, and reads the few that Vault does not encrypt. */
@@ -51,6 +57,13 @@ export class EntrySummary {
       sealType,
       shares: keys?.secret_shares,
       threshold: keys?.secret_threshold,
+      // Vault keeps the nonce of the last rekey (`SealConfig` in vault/seal_config.go).
+      keyId:
+        keys &&
+        createHash('sha256')
+          .update(keys.nonce ?? '')
+          .digest('hex')
+          .slice(0, 16),
       clusterName: this.#cluster?.name || undefined,
       clusterId: this.#cluster?.id || undefined,
       version: this.#version || undefined,

@@ -8,6 +8,8 @@ const factsSchema = z
     /** The numbers of the unseal keys, or with auto-unseal of the recovery keys. */
     shares: z.number(),
     threshold: z.number(),
+    /** Changes with each rekey. It is no secret. */
+    keyId: z.string(),
     /** Missing if the servers' configuration sets the name. */
     clusterName: z.string(),
     /** Vault usually stores it only encrypted. The manifest of a backup has it in `source`. */

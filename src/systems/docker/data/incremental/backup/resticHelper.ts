@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../../../core/errors';
@@ -73,6 +74,8 @@ function settingsOf({ image, needsNetwork }: HelperHost, writes: boolean) {
     Image: image,
     Entrypoint: ['sh', '-c', WAIT_SCRIPT],
     User: '0:0',
+    // restic's locks name the host. On the node's network, all helpers would have the same one.
+    Hostname: randomBytes(6).toString('hex'),
     AttachStdin: true,
     OpenStdin: true,
     StdinOnce: true,
