@@ -38,10 +38,10 @@ export const copyErrors = errorTable('copies', {
     category: 'failed',
     next: advise`Verify the backups of this cluster. Then get the file back from an earlier copy with ${commandPart('refill', 'refill')}, or make a new backup.`,
   },
-  /** Someone has deleted or overwritten files of a repository in a bucket, and restic can't read their older versions. */
+  /** The list of files or the password of a copy's repository is lost, also in the bucket's older versions. */
   hiddenData: {
     category: 'failed',
-    next: 'Run "cluster-backup refill --all", which downloads the older versions, and then use the backup in the backup folder.',
+    next: 'Use another copy or another backup.',
   },
   /** The storage is full, or a quota is used up. */
   full: {

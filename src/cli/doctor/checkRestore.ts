@@ -119,13 +119,19 @@ async function assertDecryptable(
 /** Reads one snapshot's record from each repository, which needs neither its index nor its data. */
 async function assertRepositoriesOpen(
   { services, context: { signal } }: Cli,
-  { path, manifest: { incremental } }: BackupFile,
+  { path, manifest, hasHiddenData }: BackupFile,
   keys: PasswordKeys,
 ): Promise<void> {
+  const { incremental } = manifest;
   if (incremental === undefined) return;
   const { folderOfFile } = await import('../../runtime/storage/dataOfSource');
   const { openRepository } = await import('../../restic/read/dataReader');
-  const options = { ...keys, backups: folderOfFile(path), state: (await services.folders()).state };
+  const options = {
+    ...keys,
+    backups: folderOfFile(path),
+    state: (await services.folders()).state,
+    ...(hasHiddenData && { hiddenCopy: manifest }),
+  };
   const snapshots = new Map(incremental.contents.map((one) => [one.repository, one.snapshot]));
   for (const [name, snapshot] of snapshots) {
     const repository = await openRepository(name, options, signal);

@@ -103,7 +103,7 @@ export const policySchema = z
         downloadLimit: size
           .optional()
           .describe(
-            'How much may be downloaded from each location in 30 days to verify the copies of a cluster. With "0", copies are not verified. Default: 5GB.',
+            'How much may be downloaded from each location in 30 days to verify the copies of a cluster. With "0", copies are not verified. Default: twice the size of the copies, and at least 5GB.',
           ),
       })
       .optional()

@@ -64,7 +64,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   #operations = 0;
   readonly #locations: LocationListings;
   readonly #queue = new ListingQueue((key) => this.#list(key));
-  readonly #probes = new FolderProbes(() => void this.refreshBackups());
+  readonly probes = new FolderProbes(() => void this.refreshBackups());
   /** The entries whose newest restorable backup may be a copy. */
   readonly #needCopies = new WeakSet<ClusterEntry>();
 
@@ -244,7 +244,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
   /** The listing of a backup folder that does not respond fails without another call to it. */
   async #backupFolderToList(entry: ClusterEntry): Promise<LocalBackupFolder> {
     const folder = entry.config.backupFolder;
-    if (await this.#probes.responds(folder)) return this.backupFolderOf(entry);
+    if (await this.probes.responds(folder)) return this.backupFolderOf(entry);
     const { openBackupFolder, backupFolderOptions, backupFolderErrors } = await loadDependencies();
     const error = backupFolderErrors.ioFailed({
       message: `The backup folder ${folder} does not respond, perhaps because it is on a disconnected network share.`,
@@ -354,7 +354,7 @@ export class ClusterStore extends Observable<ClusterEntry | undefined> {
 
   async #cleanUp(backupFolder: string): Promise<void> {
     const { client, log } = this;
-    if (!(await this.#probes.responds(backupFolder))) return;
+    if (!(await this.probes.responds(backupFolder))) return;
     const clusters = this.#entries
       .filter(({ config }) => config.backupFolder === backupFolder)
       .map(({ config: { name, system } }) => ({ name, system }));

@@ -37,6 +37,7 @@ export class Observer extends Observable {
   async #readRecords(entry: ClusterEntry): Promise<void> {
     const { config, backups, listed } = entry;
     if (!listed || backupFolderErrorOf(entry) !== undefined) return;
+    if (!(await this.services.store.probes.responds(config.backupFolder))) return;
     const { readObservations } = await import('./lazyDependencies');
     const observed = await readObservations(config, backups, new Date());
     // A listing in the meantime has read the records too.

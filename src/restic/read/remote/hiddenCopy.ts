@@ -17,7 +17,6 @@ import { placeOf } from '../../places';
 import { damagedFileText } from './serveFiles';
 import { VerifiedFiles, type RemoteFile } from './verifiedFiles';
 
-const OTHER_COPY = 'Use another copy or another backup.';
 const noPasswordText = ({ where }: VerifiedFiles) =>
   `The password of the repository ${where} is missing or damaged.`;
 
@@ -36,7 +35,7 @@ async function listFiles({ backups, manifest }: HiddenCopy, name: string, signal
     if (copied === undefined || needs === undefined) {
       const where = locationText(placeOf(backups, { name }).address);
       const message = `The list of the files of the repository ${where} is missing or damaged.`;
-      throw copyErrors.hiddenData({ message, next: OTHER_COPY });
+      throw copyErrors.hiddenData({ message });
     }
     return [...needs.files.filter((file) => !isList(file.name)), ...copied.passwords()].map(
       (file) => ({
@@ -74,7 +73,6 @@ export function openHiddenCopy(
     };
     let failure: Error = copyErrors.hiddenData({
       message: noPasswordText(files),
-      next: OTHER_COPY,
     });
     for await (const { result } of tryPasswordFiles(passwords, keys, signal)) {
       if (typeof result === 'string') return { password: result, files: [...files.files.values()] };

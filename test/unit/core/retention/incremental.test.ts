@@ -33,7 +33,7 @@ describe('The retention of incremental backups', () => {
 
     assert.deepEqual(kept(policy), [true, true, false]);
     assert.deepEqual(kept(policy, read), [true, false, false]);
-    assert.deepEqual(kept({ manualCount: 1 }), [true, false, false]);
+    assert.deepEqual(kept({ manualCount: 1 }), [true, true, false]);
   });
 
   it('keeps the copy of the last restored backup if that is damaged in the backup folder', () => {

@@ -19,10 +19,19 @@ async function check(bytes: Buffer | Promise<Buffer>) {
   return checker.finish();
 }
 
+/** The start of the SHA-256 of an empty nonce. */
+const NEVER_REKEYED = 'e3b0c44298fc1c14';
+
 describe('A Vault snapshot', () => {
   it('shows its seal, its version and readable paths without keys', async () => {
     const { facts, identity, totalSize } = await check(SAMPLE);
-    assert.deepEqual(facts, { sealType: 'shamir', shares: 3, threshold: 2, version: '2.0.1' });
+    assert.deepEqual(facts, {
+      keyId: NEVER_REKEYED,
+      sealType: 'shamir',
+      shares: 3,
+      threshold: 2,
+      version: '2.0.1',
+    });
     assert.equal(totalSize, identity.size);
     assert.match(identity.time ?? '', /^2026-12-27T/);
     const tables = JSON.stringify((await descriptionOf(vaultFormat, SAMPLE)).sheet.tables);
@@ -49,6 +58,7 @@ describe('A Vault snapshot', () => {
     ];
     const { facts } = await check(vaultSnapshot(entries));
     assert.deepEqual(facts, {
+      keyId: NEVER_REKEYED,
       sealType: 'awskms',
       shares: 5,
       threshold: 5,
