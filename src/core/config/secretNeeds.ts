@@ -18,7 +18,14 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
   ) => {
     const parsed = secretReferenceSchema.safeParse(value);
     if (!parsed.success) return;
-    needs.push({ field, reference: parsed.data, binding, title, ...passphrase });
+    needs.push({
+      field,
+      reference: parsed.data,
+      binding,
+      file: cluster.file,
+      title,
+      ...passphrase,
+    });
   };
   for (const field of system.secretFields) {
     add(
@@ -57,10 +64,14 @@ export function secretNeeds(cluster: ClusterConfig, system: SystemDefinition): S
  * Returns the secret addresses and tokens of a policy's webhooks. They are separate from the other secrets, so that no backup
  * waits for them and a manual backup never prompts for them.
  */
-export function webhookNeeds({ name, policy }: Pick<ClusterConfig, 'name' | 'policy'>) {
+export function webhookNeeds({
+  name,
+  file,
+  policy,
+}: Pick<ClusterConfig, 'name' | 'file' | 'policy'>) {
   return HOOK_LISTS.flatMap((list) =>
     (policy?.[list] ?? []).flatMap((hook, index) =>
-      Object.values(hookNeeds(hook, `policy.${list}.${index}`, name)),
+      Object.values(hookNeeds(hook, `policy.${list}.${index}`, name, file)),
     ),
   );
 }
@@ -70,6 +81,7 @@ export function hookNeeds(
   hook: Hook,
   field: string,
   cluster: string,
+  file: string | undefined,
 ): { address?: SecretNeed; token?: SecretNeed } {
   if (!('webhook' in hook)) return {};
   const { webhook, token } = hook;
@@ -81,6 +93,7 @@ export function hookNeeds(
         field: `${field}.webhook`,
         reference: webhook,
         binding: WEBHOOK_BINDING,
+        file,
         title: `address of a webhook of cluster "${cluster}"`,
       },
     }),
@@ -89,6 +102,7 @@ export function hookNeeds(
         field: `${field}.token`,
         reference: token,
         binding: `${WEBHOOK_BINDING} ${target}`,
+        file,
         title: `token of a webhook of cluster "${cluster}" at ${target}`,
       },
     }),

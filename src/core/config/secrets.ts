@@ -10,6 +10,8 @@ export interface SecretNeed {
   reference: SecretReference;
   /** What the secret may be used for: the address it is sent to, or `encryption`. */
   binding: string;
+  /** The configuration file that has the reference. */
+  file: string | undefined;
   /** For prompts: "ACL token of cluster prod at https://…". */
   title: string;
   /** For a passphrase: the cluster whose backups the correct passphrase opens. */

@@ -54,8 +54,9 @@ export async function runHook(
   signal: AbortSignal,
 ): Promise<void> {
   const timeoutMs = hookTimeoutMs(hook.timeout);
+  const file = configuration.find(cluster.key)?.file ?? cluster.file;
   if ('webhook' in hook) {
-    const needs = hookNeeds(hook, field, cluster.name);
+    const needs = hookNeeds(hook, field, cluster.name, file);
     const address =
       typeof hook.webhook === 'string' ? hook.webhook : await requireSecret(lookup, needs.address);
     const token = needs.token && (await requireSecret(lookup, needs.token));
@@ -63,7 +64,6 @@ export async function runHook(
     return;
   }
   const secretVariables = configuration.secretVariables();
-  const file = configuration.find(cluster.key)?.file ?? cluster.file;
   await runHookCommand(
     {
       command: hook.command,

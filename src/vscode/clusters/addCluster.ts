@@ -56,10 +56,8 @@ export async function addCluster(services: Services): Promise<void> {
   } while (summary === CHANGE || summary === CHANGE_CREDENTIALS);
   if (!(await confirmPublicKeys(services, cluster))) return;
   // The secrets come first, because the cluster is checked as soon as the file changes.
-  for (const { need, value } of secretsToStore(cluster)) {
-    if ('secret' in need.reference) {
-      await services.secrets.store(need.reference.secret, need.binding, value);
-    }
+  for (const { need, value } of secretsToStore(cluster, await parseInFile(services, cluster))) {
+    if ('secret' in need.reference) await services.secrets.store(need, value);
   }
   await writeClusterEntry(cluster);
   await store.reload();
@@ -147,10 +145,7 @@ export function createProbe({ client }: Services): Probe {
 async function confirmPassphrase(services: Services, cluster: NewCluster): Promise<boolean> {
   const typed = cluster.secrets.find(({ field }) => field === 'encryption.passphrase');
   if (typed === undefined) return true;
-  const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
-  const { backupFolder: defaultBackupFolder } = services.store.folders;
-  const { clusters } = parseConfig(text, cluster.file, { systems, defaultBackupFolder });
-  const config = clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
+  const config = await parseInFile(services, cluster);
   const need = secretNeeds(config, cluster.system).find(({ field }) => field === typed.field);
   if (need === undefined) return true;
   const { tryPassphrase } = services.secrets;
@@ -167,7 +162,7 @@ export function createOptionLoader({ client, secrets }: Services): OptionLoader 
   return async (draft, field, signal) => {
     const cluster = await resolveDraft(draft, (reference) =>
       'env' in reference
-        ? secrets.stored({ field, reference, binding: '', title: field })
+        ? secrets.stored({ field, reference, binding: '', file: undefined, title: field })
         : Promise.resolve(undefined),
     );
     return client.call('setupOptions', { cluster, field }, { signal });
@@ -214,8 +209,16 @@ function parseEntry(cluster: NewCluster) {
   return config;
 }
 
-function secretsToStore(cluster: NewCluster) {
-  const needs = secretNeeds(parseEntry(cluster), cluster.system);
+/** Parses the new entry with the settings that it inherits from its file, such as the backup folder. */
+async function parseInFile(services: Services, cluster: NewCluster) {
+  const text = addToText(await readConfigText(cluster.file), cluster.name, cluster.entry);
+  const { backupFolder: defaultBackupFolder } = services.store.folders;
+  const { clusters } = parseConfig(text, cluster.file, { systems, defaultBackupFolder });
+  return clusters.find(({ name }) => name === cluster.name) ?? parseEntry(cluster);
+}
+
+function secretsToStore(cluster: NewCluster, config = parseEntry(cluster)) {
+  const needs = secretNeeds(config, cluster.system);
   return cluster.secrets.flatMap(({ field, value }) => {
     const need = needs.find((n) => n.field === field);
     return need === undefined ? [] : [{ need, value }];

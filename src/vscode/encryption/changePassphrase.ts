@@ -19,7 +19,7 @@ export async function changePassphrase(
   services: Services,
   argument?: ClusterArgument,
 ): Promise<void> {
-  const { secrets, store, ui } = services;
+  const { secrets, ui } = services;
   const hasPassphrase = filterOf((one: ClusterEntry) => passphraseNeedOf(one) !== undefined, {
     text: 'No cluster encrypts its backups with a passphrase.',
     next: { button: 'Encrypt Backups…', command: commands.encryptBackups },
@@ -43,16 +43,16 @@ export async function changePassphrase(
     return;
   }
   const { reference } = need;
-  const sharing = store.entries.filter((one) => isSameSecret(passphraseNeedOf(one), need));
+  const sharing = await clustersSharing(services, need);
   if ('secret' in reference) {
-    const clusterNames = sharing.map(({ config }) => config.name).join(', ');
+    const clusterNames = sharing.map((one) => one.entry.config.name).join(', ');
     const value = await askNewPassphrase(
       ui,
       `Enter the new passphrase for backups of ${clusterNames}.`,
-      sharing.find(({ definition }) => definition.passphraseRule)?.definition.passphraseRule,
+      sharing.find((one) => one.need.rule)?.need.rule,
     );
     if (value === undefined) return;
-    await secrets.store(reference.secret, need.binding, value);
+    for (const one of sharing) await secrets.store(one.need, value);
     void ui.info(`New backups of ${clusterNames} use the new passphrase.`);
   } else {
     const { env } = reference;
@@ -61,12 +61,23 @@ export async function changePassphrase(
       next: `Set ${env} to the new passphrase and ${previousValuesVariable(env)} to the previous one, then restart VS Code.`,
     });
   }
-  for (const one of store.entries.filter((other) => isSameSecret(passphraseNeedOf(other), need))) {
+  for (const { entry: one } of await clustersSharing(services, need)) {
     // A passphrase from the environment has not changed yet.
     await encryptFiles(services, one, { knownPassphrase: 'secret' in reference });
   }
 }
 
-function isSameSecret(one: SecretNeed | undefined, other: SecretNeed): boolean {
-  return JSON.stringify(one?.reference) === JSON.stringify(other.reference);
+/** A stored secret of the same name is another one if it is in another configuration file, or has another value. */
+async function clustersSharing({ secrets, store }: Services, changed: SecretNeed) {
+  const isSame = async (need: SecretNeed) =>
+    JSON.stringify(need.reference) === JSON.stringify(changed.reference) &&
+    ('env' in need.reference ||
+      (need.file === changed.file &&
+        (await secrets.stored(need)) === (await secrets.stored(changed))));
+  const sharing: { entry: ClusterEntry; need: SecretNeed }[] = [];
+  for (const entry of store.entries) {
+    const need = passphraseNeedOf(entry);
+    if (need !== undefined && (await isSame(need))) sharing.push({ entry, need });
+  }
+  return sharing;
 }

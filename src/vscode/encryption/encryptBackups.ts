@@ -2,11 +2,7 @@ import { basename } from 'node:path';
 import { readKeyFile } from '../../runtime/cluster/resolvedCluster';
 import { editConfig } from '../../core/config/edit';
 import type { EncryptionConfig } from '../../core/config/schema';
-import {
-  ENCRYPTION_BINDING,
-  passphraseSecretName,
-  secretVariable,
-} from '../../core/config/secrets';
+import { passphraseSecretName, secretVariable } from '../../core/config/secrets';
 import { commands } from '../../ids';
 import { backupFolderLabels } from '../../sheets/backupFolder';
 import { listText } from '../../text/figures';
@@ -100,20 +96,20 @@ async function askEncryption(
   const secret = passphraseSecretName(name);
   const encryption = { passphrase: { secret } };
   const need = passphraseNeedOf({ ...entry, config: { ...entry.config, encryption } });
+  if (need === undefined) return undefined;
   // The backup folder may contain backups from an earlier time with encryption, whose passphrase is still valid.
   const hasEncrypted = entry.backups.some(({ files }) =>
     files.some(({ manifest }) => manifest.encryption.kind === 'passphrase'),
   );
-  const passphrase =
-    need && hasEncrypted
-      ? await askPassphrase(ui, need, secrets.tryPassphrase)
-      : await askNewPassphrase(
-          ui,
-          `Enter a new passphrase for backups of ${name}.`,
-          entry.definition.passphraseRule,
-        );
+  const passphrase = hasEncrypted
+    ? await askPassphrase(ui, need, secrets.tryPassphrase)
+    : await askNewPassphrase(
+        ui,
+        `Enter a new passphrase for backups of ${name}.`,
+        entry.definition.passphraseRule,
+      );
   if (passphrase === undefined) return undefined;
-  await secrets.store(secret, ENCRYPTION_BINDING, passphrase, warn);
+  await secrets.store(need, passphrase, warn);
   return encryption;
 }
 

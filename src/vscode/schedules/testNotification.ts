@@ -38,7 +38,7 @@ export async function sendTestNotification(
       accept: 'Run',
     }));
   if (!isAllowed) return;
-  for (const need of webhookNeeds({ name, policy: { notices } }))
+  for (const need of webhookNeeds({ ...entry.config, policy: { notices } }))
     await secrets.storedOrPrompt(need);
   const { backupFolder: defaultBackupFolder, state } = store.folders;
   const { signal } = new AbortController();

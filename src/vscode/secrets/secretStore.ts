@@ -1,14 +1,12 @@
-import { createHash, randomUUID } from 'node:crypto';
+import { randomUUID } from 'node:crypto';
 import * as vscode from 'vscode';
 import type { SecretLookup, SecretNeed } from '../../core/config/secrets';
 import type { TryPassphrase } from './askPassphrase';
+import { OwnedSecrets } from './ownedSecrets';
 import type { Ui } from '../ui/ui';
 import { messageFrom } from '../ui/messages/message';
 
-/**
- * The secrets in VS Code's secret storage. Each key includes the address that the secret was entered for, so a
- * configuration that points the same name at another host finds nothing and the user is asked.
- */
+/** Looks up, asks for and stores the secrets that a configuration refers to. */
 export class SecretStore {
   /** Set when the commands are registered. */
   tryPassphrase: TryPassphrase | undefined;
@@ -17,23 +15,32 @@ export class SecretStore {
   /** Called once, when a secret that was stored turns out to be missing. */
   onLost: (() => void) | undefined;
 
-  /** @param state records which secrets exist, because VS Code silently deletes those that it can't decrypt */
+  readonly #owned: OwnedSecrets;
+
   constructor(
     private readonly storage: vscode.SecretStorage,
-    private readonly state: vscode.Memento,
+    state: vscode.Memento,
     private readonly env: Readonly<Record<string, string | undefined>>,
     private readonly ui: () => Ui,
-  ) {}
+  ) {
+    this.#owned = new OwnedSecrets(storage, state, {
+      tryPassphrase: async (...given) => this.tryPassphrase?.(...given),
+      onLost: () => {
+        this.onLost?.();
+        this.onLost = undefined;
+      },
+    });
+  }
 
   /** Looks up a secret without prompting. */
   readonly stored: SecretLookup = Object.assign(
-    async ({ reference, binding }: SecretNeed) =>
-      'env' in reference
+    async (need: SecretNeed) =>
+      'env' in need.reference
         ? (await import('../../runtime/secrets/environmentSecret')).readEnvironmentSecret(
             this.env,
-            reference.env,
+            need.reference.env,
           )
-        : this.#get(storageKey(reference.secret, binding)),
+        : this.#owned.get(need),
     { previous: (need: SecretNeed) => this.#previousPassphrases(need) },
   );
 
@@ -59,7 +66,7 @@ export class SecretStore {
             await import('./askPassphrase')
           ).askPassphrase(this.ui(), need, this.tryPassphrase);
     if (value === undefined || value === '') return undefined;
-    await this.store(reference.secret, need.binding, value);
+    await this.store(need, value);
     return value;
   }
 
@@ -69,90 +76,38 @@ export class SecretStore {
    * @param warn tells the user that VS Code may lose the secret
    */
   async store(
-    name: string,
-    binding: string,
+    need: SecretNeed,
     value: string,
     warn = (text: string): unknown => this.ui().warn(messageFrom(text)),
   ): Promise<void> {
     const { ENCRYPTION_BINDING } = await import('../../core/config/secrets');
-    const key = storageKey(name, binding);
-    const before = await this.storage.get(key);
-    if (binding === ENCRYPTION_BINDING && before !== undefined && before !== value) {
-      const previous = [before, ...(await this.#readPrevious(key))].filter((one) => one !== value);
-      await this.#set(PREVIOUS_PREFIX + key, JSON.stringify([...new Set(previous)]));
-    }
-    await this.#set(key, value);
+    await this.#owned.set(need, value, need.binding === ENCRYPTION_BINDING);
     if (this.persistenceWarning !== undefined) warn(this.persistenceWarning);
     // Warn only once: VS Code drops the fourth notification within a second, which may be the important one.
     this.persistenceWarning = undefined;
   }
 
   /** Accepts the stored previous passphrases as complete, so that lost ones are no longer reported. Can add one. */
-  async acceptPrevious({ reference, binding }: SecretNeed, added?: string): Promise<void> {
-    if ('env' in reference) return;
-    const key = storageKey(reference.secret, binding);
-    const all = [...(await this.#readPrevious(key)), ...(added === undefined ? [] : [added])];
-    await this.#set(PREVIOUS_PREFIX + key, JSON.stringify(all));
+  async acceptPrevious(need: SecretNeed, added?: string): Promise<void> {
+    if ('secret' in need.reference)
+      await this.#owned.addPrevious(need, added === undefined ? [] : [added]);
   }
 
   /** Whether a secret, or its previous passphrases, were stored and are now missing. */
-  async isLost({ reference, binding }: SecretNeed): Promise<boolean> {
-    if ('env' in reference) return false;
-    const key = storageKey(reference.secret, binding);
-    for (const one of [key, PREVIOUS_PREFIX + key]) {
-      if (this.#wasStored(one) && (await this.storage.get(one)) === undefined) return true;
-    }
-    return false;
+  async isLost(need: SecretNeed): Promise<boolean> {
+    return 'secret' in need.reference && this.#owned.isLost(need);
   }
 
-  async #get(key: string): Promise<string | undefined> {
-    const wasStored = this.#wasStored(key);
-    const value = await this.storage.get(key);
-    // Earlier versions did not record what they stored.
-    if (value !== undefined && !wasStored) await this.state.update(STORED_PREFIX + key, true);
-    if (value === undefined && wasStored) {
-      this.onLost?.();
-      this.onLost = undefined;
-    }
-    return value;
-  }
-
-  async #set(key: string, value: string): Promise<void> {
-    await this.storage.store(key, value);
-    await this.state.update(STORED_PREFIX + key, true);
-  }
-
-  #wasStored(key: string): boolean {
-    return this.state.get(STORED_PREFIX + key) === true;
-  }
-
-  async #previousPassphrases({ reference, binding }: SecretNeed): Promise<string[]> {
-    if ('env' in reference) {
-      return (await import('../../runtime/secrets/environmentSecret')).readPreviousSecrets(
-        this.env,
-        reference.env,
-      );
-    }
-    return this.#readPrevious(storageKey(reference.secret, binding));
-  }
-
-  async #readPrevious(key: string): Promise<string[]> {
-    const text = await this.#get(PREVIOUS_PREFIX + key);
-    const previous: unknown = JSON.parse(text ?? '[]');
-    return Array.isArray(previous) ? previous.filter((one) => typeof one === 'string') : [];
+  async #previousPassphrases(need: SecretNeed): Promise<string[]> {
+    if ('secret' in need.reference) return this.#owned.previous(need);
+    const { readPreviousSecrets } = await import('../../runtime/secrets/environmentSecret');
+    return readPreviousSecrets(this.env, need.reference.env);
   }
 
   /** Fires when any secret changed, in any window. */
   get onDidChange(): vscode.Event<vscode.SecretStorageChangeEvent> {
     return this.storage.onDidChange;
   }
-}
-
-const PREVIOUS_PREFIX = 'former:';
-const STORED_PREFIX = 'stored:';
-
-function storageKey(name: string, binding: string): string {
-  return `secret:${name}@${createHash('sha256').update(binding).digest('hex').slice(0, 32)}`;
 }
 
 const MARKER_KEY = 'mark';

@@ -128,9 +128,9 @@ describe('The assistant’s tools @repeatable', function () {
     });
     for (const { config, definition } of services.store.entries) {
       const value = { mesos: password, shop: upsun.apiToken }[config.name];
-      for (const { reference, binding } of secretNeeds(config, definition)) {
-        if (value && 'secret' in reference)
-          await services.secrets.store(reference.secret, binding, value, () => undefined);
+      for (const need of secretNeeds(config, definition)) {
+        if (value && 'secret' in need.reference)
+          await services.secrets.store(need, value, () => undefined);
       }
     }
     services.ui = ui;

@@ -157,8 +157,7 @@ describe('Rows of the Clusters view @repeatable', () => {
     const encryption = { passphrase: { secret: `locked-${Date.now()}` } };
     await configure(services, { clusters: { locked: { ...nobody, encryption } } });
     const [need = assert.fail()] = secretNeeds(entry('locked').config, entry('locked').definition);
-    const store = (value: string) =>
-      services.secrets.store(encryption.passphrase.secret, need.binding, value, () => undefined);
+    const store = (value: string) => services.secrets.store(need, value, () => undefined);
     const shows = async (label: string | undefined) => {
       await services.store.refreshHealth();
       const reason = () => services.policyStatus.of(entry('locked')).verdict?.reasons[0];

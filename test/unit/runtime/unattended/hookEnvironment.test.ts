@@ -88,6 +88,7 @@ describe('the secret addresses of hooks', () => {
   it('are listed with their field, but plain addresses and commands are not', () => {
     const needs = webhookNeeds({
       name: 'prod',
+      file: '/a.jsonc',
       policy: {
         before: [{ command: ['true'] }],
         notices: [
@@ -104,6 +105,6 @@ describe('the secret addresses of hooks', () => {
         ['policy.notices.2.webhook', 'webhook'],
       ],
     );
-    assert.deepEqual(webhookNeeds({ name: 'prod' }), []);
+    assert.deepEqual(webhookNeeds({ name: 'prod', file: '/a.jsonc' }), []);
   });
 });
