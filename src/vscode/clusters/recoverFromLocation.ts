@@ -54,7 +54,7 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   for (const need of secretNeeds(config, proposed.system)) {
     const value = secrets[need.field];
     if (value !== undefined && 'secret' in need.reference)
-      await services.secrets.store(need.reference.secret, need.binding, value);
+      await services.secrets.store(need, value);
   }
   await changeConfigText(file, (text) => addTo(text).text);
   await store.reload();
