@@ -13,6 +13,7 @@ import { ComposeMachine } from './support/composeMachine';
 const CONTAINERD_STORE = ['--feature', 'containerd-snapshotter', '--storage-driver', 'native'];
 const DB = 'container/node1/shop-db-1';
 const WEB = 'container/node1/shop-web-1';
+const WITHOUT_IMAGES = { parts: ['definitions', 'volumes'] };
 
 describe('The image that a container ran', () => {
   let registry: RunningRegistry;
@@ -57,7 +58,7 @@ describe('The image that a container ran', () => {
   const imageNotes = async ({ host }: RunningEngine) => {
     const folder = join(machine.site.folder, 'vault', 'prod');
     const before = await readdir(folder);
-    await machine.site.backUp({ host });
+    await machine.site.backUp({ host }, WITHOUT_IMAGES);
     const file = (await readdir(folder)).find(
       (one) => one.endsWith('.tar') && !before.includes(one),
     );
@@ -86,7 +87,7 @@ describe('The image that a container ran', () => {
       `{ image: '${image}', command: [sleep, '1000'], network_mode: none }`;
     await machine.up('shop', `services: { db: ${service(db)}, web: ${service('own:1')} }`);
     await release(classic, 'own:1', 'new');
-    backup = await machine.site.backUp(machine.cluster(), { parts: ['definitions', 'images'] });
+    backup = await machine.site.backUp(machine.cluster());
     await release(classic, db, '18');
     await classic.docker('push', db);
   });
@@ -135,7 +136,7 @@ describe('The image that a container ran', () => {
   });
 
   it('blocks the restore if it is lost, until another image is accepted', async () => {
-    const without = await machine.site.backUp(machine.cluster());
+    const without = await machine.site.backUp(machine.cluster(), WITHOUT_IMAGES);
     await compose(classic, 'down');
     await classic.docker('image', 'prune', '--force');
     const blocked = changeOf(await machine.site.plan(without, machine.cluster()), WEB);

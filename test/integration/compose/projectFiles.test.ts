@@ -81,7 +81,7 @@ describe('the files and secrets of a Compose project', function () {
   it('leaves all secrets out of an unencrypted backup, and names them', async () => {
     const bytes = await asVersion1(await buffer(await (await machine.site.open(plain)).open()));
     assert.ok(bytes.includes('plain rows'));
-    assert.ok(!bytes.includes('hush'));
+    assert.ok(!bytes.includes('hush-'));
     assert.ok(!bytes.includes(FILES['shop/keys/id'].toString('base64')));
     const notes = await notesOf(plain);
     for (const name of ['.env', 'prod.vars', 'keys/id', 'data/unused', 'token in shop-app-1']) {

@@ -154,7 +154,7 @@ describe('Docker without a swarm @repeatable', function () {
     );
     await docker('create', '--name', 'idle', '--network', 'none', 'shell:1', 'true');
     await docker('run', '-d', '--rm', '--name', 'passing', 'shell:1', 'sleep', '9999');
-    backup = await site.backUp(source);
+    backup = await site.backUp(source, { parts: ['definitions', 'volumes'] });
   });
   after(async () => {
     await source.stop();
