@@ -77,8 +77,9 @@ describe('The day on which an intruder destroys all that the agent can reach', f
     const client = s3ClientOf(s3.endpoint, locked.keys.agent);
     const Bucket = locked.bucket;
     const { Versions = [] } = await client.send(new ListObjectVersionsCommand({ Bucket }));
-    assert.equal(Versions.length, 4);
-    for (const [at, { Key, VersionId, Size = 0 }] of Versions.entries()) {
+    const ofCopies = Versions.filter(({ Key }) => Key?.endsWith('/.configuration') === false);
+    assert.equal(ofCopies.length, 4);
+    for (const [at, { Key, VersionId, Size = 0 }] of ofCopies.entries()) {
       await assert.rejects(
         client.send(new DeleteObjectCommand({ Bucket, Key, VersionId })),
         /WORM/,

@@ -226,7 +226,8 @@ describe('Copies on the command line', function () {
       kept.backups.map(({ manifest }) => manifest.id),
       [ids[2], ids[1]],
     );
-    assert.equal((await readdir(join(at.folder, 'kept', 'prod'))).length, 4);
+    const files = await readdir(join(at.folder, 'kept', 'prod'));
+    assert.deepEqual([files.length, files.includes('.configuration')], [5, true]);
   });
 
   it('are complete or absent wherever the process is killed, and the next run finishes them', async () => {
@@ -256,7 +257,7 @@ describe('Copies on the command line', function () {
         if (!isKilled()) assert.equal(code, 0, err);
         const store = await openCopies(address(s3.endpoint));
         const there = await store.list('', new AbortController().signal);
-        const [file] = there.filter(({ name }) => !name.endsWith('.json'));
+        const [file] = there.filter(({ name }) => name.endsWith('.gpg'));
         assert.ok(file === undefined ? there.length === 0 : file.bytes > 11e6);
         store.close();
       }

@@ -73,7 +73,11 @@ describe('Re-encrypting on the command line', function () {
     const store = await openCopies(address);
     try {
       const { copies } = await listCopies(store, { address, signal });
-      assert.equal((await store.list('prod', signal)).length, 2 * copies.length);
+      const files = (await store.list('prod', signal)).map(({ name }) => name);
+      assert.equal(
+        files.filter((name) => name !== 'prod/.configuration').length,
+        2 * copies.length,
+      );
       const contents: Buffer[] = [];
       for (const { name } of copies) {
         await programs.write('copy.gpg', await buffer(await store.read(name, signal)));
@@ -134,7 +138,7 @@ describe('Re-encrypting on the command line', function () {
       const names = (await readdir(prod)).filter((name) => !name.includes('.lock'));
       assert.deepEqual(
         names.map((name) => name.replace(/^prod-[^.]*/, '')),
-        ['.snap.gpg', '.snap.gpg.manifest.json'],
+        ['.configuration', '.snap.gpg', '.snap.gpg.manifest.json'],
       );
       const verified = await at.run(['verify', newer.manifest.id]);
       assert.equal(verified.code, 0, verified.err);
