@@ -13,6 +13,7 @@ const longTrials = [
   ...['swarm', 'policy', 'kubernetes', 'ucp', 'dcos', 'upsun', 'overview', 'history', 'raft'].map(
     (name) => `e2e/${name}Journey`,
   ),
+  'e2e/newMachine',
   ...[
     'compose/podman',
     'compose/proof/random',
@@ -23,6 +24,8 @@ const longTrials = [
     'swarm/restore/wholeStack',
     'swarm/verdict/randomSteps',
     'incremental/making/twoNodes',
+    'incremental/renamed',
+    'incremental/images',
     'kubernetes/data/unreadable',
     'kubernetes/data/agent',
     'kubernetes/moment',

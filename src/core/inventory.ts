@@ -9,6 +9,10 @@ const amountSchema = z.object({
   bytes: count,
   /** For a folder: where its file system is mounted, if that is known. */
   mount: z.string().optional(),
+  /** The mount points inside it, if they are known. */
+  inner: ids.optional(),
+  /** Changes if the place is deleted and created again. */
+  instance: z.string().optional(),
   /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
   isTransient: z.boolean().optional(),
 });
@@ -35,6 +39,10 @@ const lossSchema = amountSchema.extend({
   cause: z.string(),
   /** When the last backup with its contents was made. The amounts are those of that backup. */
   at: z.iso.datetime({ offset: true }),
+  /** The ID of that backup. */
+  of: z.string().optional(),
+  /** The bytes, or without any the files, that were left of it when the loss was first seen. */
+  left: count.optional(),
 });
 
 /** What a cluster had when it was backed up, by IDs such as `volume/node1/data`. */
@@ -58,8 +66,15 @@ export type Lack = z.infer<typeof lackSchema>;
 export type Loss = z.infer<typeof lossSchema>;
 
 export type LackCause =
-  'notReached' | 'writtenOutside' | 'mountedOver' | 'noFiles' | 'imageNotSaved' | 'unusedExclusion';
-export type LossCause = 'emptied' | 'unmounted' | 'gone';
+  | 'notReached'
+  | 'writtenOutside'
+  | 'mountedOver'
+  | 'staleMount'
+  | 'noFiles'
+  | 'imageNotSaved'
+  | 'unusedExclusion';
+/** `allGone`: it vanished together with all other data, as on a machine that is not restored yet. */
+export type LossCause = 'emptied' | 'unmounted' | 'gone' | 'allGone';
 
 /** The part of an inventory that a cluster type reports. */
 export interface FoundInventory extends Pick<Inventory, 'stored' | 'excluded' | 'selection'> {

@@ -53,9 +53,9 @@ export function protectionTable(protection: readonly Protection[]): Table {
 function detailsOf(one: Protection, entries: number): string {
   const { id, state, reason, isGone, backupId = '', amount, cause } = one;
   if (state === 'unprotected') return reason?.label ?? 'new: waits for the next scheduled backup';
-  if (isGone) return `no longer found; backup ${backupId} is kept for it`;
+  if (isGone) return `not in newer backups; backup ${backupId} is kept for it`;
   if (one.isAcknowledged) return cause === 'emptied' ? 'may be emptied' : 'acknowledged';
-  if (state === 'leftOut') return 'excluded by the configuration';
+  if (state === 'leftOut') return 'excluded';
   if (id === CLUSTER_ID) return entries === 1 ? 'all objects' : 'all other objects';
   if (amount === undefined) return '';
   if (/^(dump|image)\//.test(id)) return bytesText(amount.bytes);

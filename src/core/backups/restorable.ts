@@ -46,6 +46,12 @@ export function hasAllData(
   return backup.incomplete === undefined && !lacksParts(backup, requirement);
 }
 
+/** Whether a backup was made after the cluster had lost all data, and before it got any again. */
+function isOfEmptyCluster({ inventory }: PolicyBackup): boolean {
+  if (inventory?.lost?.some(({ cause }) => cause === 'allGone') !== true) return false;
+  return Object.values(inventory.stored).every(({ bytes, isTransient }) => !bytes || isTransient);
+}
+
 /**
  * Returns the backup to restore a cluster from: the newest that is intact and has all data. One that lacks data or a
  * known time, or the copy of a deleted backup, is only returned if there is no other.
@@ -61,6 +67,7 @@ export function newestRestorable<B extends PolicyBackup>(
     (backup) => isDatedBy(backup, now.getTime()),
     (backup) => hasAllData(backup, requirement),
     ({ halfRestored }) => halfRestored === undefined,
+    (backup) => !isOfEmptyCluster(backup),
   ];
   for (const isPreferred of preferences) {
     if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);

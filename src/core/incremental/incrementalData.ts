@@ -33,6 +33,8 @@ const contentSchema = z.object({
   special: count,
   /** The total size of the files. */
   bytes: count,
+  /** The paths in it that could not be read, which a restore must not delete. An empty path stands for any others. */
+  unread: z.array(text).optional(),
   /** It was flushed and read while nothing wrote to it. So every later write changes the time of its file. */
   flushed: z.boolean().optional(),
   /** As `flushed`, without a pause: the times of its files show that nothing wrote to it, and so did its parent's. */

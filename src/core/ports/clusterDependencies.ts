@@ -4,6 +4,7 @@ import type { SnapshotFormat } from './format';
 import type { SystemDefinition } from './system';
 import type { BackupFolder } from './backupFolder';
 import type { Repositories } from './repositories';
+import type { BackupFile } from '../model';
 
 /** Everything that an operation on one cluster needs. The caller assembles it. */
 export interface ClusterDependencies {
@@ -17,4 +18,6 @@ export interface ClusterDependencies {
   decryption: DecryptionSecrets;
   /** Set if the cluster type can make incremental backups. */
   repositories?: Repositories | undefined;
+  /** Lists the cluster's copies at all locations that respond. */
+  listCopies?: (signal: AbortSignal) => Promise<BackupFile[]>;
 }

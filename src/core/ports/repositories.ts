@@ -174,6 +174,8 @@ export interface SavedSnapshot {
   contents: DataContent[];
   /** Why contents are incomplete, by their IDs. */
   problems: Map<string, string>;
+  /** The paths in each of these contents that could not be read. An empty path stands for any others. */
+  unread: Map<string, Set<string>>;
   added: number;
 }
 

@@ -60,7 +60,8 @@ export function protectionOf(
   cluster: ProtectedCluster,
   judged: Judged,
 ): Protection[] {
-  const { backup } = judged;
+  const { backup, newer } = judged;
+  const latest = newer?.incomplete === undefined ? backup : newer;
   const { stored = {}, excluded = [] } = backup.inventory ?? {};
   const { acknowledged = [] } = newestInventoried(backups)?.inventory ?? {};
   const losses = lostPlaces(backups, cluster.name, backup);
@@ -68,7 +69,7 @@ export function protectionOf(
     ...losses.filter(({ reason }) => reason !== undefined),
     ...missingPlaces(cluster, judged),
     ...lackingPlaces(backup.inventory, acknowledged, cluster),
-    ...(backup.gaps ?? []).flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
+    ...(latest.gaps ?? []).flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
       unprotected(ids, { code: 'gap', label, text, ...pickNextStep(gap) }),
     ),
   ];
@@ -112,7 +113,7 @@ export function inventoryReasons(
   name: string,
 ): ProtectionReason[] {
   const { lost = [], acknowledged = [] } = inventory ?? {};
-  const losses = lost.map((loss) => ({ loss, keptIn: `from ${loss.at}` }));
+  const losses = lost.map((loss) => ({ loss, keptIn: loss.of }));
   return reasonsOf([
     ...emptiedPlaces(losses, name),
     ...lackingPlaces(inventory, acknowledged, { name }),
@@ -142,7 +143,7 @@ function lostPlaces(
 }
 
 function emptiedPlaces(losses: readonly KeptLoss[], cluster: string): Protection[] {
-  return (['unmounted', 'emptied'] as const).flatMap((code) => {
+  return (['unmounted', 'allGone', 'emptied'] as const).flatMap((code) => {
     const own = losses.filter(({ loss }) => loss.cause === code);
     if (own.length === 0) return [];
     const reason = lossReason(code, own, cluster);
@@ -186,15 +187,15 @@ function newPlaces(
   named: readonly Protection[],
 ): Protection[] {
   if (inventory === undefined || part === true) return [];
-  const { stored, excluded = [] } = inventory;
+  const { stored } = inventory;
   if (Object.keys(stored).length >= MAX_STORED) return [];
-  const known = new Set([...Object.keys(stored), ...excluded, ...named.map(({ id }) => id)]);
+  const known = new Set([...Object.keys(stored), ...named.map(({ id }) => id)]);
   const ids = existing.filter((id) => !known.has(id));
   if (policy?.schedules?.length) return ids.map((id) => ({ id, state: 'unprotected' }));
   return unprotected(ids, {
     code: 'newPlace',
     label: 'new data not backed up',
-    text: `These are newer than the backup, and there is no schedule: ${truncatedListText(ids)}.`,
+    text: `The backup was made before these were created or selected, and there is no schedule: ${truncatedListText(ids)}.`,
     next: backUp,
   });
 }

@@ -35,14 +35,14 @@ export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advi
   return advise`${commandPart('acknowledge', `acknowledge ${name} ID…`)}${listed}`;
 }
 
-interface LackWords {
+interface Words {
   label: string;
   /** What comes before the list of IDs. */
   text: string;
   fix: string;
 }
 
-const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
+const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   notReached: {
     label: 'node not reached',
     text: 'Data on nodes without a configured engine is not backed up',
@@ -57,6 +57,11 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
     label: 'data outside of volumes',
     text: 'Other volumes are mounted inside these, and their files are not backed up',
     fix: 'Copy the files into a volume that is backed up, mount it at their path, and back up again.',
+  },
+  staleMount: {
+    label: 'container misses its disk',
+    text: 'Containers were started before the disks of these folders were mounted, so they write where no backup reads',
+    fix: 'Copy their new files out with "docker exec" and "tar", restart them, and back up again.',
   },
   noFiles: {
     label: 'volume without files',
@@ -78,7 +83,7 @@ const LACK_WORDS: Readonly<Record<LackCause, LackWords>> = {
 /** The codes of the reasons that last until the user changes the cluster or its configuration. */
 export const LASTING: ReadonlySet<string> = new Set(['gap', ...Object.keys(LACK_WORDS)]);
 
-const UNKNOWN_LACK: LackWords = {
+const UNKNOWN_LACK: Words = {
   label: 'not backed up',
   text: 'A newer version of Cluster Backup could not back up',
   fix: 'Use that version to see the reason.',
@@ -105,6 +110,24 @@ export function lackReason(
   };
 }
 
+const LOSS_WORDS = {
+  unmounted: {
+    label: 'disk not mounted',
+    text: 'No longer found on their disks',
+    fix: 'Stop its containers, mount the disk, start them',
+  },
+  emptied: {
+    label: 'data was emptied',
+    text: 'Emptied, or replaced by less data',
+    fix: 'Mount the disk or restore the contents',
+  },
+  allGone: {
+    label: 'all data is gone',
+    text: 'The cluster no longer has any of its data',
+    fix: 'Restore it',
+  },
+} satisfies Record<string, Words>;
+
 /** A place that has lost its contents, and the ID of the last backup that has them. */
 export interface KeptLoss {
   loss: Loss;
@@ -112,28 +135,30 @@ export interface KeptLoss {
 }
 
 export function lossReason(
-  code: 'emptied' | 'unmounted',
+  cause: keyof typeof LOSS_WORDS,
   losses: readonly KeptLoss[],
   cluster: string,
 ): ProtectionReason {
-  const names = losses.map(({ loss: { id, mount, files, bytes } }) => {
+  const names = losses.map(({ loss: { id, mount = '/', inner = [], files, bytes } }) => {
     const had = bytes > 0 ? ` (had ${counted(files, 'file')}, ${bytesText(bytes)})` : '';
-    return id + (code === 'unmounted' ? ` (was on the disk at ${mount ?? ''})` : had);
+    return (
+      id +
+      (cause === 'unmounted'
+        ? ` (had disks at ${[mount, ...inner].filter((one) => one !== '/').join(', ')})`
+        : had)
+    );
   });
   const backups = [...new Set(losses.flatMap(({ keptIn }) => keptIn ?? []))];
   const kept =
     backups.length === 0
       ? 'No backup with the earlier contents is left.'
-      : `The earlier contents are kept in the backup ${truncatedListText(backups, 3)}.`;
-  const [label, lost, fix] =
-    code === 'unmounted'
-      ? ['disk not mounted', 'No longer on its disk', 'Mount the disk, restart its containers']
-      : ['data was emptied', 'Empty, or nearly so', 'Mount the disk or restore the contents'];
+      : `The earlier contents are kept in backup ${truncatedListText(backups, 3)}.`;
+  const { label, text, fix } = LOSS_WORDS[cause];
   const ids = [...new Set(losses.map(({ loss }) => loss.id))];
   return {
-    code,
+    code: cause === 'unmounted' ? cause : 'emptied',
     label,
-    text: `${lost}: ${truncatedListText(names)}. ${kept}`,
+    text: `${text}: ${truncatedListText(names)}. ${kept}`,
     ...nextStep(
       advise`${fix}, and back up again. If this was intended, run ${acknowledgeAdvice(cluster, ids)}.`,
     ),

@@ -75,7 +75,7 @@ export function alwaysKeptBackups<T extends PolicyBackup>(
     all.push({ backup, by: 'newestVerified', why: 'kept while newer backups leave something out' });
   }
   for (const [backup, ids] of lastGoodOfPlaces(byAge)) {
-    const why = `the last with the contents of ${truncatedListText([...new Set(ids)], 3)}`;
+    const why = `the last with the contents of ${truncatedListText([...new Set(ids)], 10)}`;
     all.push({ backup, by: LAST_OF_PLACE, why });
   }
   for (const backup of byAge.filter(({ neededBy }) => neededBy !== undefined))

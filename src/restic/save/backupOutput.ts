@@ -42,6 +42,8 @@ const messageSchema = z.discriminatedUnion('message_type', [
 /** A file that is deleted or replaced while it is read is not missing from the backup. */
 const VANISHED = /no such file or directory$|changed type, refusing to archive$/;
 
+const MAX_UNREAD = 20;
+
 interface Listener {
   status?(status: z.infer<typeof statusSchema>): void;
   /** Needs `--verbose=2`. The upload may go on. */
@@ -55,6 +57,8 @@ export class BackupOutput {
   summary: BackupSummary | undefined;
   /** The first error of each content, by its ID. */
   readonly problems = new Map<string, string>();
+  /** As `SavedSnapshot.unread`. */
+  readonly unread = new Map<string, Set<string>>();
   hasErrors = false;
   /** When the flush before restic began, in milliseconds by the node's clock. 0 if that is not known. */
   flushedAt = 0;
@@ -90,6 +94,9 @@ export class BackupOutput {
     const owners = this.contents.filter(({ path }) => `${item}/`.startsWith(`${path}/`));
     for (const { id, path } of owners.length > 0 ? owners : this.contents) {
       const reason = reasonOf(message.replaceAll(`${path}/`, ''));
+      const names = this.unread.get(id) ?? new Set();
+      const isNamed = owners.length > 0 && names.size < MAX_UNREAD && !item.includes('\uFFFD');
+      this.unread.set(id, names.add(isNamed ? item.slice(path.length + 1) : ''));
       if (!this.problems.has(id))
         this.problems.set(id, `restic could not read all of it: ${reason}.`);
     }

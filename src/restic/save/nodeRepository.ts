@@ -143,7 +143,7 @@ export class ResticNodeRepository implements NodeRepository {
 
   /** Lists a new snapshot from the repository, and compares it with what restic has reported. */
   private async readBack(
-    { summary, problems }: BackupOutput,
+    { summary, problems, unread }: BackupOutput,
     root: string,
     { contents: wanted, onEntry }: Pick<SaveRequest, 'contents' | 'onEntry'>,
     signal: AbortSignal,
@@ -173,7 +173,7 @@ export class ResticNodeRepository implements NodeRepository {
       if (!problems.has(id) && !contents.some((one) => one.id === id))
         problems.set(id, 'It is missing in the snapshot that restic made.');
     }
-    return { snapshot, contents, problems, added: summary.data_added_packed };
+    return { snapshot, contents, problems, unread, added: summary.data_added_packed };
   }
 }
 

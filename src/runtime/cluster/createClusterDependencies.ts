@@ -5,7 +5,7 @@ import { Readable } from 'node:stream';
 import { systemById } from '../../systems/registry';
 import { configErrors } from '../../core/config/configErrors';
 import { openWalker } from '../../core/contents/checkedWalk';
-import { coreErrors } from '../../core/errors';
+import { coreErrors, messageOf, throwIfCancelled } from '../../core/errors';
 import type { HostedRef } from '../../core/model';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type {
@@ -29,6 +29,7 @@ import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { autoDetectingFormat } from '../../systems/formatDetection';
 import { enforceMinimumRate } from '../../backupFolder/reader';
 import { withFileTimeout } from '../../backupFolder/fs/smallFile';
+import { locationsOf, locationText } from '../../core/copies/copyAddress';
 
 /** Large reads need fewer turns of the event loop. */
 const READ_CHUNK_BYTES = 1 << 20;
@@ -92,6 +93,7 @@ export async function withClusterDependencies<T>(
       encryptor: await loadEncryptor(),
       encryption: cluster.encryption,
       decryption: cluster.decryption,
+      listCopies: (signal) => listAllCopies(cluster, log, signal),
     };
     if (definition.capabilities.incremental === true) {
       const { ClusterRepositories } = await import('../../restic/clusterRepositories');
@@ -101,6 +103,24 @@ export async function withClusterDependencies<T>(
   } finally {
     await adapter.close();
   }
+}
+
+async function listAllCopies({ config }: ResolvedCluster, log: Log, signal: AbortSignal) {
+  const locations = config === undefined ? [] : locationsOf(config);
+  if (config === undefined || locations.length === 0) return [];
+  const { listLocation } = await import('../storage/listLocation');
+  const request = { cluster: config.name, inFolder: [], isNeeded: true };
+  const lists = locations.map((address) =>
+    listLocation(address, request, signal).then(
+      ({ files }) => files,
+      (error: unknown) => {
+        throwIfCancelled(signal);
+        log.info(`The copies at ${locationText(address)} are not known: ${messageOf(error)}`);
+        return [];
+      },
+    ),
+  );
+  return (await Promise.all(lists)).flat();
 }
 
 /**

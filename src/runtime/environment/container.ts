@@ -1,14 +1,10 @@
 import { access, readFile } from 'node:fs/promises';
 import { isInside, samePath } from '../../core/util/paths';
 import type { Environment } from './userFolders';
+import { parseMountTable } from '../../core/util/mountTable';
 
 /** Docker and Podman put one of these into each container. */
 const CONTAINER_MARKER_FILES = ['/.dockerenv', '/run/.containerenv'];
-
-interface Mount {
-  point: string;
-  type: string;
-}
 
 /**
  * Whether a folder is on no mount, and so is deleted when this container is rebuilt. False outside of containers.
@@ -22,7 +18,7 @@ export async function isDeletedWithContainer(
   mountInfo?: string,
 ): Promise<boolean> {
   if (process.platform !== 'linux') return false;
-  const mounts = parseMountInfo(
+  const mounts = parseMountTable(
     mountInfo ?? (await readFile('/proc/self/mountinfo', 'utf8').catch(() => '')),
   );
   const parentMounts = mounts.filter(
@@ -41,16 +37,4 @@ export async function isDeletedWithContainer(
     ),
   );
   return marks.includes(true);
-}
-
-/** See proc(5): the fifth field is the mount point, and the type follows a single dash. */
-function parseMountInfo(mountInfo: string): Mount[] {
-  return mountInfo.split('\n').flatMap((line) => {
-    const [, point, type] = /^(?:\S+ ){4}(\S+) .* - (\S+)/.exec(line) ?? [];
-    if (point === undefined || type === undefined) return [];
-    const unescaped = point.replace(/\\(\d{3})/g, (_, octal: string) =>
-      String.fromCharCode(Number.parseInt(octal, 8)),
-    );
-    return [{ point: unescaped, type }];
-  });
 }

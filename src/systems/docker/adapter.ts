@@ -35,7 +35,7 @@ import { runsWithoutSwarm, wrongTypeWarnings } from './swarm/withoutSwarm';
 import { interruptedConfigs, resumeConfigs } from './restore/undo/replaceConfig';
 import { dockerSite } from './restore/places/site';
 import { interruptedStops, migrateStops } from './restore/places/earlierJournals';
-import { existingVolumes } from './inventory/existingVolumes';
+import { existingPlaces } from './inventory/existingPlaces';
 
 /** Creates the adapter for Docker and Docker Swarm, which uses the Engine API and Docker's own environment variables. */
 export function createDockerAdapter(
@@ -153,9 +153,9 @@ export async function readStatus(
   const { main, manager } = reached;
   const version = main.info.ServerVersion;
   const common = { ...(version && { version }), warnings };
-  const volumes = () => existingVolumes(reached, connections.connection.excludeVolumes, signal);
+  const places = () => existingPlaces(reached, connections.connection.excludeVolumes, signal);
   if (await runsWithoutSwarm(connections, main, signal))
-    return { ...common, ...(await volumes()), health: 'healthy', servers: [] };
+    return { ...common, ...(await places()), health: 'healthy', servers: [] };
   if (manager === undefined) return { ...common, ...swarmHealth(reached, undefined) };
   try {
     const request = { purpose: 'say how its swarm is', signal, timeout: NO_LEADER_TIMEOUT_SECONDS };
@@ -177,7 +177,7 @@ export async function readStatus(
     const sharedNames = sharedHostNameNotes(nodeList);
     warnings.push(...stoppedServiceWarnings(services ?? []), ...sharedNames);
     // Nodes that share a host name have other names in a backup.
-    const existing = sharedNames.length === 0 && (await volumes());
+    const existing = sharedNames.length === 0 && (await places());
     return { ...common, ...existing, ...swarmHealth(reached, nodeList) };
   } catch (error) {
     if (!isLeaderlessError(error)) throw error;

@@ -8,9 +8,8 @@ import { reasonOf } from './api/responses';
 import type { KubernetesClient } from './connection/client';
 import { readinessOf } from './objects/readiness';
 import type { Settings } from './settings';
-import { passes, selectionOf } from './archive/selection';
-import { listNamespaces } from './cluster/survey';
 import { defined } from '../../core/util/defined';
+import { existingPlaces } from './existingPlaces';
 
 const NODES: Resource = { id: 'nodes', apiVersion: 'v1', kind: 'Node', namespaced: false };
 
@@ -21,18 +20,17 @@ export async function readStatus(
   settings: Partial<Settings> = {},
 ): Promise<ClusterStatus> {
   const version = await readVersion(client, signal);
-  const { unavailable } = await discover(client, signal);
+  const discovery = await discover(client, signal);
   // A server without its etcd would let the list of nodes time out.
   const reason = (await serverProblem(client, signal)) ?? (await nodesProblem(client, signal));
-  const { namespaces: selected } = selectionOf(settings, []);
-  const names = reason === undefined ? await listNamespaces(client, signal) : undefined;
-  const existing = names?.flatMap((name) => (passes(selected, name) ? `namespace/${name}` : []));
+  const existing =
+    reason === undefined ? await existingPlaces(client, discovery, settings, signal) : undefined;
   return {
     version,
     ...defined({ existing }),
     ...(reason === undefined ? { health: 'healthy' } : { health: 'degraded', reason }),
     servers: [],
-    warnings: unavailable.map((api) => `The API ${api} does not respond.`),
+    warnings: discovery.unavailable.map((api) => `The API ${api} does not respond.`),
   };
 }
 

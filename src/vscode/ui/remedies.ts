@@ -49,6 +49,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   notReached: SHOW_WHY,
   writtenOutside: SHOW_WHY,
   mountedOver: SHOW_WHY,
+  staleMount: SHOW_WHY,
   noFiles: SHOW_WHY,
   imageNotSaved: SHOW_WHY,
   unusedExclusion: SHOW_WHY,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
-import { CliWorkspace } from '../cli/support/cliWorkspace';
+import { CLI, CliWorkspace } from '../cli/support/cliWorkspace';
 import { ComposeMachine } from './support/composeMachine';
 import { run } from '../../programs/processes';
 
@@ -42,7 +42,15 @@ describe('What is protected on a machine with Compose', () => {
   const backUp = (...args: string[]) => at.run(['create', 'shop', ...args]);
   const inWeb = (script: string) => machine.engine.docker('exec', 'shop-web-1', 'sh', '-c', script);
   const onMachine = (script: string) =>
-    run('nsenter', ['-t', String(machine.engine.node.pid), '--mount', 'sh', '-ec', script]);
+    run('nsenter', [
+      '-t',
+      String(machine.engine.node.pid),
+      '--mount',
+      '--pid',
+      'sh',
+      '-ec',
+      script,
+    ]);
 
   /** Runs the `acknowledge` of the first reason, as it is printed. */
   async function acknowledge(): Promise<void> {
@@ -83,7 +91,7 @@ describe('What is protected on a machine with Compose', () => {
       ],
     );
     await configure();
-    assert.deepEqual(await codes(), ['selectionWider']);
+    assert.deepEqual(await codes(), ['selectionWider', 'newPlace']);
     await backUp('--no-part', 'images');
     await machine.engine.docker('volume', 'create', 'later');
     assert.deepEqual(await codes(), ['newPlace', 'imageNotSaved']);
@@ -92,7 +100,10 @@ describe('What is protected on a machine with Compose', () => {
   it('keeps the last backup of an emptied volume and of a project that is down', async () => {
     const first = (await backUp('--quiet')).out.trim();
     await inWeb('rm /data/table');
-    assert.match((await backUp()).err, /Empty, or nearly so: volume\/node1\/shop_data/);
+    assert.match(
+      (await backUp()).err,
+      /Emptied, or replaced by less data: volume\/node1\/shop_data/,
+    );
     await machine.compose('shop', ['down']);
     await backUp();
     const { out } = await at.run(['prune', 'shop', '--yes']);
@@ -104,6 +115,14 @@ describe('What is protected on a machine with Compose', () => {
     assert.match((await at.run(['prune', 'shop', '--yes'])).out, /Deleted 2 backups/);
   });
 
+  it('compares the first backup of a new backup folder with the copies', async () => {
+    await configure({ copies: [join(at.folder, 'copies')] });
+    await backUp();
+    await rm(at.backupFolder, { recursive: true });
+    await inWeb('rm /data/table');
+    assert.match((await backUp('--new-backup-folder')).err, /less data: volume\/node1\/shop_data/);
+  });
+
   it('notices a lost mount although a program has filled the mount point', async () => {
     const photos = machine.path('shop/photos');
     await onMachine(`mount -t tmpfs disk ${photos}; echo b > ${photos}/b.jpg`);
@@ -112,12 +131,56 @@ describe('What is protected on a machine with Compose', () => {
     assert.deepEqual(await codes(), ['unmounted']);
   });
 
+  it('notices a disk that was mounted too late, and a lost disk inside a folder', async () => {
+    const photos = machine.path('shop/photos');
+    const { pid } = machine.engine.node;
+    const backUpOnMachine = () =>
+      run(
+        'nsenter',
+        [
+          '-t',
+          String(pid),
+          '--mount',
+          '--pid',
+          'sh',
+          '-c',
+          '"$@" 2>&1; true',
+          'sh',
+          process.execPath,
+          CLI,
+          'create',
+          'shop',
+        ],
+        { env: { ...at.environment(), PATH: process.env['PATH'] } },
+      );
+    await onMachine(
+      `mount -t tmpfs disk ${photos}; cd ${photos}; echo b > b; mkdir raw; mount -t tmpfs disk raw`,
+    );
+    try {
+      assert.match(await backUpOnMachine(), /started before the disks.*shop\/photos/);
+      await onMachine(`umount ${photos}/raw`);
+      assert.match(await backUpOnMachine(), /on their disks.*photos\/raw/);
+    } finally {
+      await onMachine(`umount --recursive ${photos}`);
+    }
+  });
+
   it('names data in the file system of a container, but no temporary files', async () => {
     await inWeb('mkdir -p /tmp /app; echo t > /tmp/a.db; echo s > /app/settings');
     assert.equal((await backUp()).code, 0);
     await inWeb('echo rows > /app/shop.sqlite');
-    assert.match((await backUp()).err, /container\/node1\/shop-web-1 \(\/app\)/);
+    assert.match((await backUp()).err, /container\/node1\/shop-web-1\/app\b/);
     await acknowledge();
-    assert.equal((await backUp()).code, 0);
+    await inWeb('mkdir /other; echo rows > /other/dump.rdb');
+    await machine.compose('shop', ['stop']);
+    await backUp();
+    const { protection } = await status();
+    assert.deepEqual(
+      protection.filter(({ id }) => id.startsWith('container/')),
+      [
+        { id: 'container/node1/shop-web-1/other', state: 'unprotected' },
+        { id: 'container/node1/shop-web-1/app', state: 'leftOut' },
+      ],
+    );
   });
 });

@@ -78,7 +78,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
     const create = ['create', 'prod', '--mode', 'consistent'];
     const script = await at.run(create);
     assert.match(script.err, /--answer pause=3[^]*not fully consistent/);
-    assert.match(script.out, /210\S* MB, \S+ kB added/);
+    assert.match(script.out, /21\d\S* MB, 1\S* MB added/);
     const { text } = await onTerminal(at, `cluster-backup ${create.join(' ')}`, [
       [/Pause once[^]*Enter to skip/, '300'],
     ]);
@@ -88,7 +88,7 @@ describe('An incremental cluster on the command line @repeatable', () => {
       text,
     );
     await at.json([...create, '--dry-run', '--answer', 'pause=300']);
-    assert.match((await at.run(['list'])).out, /size +added[^]* 210\S* MB +\S+ kB/i);
+    assert.match((await at.run(['list'])).out, /size +added[^]* 21\d\S* MB +1\S* MB/i);
     await site.inVolume('data', 'echo small > file');
   });
 

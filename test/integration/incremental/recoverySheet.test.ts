@@ -16,7 +16,7 @@ const PROJECT = `Ann's "shop" [1]`;
 const SHOP = `name: shop
 services:
   web:
-    image: shell:1
+    image: built:1
     command: sleep 1000
     stop_grace_period: 0s
     labels: { cluster-backup.dump: echo rows }
@@ -93,6 +93,16 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
       [`${PROJECT}/state/acme.json`]: '{}',
       [`${PROJECT}/state/photos/a b.jpg`]: 'a photo',
     });
+    await engine.docker(
+      'run',
+      '--name=base',
+      'shell:1',
+      'sh',
+      '-c',
+      'yes | head -c 12000000 >/big',
+    );
+    await engine.docker('commit', 'base', 'built:1');
+    await engine.docker('rm', 'base');
     await machine.up(PROJECT, SHOP);
     await machine.sh(`cd Ann*; chown -R 1000:33 state; chmod 710 state; chmod 3770 state/photos
       cd ${volumes}/shop_data/_data; echo rows > db; ln db same; chown -R 70:71 .; chmod 750 .`);
@@ -139,6 +149,7 @@ describe('The recovery sheet and incremental backups @repeatable', () => {
 
   it('restores from the live bucket, and keeps existing data', async () => {
     await machine.lose();
+    await machine.engine.docker('rmi', 'built:1');
     const { home } = await follow(sheet, { programs });
     assert.equal(await state(), saved);
     assert.match((await machine.containers()).join(), /^shop-web-1 \w+ running$/);

@@ -52,7 +52,7 @@ export function statusCommand(program: Command, withCli: WithCli): void {
           const gone = protection.flatMap(({ id, isGone }) => (isGone ? id : []));
           if (gone.length > 0) {
             const command = out.adviceText(acknowledgeAdvice(cluster, [...new Set(gone)]));
-            out.text(`\nIf you have deleted what is no longer found, run ${command}.\n`);
+            out.text(`\nIf you no longer need what newer backups lack, run ${command}.\n`);
           }
           if (verdict.state !== 'restorable') cli.outcome.exit = EXIT.incomplete;
           const report = verdictReport(verdict, now);

@@ -27,6 +27,7 @@ import { cleanUpKilledBackup, finishInterrupted, withClusterLock } from '../inte
 import { runWithLock, lockIfPossible } from '../optionalWrite';
 import { writePlain, writePreEncrypted } from './writeContent';
 import { isCompared, nextInventory } from '../../protection/nextInventory';
+import { backupsOf } from '../../backups/backup';
 
 export interface BackupOptions extends BackupChoices {
   /** The user has just entered the passphrase or confirmed that it is new, so it need not open an earlier backup. */
@@ -159,7 +160,8 @@ async function writeAndCommit(
     const scope = options.scope && manifestScope(options.scope, definition);
     const found = isCompared({ origin, scope }) && (await source.inventory?.(report));
     const { incomplete } = source;
-    const inventory = found && nextInventory(found, await manifestsOf(deps), { scope, incomplete });
+    const inventory =
+      found && nextInventory(found, await earlierManifests(deps, context), { scope, incomplete });
     context.progress({ phase: 'Syncing to disk' });
     const finished = context.clock.now().toISOString();
     const backup = await writer.commit({
@@ -202,8 +204,14 @@ async function writeAndCommit(
   }
 }
 
-async function manifestsOf({ backupFolder, name }: ClusterDependencies): Promise<Manifest[]> {
-  return (await backupFolder.list(name)).map(({ manifest }) => manifest);
+/** Newest first. On a new machine, only the copies show what the cluster had. */
+async function earlierManifests(
+  { backupFolder, name, listCopies }: ClusterDependencies,
+  { signal }: RunContext,
+): Promise<Manifest[]> {
+  const inFolder = (await backupFolder.list(name)).map(({ manifest }) => manifest);
+  if (inFolder.some(isCompared)) return inFolder;
+  return backupsOf((await listCopies?.(signal)) ?? []).map(({ files }) => files[0].manifest);
 }
 
 /**

@@ -36,5 +36,5 @@ export async function findNeededData(
 /** An import that was never read to its end may be an incremental backup that has lost its manifest. */
 function mayHideData({ incremental, version, origin, snapshot }: Manifest): boolean {
   if (incremental !== undefined) return false;
-  return version === 3 || (origin.kind === 'adopted' && snapshot === undefined);
+  return version >= 3 || (origin.kind === 'adopted' && snapshot === undefined);
 }

@@ -30,8 +30,7 @@ import { isDamageCode, verifySource } from '../verifySource';
 import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
-import { truncatedListText } from '../../../text/figures';
-import type { Manifest } from '../../model';
+import { lossLines } from './lossLines';
 
 /** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
 export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
@@ -125,7 +124,7 @@ async function readAndCompare(
     options,
     context,
   );
-  items.push(...emptiedLines(manifest), ...systemPlan.items);
+  items.push(...(await lossLines(deps, manifest)), ...systemPlan.items);
   const wantsSafety = options.safetyBackup && systemPlan.noSafetyBackup === undefined;
   const backupFolderWarning = wantsSafety ? await unwritableBackupFolderWarning(deps) : undefined;
   if (backupFolderWarning !== undefined) items.push(backupFolderWarning);
@@ -238,16 +237,6 @@ async function readSource(
 }
 
 /** No blocker, because the volumes and files that the damage does not affect can still be restored. */
-function emptiedLines({ inventory }: Pick<Manifest, 'inventory'> = {}): RestorePlanItem[] {
-  const lost = (inventory?.lost ?? []).filter(({ cause }) => cause !== 'gone');
-  if (lost.length === 0) return [];
-  const names = truncatedListText(lost.map(({ id, at }) => `${id} (${at})`));
-  const detail = `To get their contents, restore from the backup of this time: ${names}.`;
-  return [
-    warning('core.emptied', 'This backup was made after data was emptied or unmounted', detail),
-  ];
-}
-
 function dataDamageLines({ backup, manifest = backup?.manifest }: StoredSource): RestorePlanItem[] {
   if (!isDataDamage(manifest?.verification)) return [];
   const detail = `${manifest?.verification?.message ?? ''} The restore may fail halfway. Use another backup if you can.`;

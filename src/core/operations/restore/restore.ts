@@ -156,7 +156,7 @@ export async function makeSafetyBackupOrFail(
     // The missing objects may be the ones that are about to be replaced.
     throw coreErrors.notRestorable({
       message: `The safety backup is incomplete, so nothing was changed. ${missingObjectsText(incomplete)}`,
-      next: `${choices.scope?.writes ? 'Check that this user may list these objects' : `Fix the reason that "cluster-backup show ${backup?.manifest.id ?? ''}" gives,`} and restore again, or restore without a safety backup.`,
+      next: `${choices.scope?.writes && !backup?.manifest.gaps ? 'Check that this user may list these objects' : `Fix the reason that "cluster-backup show ${backup?.manifest.id ?? ''}" gives,`} and restore again, or restore without a safety backup.`,
     });
   }
   const { id } = hosted ?? backup.manifest;

@@ -1,12 +1,9 @@
 import type { Amount } from '../../../core/inventory';
-import { dataOf, type SwarmManifest, type SwarmSummary } from './layout';
+import { dataOf, imagesOf, type SwarmManifest, type SwarmSummary } from './layout';
 
 /** Returns how much each completely stored volume, folder, dump and image has, by its ID. */
 export function amountsOf(manifest: SwarmManifest, summary: SwarmSummary): Record<string, Amount> {
-  const images = (manifest.images ?? []).map(({ name, folder }) => ({
-    id: `image/${name}`,
-    folder,
-  }));
+  const images = imagesOf(manifest);
   // A task's volume without a name is deleted with the task.
   const ofTasks = manifest.volumes.filter(({ mountedBy }) => mountedBy !== undefined);
   const transient = new Set([...images, ...ofTasks].map(({ id }) => id));

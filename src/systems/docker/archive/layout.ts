@@ -26,12 +26,14 @@ import { maskSharePasswords } from '../../../core/util/redact';
  *   tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' | gzip -dc > all.sql
  *
  * In version 1, pieces are not compressed and have no `.gz`. Version 3 is an incremental backup: it has no pieces of
- * volumes, folders and dumps, and its summary names their snapshots.
+ * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either.
  */
 
 /** The version of a backup in one file. All earlier ones are read. */
 export const FORMAT_VERSION = 2;
 export const INCREMENTAL_VERSION = 3;
+/** An incremental backup whose images are in the repositories too. */
+export const SHARED_IMAGES_VERSION = 4;
 export const SWARM_EXTENSION = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
 export const SUMMARY_MEMBER = 'summary.json';
@@ -151,6 +153,15 @@ export function dumpFolder(service: string, name: string): string {
 
 const DUMPS_PREFIX = 'dumps/';
 
+export function imageId(name: string): string {
+  return `image/${name}`;
+}
+
+/** Whether a repository has a content as one file, with the bytes that its pieces would have. */
+export function isStreamed(folder: string): boolean {
+  return isPlainContent(folder) || folder.startsWith(imageFolder(''));
+}
+
 /** Folder of an image's pieces in the archive. */
 export function imageFolder(name: string): string {
   return `images/${encodeSegment(name)}`;
@@ -205,7 +216,7 @@ const leftOutSchema = z.object({
 /** The archive's `manifest.json`, written before any content. */
 export const swarmManifestSchema = z.object({
   format: z.literal('cluster-backup/swarm'),
-  version: z.literal([1, FORMAT_VERSION, INCREMENTAL_VERSION]),
+  version: z.literal([1, FORMAT_VERSION, INCREMENTAL_VERSION, SHARED_IMAGES_VERSION]),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
   rebuilt: z.boolean().optional(),
   created: isoTime,
@@ -337,14 +348,22 @@ export function contentFolders(manifest: SwarmManifest): string[] {
   const data = [...volumes, ...mounted].sort(
     (a, b) => (places.get(a.folder) ?? 0) - (places.get(b.folder) ?? 0),
   );
-  const inFile = manifest.version === INCREMENTAL_VERSION ? [] : [...data, ...dumps];
-  const folders = [...inFile, ...images].map(({ folder }) => folder);
+  const folders = [
+    ...(manifest.version < INCREMENTAL_VERSION ? [...data, ...dumps] : []),
+    ...(manifest.version < SHARED_IMAGES_VERSION ? images : []),
+  ].map(({ folder }) => folder);
   return raft === undefined ? folders : [...folders, raft.folder];
 }
 
-/** The volumes, mounted folders and dumps of a backup. An incremental backup has them in repositories. */
+/** The volumes, mounted folders and dumps of a backup, and in version 4 its images. An incremental backup has them in repositories. */
 export function dataOf(manifest: SwarmManifest): { id: string; folder: string }[] {
-  return [...manifest.volumes, ...(manifest.folders ?? []), ...(manifest.dumps ?? [])];
+  const { volumes, folders = [], dumps = [], version } = manifest;
+  const images = version === SHARED_IMAGES_VERSION ? imagesOf(manifest) : [];
+  return [...images, ...volumes, ...folders, ...dumps];
+}
+
+export function imagesOf({ images = [] }: SwarmManifest): { id: string; folder: string }[] {
+  return images.map(({ name, folder }) => ({ id: imageId(name), folder }));
 }
 
 const contentSummarySchema = z.object({

@@ -8,6 +8,7 @@ import { markedPlaces } from '../../../core/restoreRecord';
 import { unknownDumps } from '../data/dumps/dumpCommands';
 import {
   INCREMENTAL_VERSION,
+  SHARED_IMAGES_VERSION,
   type Definition,
   type LeftOut,
   type SwarmManifest,
@@ -43,6 +44,10 @@ import type { DockerConnections } from '../cluster/connections';
 import { checkClusterType } from '../swarm/withoutSwarm';
 import { isLeaderlessError, sharedHostNameNotes } from '../cluster/nodes';
 import { isPodman } from '../images/engineImages';
+import { isOnThisMachine } from '../data/folders/machine';
+
+/** Up to this total size, an incremental backup has its images in its file, which earlier versions can read. */
+const SMALL_IMAGES_BYTES = 10e6;
 
 /** Everything that is determined before the archive is written. */
 export interface BackupPlan extends Pick<
@@ -63,8 +68,10 @@ export interface BackupPlan extends Pick<
   engineOf: EngineOf;
   /** By node name. */
   engines: ReadonlyMap<string, DockerEngine>;
-  /** Those engines that can mount a folder without the file systems below it. */
-  shallowEngines: ReadonlyMap<string, DockerEngine>;
+  /** Docker 24 or later, which mounts a folder without the file systems below it, and reports when a volume was created. */
+  recentEngines: ReadonlyMap<string, DockerEngine>;
+  /** The engine that runs on this machine, if there is one. */
+  local: DockerEngine | undefined;
   /** The parts that are read from running services. */
   serviceParts: ServiceParts;
   raft: { engine: DockerEngine; path: string } | undefined;
@@ -146,7 +153,9 @@ export async function planBackup(
   let size: number | undefined;
   if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
-  const dataCount = read.size + serviceParts.dumps.length;
+  const { dumps, images } = serviceParts;
+  const sharesImages = images.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_IMAGES_BYTES;
+  const dataCount = read.size + dumps.length + (sharesImages ? images.length : 0);
   let isIncremental = incremental !== undefined && dataCount > 0;
   if (incremental !== undefined && isIncremental && isSafety) {
     const nodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
@@ -158,7 +167,7 @@ export async function planBackup(
   return {
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
-      ...(isIncremental && { version: INCREMENTAL_VERSION }),
+      ...(isIncremental && { version: sharesImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
       ...defined({ only: chosen.only }),
@@ -180,11 +189,12 @@ export async function planBackup(
     incremental: isIncremental ? incremental : undefined,
     engineOf: engineLookupOf(from),
     engines,
-    shallowEngines: new Map(
+    recentEngines: new Map(
       reached.all
-        .filter(canMountShallow)
+        .filter(isRecentDocker)
         .map((one) => [engineNodeName(one, cluster.nodes), one.engine]),
     ),
+    local: reached.all.find((one) => isOnThisMachine(connections, one))?.engine,
     unusedExclusions: contents.unusedExclusions,
     serviceParts,
     raft,
@@ -214,9 +224,8 @@ function isEmptyPart(part: BackupPart, { dumps, images }: ServiceParts): boolean
   return (part === 'dumps' && dumps.length === 0) || (part === 'images' && images.length === 0);
 }
 
-/** Docker 20.10 ignores the option, and Podman's archives are not made from the mounts. */
-function canMountShallow(on: NodeEngine): boolean {
-  return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 23;
+function isRecentDocker(on: NodeEngine): boolean {
+  return !isPodman(on) && Number.parseInt(on.info.ServerVersion ?? '', 10) >= 24;
 }
 
 /** Whether the backup would contain only volume settings, and so nothing that was requested. */

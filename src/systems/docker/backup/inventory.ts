@@ -5,9 +5,12 @@ import { selectionRulesOf } from '../config/selection';
 import { findMountPoints } from '../data/folders/backup/mountPoints';
 import { matchesPatterns } from '../objects/folders/pathRules';
 import type { BackupPlan } from './backupPlan';
-import { isExcluded } from '../inventory/existingVolumes';
+import { isExcluded } from '../inventory/existingPlaces';
 import { findOutsideData } from './outsideData';
 import { patternId } from '../../../core/protection/selection';
+import { textAt } from '../../shared/jsonValues';
+import { findOwnContainerIds } from '../cluster/ownContainer';
+import { readLocalMounts } from './localMounts';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 
@@ -22,11 +25,20 @@ export async function inventoryOf(
   const { manifest } = plan;
   const stored: Record<string, Amount> = { ...stacksOf(plan), ...amounts };
   const hasData = manifest.parts.includes('volumes');
-  const [mounts, outside] = await Promise.all([
+  const [local, mounts, outside] = await Promise.all([
+    localMountsOf(plan, context.signal),
     findMountPoints(connections, plan, context),
     hasData ? findOutsideData(plan.engines, stored, context) : [],
   ]);
   for (const [id, mount] of mounts) if (stored[id]) stored[id] = { ...stored[id], mount };
+  for (const [id, inner] of local?.inner ?? [])
+    if (stored[id]) stored[id] = { ...stored[id], inner };
+  for (const { id, kind, node = '', value } of plan.definitions) {
+    // In older engines, this time changes with the files.
+    const instance =
+      kind === 'volume' && plan.recentEngines.has(node) && textAt(value, 'CreatedAt');
+    if (instance && stored[id]) stored[id] = { ...stored[id], instance };
+  }
   const idOf = ({ kind, node, name }: (typeof manifest.left)[number]) =>
     [kind, node, name].filter((part) => part !== undefined).join('/');
   const data = manifest.left.filter(({ kind }) => ['volume', 'folder', 'node'].includes(kind));
@@ -40,6 +52,7 @@ export async function inventoryOf(
         .filter(({ reason }) => reason === 'notReached')
         .map((one) => ({ id: idOf(one), cause: 'notReached' as const })),
       ...outside,
+      ...(local?.stale ?? []),
       ...plan.serviceParts.unsavedImages.map((name) => ({
         id: `image/${name}`,
         cause: 'imageNotSaved' as const,
@@ -58,6 +71,15 @@ export async function inventoryOf(
       );
     },
   };
+}
+
+/** A container sees only its own mounts. */
+async function localMountsOf({ local, groups, engineOf }: BackupPlan, signal: AbortSignal) {
+  if (local === undefined || (await findOwnContainerIds()).length > 0) return undefined;
+  const contents = groups.flatMap(({ volumes }) =>
+    volumes.filter((one) => engineOf(one) === local),
+  );
+  return readLocalMounts(local, contents, signal);
 }
 
 /** A project that is down still has its volumes, but no containers and no Compose files. */

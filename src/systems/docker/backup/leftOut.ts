@@ -17,7 +17,7 @@ import {
 } from '../inventory/volumes';
 import type { SwarmService } from '../engine/apiSchemas';
 import type { LeftOutObject, LeftOut } from '../archive/layout';
-import { isExcluded } from '../inventory/existingVolumes';
+import { isExcluded } from '../inventory/existingPlaces';
 
 /** Lists the requested volumes that could not be read. */
 export function leftOutUnreadable(failed: ReadonlyMap<Definition, Error>): LeftOut {

@@ -4,7 +4,6 @@ import { mapLimited } from '../../../backupFolder/fs/files';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { Inventory, Lack } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
-import { truncatedListText } from '../../../text/figures';
 import { definitionId } from '../archive/layout';
 import { findOwnContainerIds } from '../cluster/ownContainer';
 import { containerSchema, type ListedContainer } from '../engine/apiSchemas';
@@ -13,34 +12,38 @@ import type { DockerEngine } from '../engine/engine';
 import { statPath } from '../engine/pathStat';
 import { isHelperContainer } from '../helperContainers/helperContainers';
 import { isWithin } from '../objects/folders/folder';
+import { isStandaloneContainer } from '../inventory/readContainers';
 
 type Outside = Lack & { cause: 'writtenOutside' };
 
 const TIMEOUT_SECONDS = 60;
 const CONCURRENCY = 2;
-/** How many new files of a container are looked at. */
-const SAMPLE = 20;
+const MAX_FOLDERS = 20;
 /** Fewer and smaller files are usually made at the container's start. */
-const NOTABLE = { files: SAMPLE, bytes: 1_000_000 };
+const NOTABLE = { files: 20, bytes: 1_000_000 };
 const ADDED = 1;
 
 /** Temporary files, caches, logs, settings and installed programs. */
 const NO_DATA = new RegExp(
   [
-    '^/(tmp|run|dev|proc|sys|etc|bin|sbin|lib|lib64)/',
+    '^/(tmp|run|dev|proc|sys|bin|sbin|lib|lib64)/',
+    '^/etc/(?!.*\\.(db|sqlite3?)$)',
     '^/var/(tmp|run|lock|log|cache|spool/cron|lib/(apt|dpkg|rpm|nginx))/',
     '^/usr/(local/)?(bin|sbin|lib|lib64|libexec|share(?!/elasticsearch/data|/opensearch/data)|include|etc)/',
     '/(\\.?cache|\\.npm|__pycache__|node_modules|tmp|temp|logs?)/',
     '\\.(pid|sock|lock|log|pyc)$|_history$',
   ].join('|'),
 );
+/** Each of these is reported and acknowledged on its own: `/app/uploads`, `/var/lib/postgresql/data`. */
+const TOP_FOLDER =
+  /^(\/var\/lib|\/var\/www|\/usr\/src|\/usr\/share|\/usr\/local|\/home)?(\/[^/]+){1,2}/;
 const DATABASE_FILE = /\/(PG_VERSION|ibdata1|WiredTiger)$|\.(rdb|aof|db|sqlite3?)$/;
 
 const listSchema = z.array(containerSchema.extend({ SizeRw: z.number().nullish() }));
 const changesSchema = z.array(z.object({ Path: z.string(), Kind: z.number() })).nullish();
 
 /**
- * Finds the running containers that have data in their own file system, which no backup contains. Call it after all
+ * Finds the containers that have data in their own file system, which no backup contains. Call it after all
  * pauses, because the engine locks a container while it lists the changes.
  */
 export async function findOutsideData(
@@ -62,12 +65,17 @@ export async function findOutsideData(
   const onNodes = [...engines].map(async ([node, engine]) => {
     const all = await callEngine(
       engine,
-      (docker) => docker.listContainers({ size: true }),
+      (docker) => docker.listContainers({ all: true, size: true }),
       request,
       listSchema,
     ).catch(unknown(`the containers on ${node} have`));
     const written = all.filter(
-      ({ Id, SizeRw, Labels }) => SizeRw && !isHelperContainer(Labels) && !own.includes(Id),
+      ({ Id, SizeRw, Labels, State }) =>
+        SizeRw &&
+        !isHelperContainer(Labels) &&
+        !own.some((id) => Id.startsWith(id)) &&
+        // The tasks of a swarm leave their containers behind.
+        (State === 'running' || isStandaloneContainer(Labels)),
     );
     const found = await mapLimited(written, CONCURRENCY, async (container) => {
       const id = idOf(container, node);
@@ -75,8 +83,7 @@ export async function findOutsideData(
       const folders = await dataFoldersOf(engine, container, hasEmptyPlace, request).catch(
         unknown(`${id} has`),
       );
-      const detail = truncatedListText(folders, 3).slice(0, 300);
-      return folders.length === 0 ? [] : [{ id, cause: 'writtenOutside', detail } as const];
+      return folders.map((folder): Outside => ({ id: id + folder, cause: 'writtenOutside' }));
     });
     return found.flat();
   });
@@ -123,18 +130,29 @@ async function dataFoldersOf(
     .flatMap(({ Path, Kind }) => (Kind === ADDED && !parents.has(Path) ? Path : []))
     .filter((path) => !NO_DATA.test(path) && !targets.some((target) => isWithin(path, target)))
     .sort((a, b) => Number(DATABASE_FILE.test(b)) - Number(DATABASE_FILE.test(a)));
-  const files: string[] = [];
-  let bytes = 0;
-  for (const path of added.slice(0, SAMPLE)) {
-    const stat = await statPath(engine, Id, path, request.signal);
-    if (stat?.isFile !== true || stat.size === 0) continue;
-    files.push(path);
-    bytes += stat.size;
+  const groups = new Map<string, string[]>();
+  for (const path of added) {
+    const folder = TOP_FOLDER.exec(posix.dirname(path))?.[0] ?? '/';
+    if (!groups.has(folder) && groups.size < MAX_FOLDERS) groups.set(folder, []);
+    groups.get(folder)?.push(path);
   }
-  const isData =
-    hasEmptyPlace ||
-    bytes >= NOTABLE.bytes ||
-    added.length > NOTABLE.files ||
-    files.some((path) => DATABASE_FILE.test(path));
-  return isData ? [...new Set(files.map((path) => posix.dirname(path)))] : [];
+  const found: string[] = [];
+  for (const [folder, paths] of groups) {
+    let bytes = 0;
+    for (const path of paths.slice(0, NOTABLE.files)) {
+      const stat = await statPath(engine, Id, path, request.signal);
+      if (stat?.isFile !== true || stat.size === 0) continue;
+      bytes += stat.size;
+      const isData =
+        hasEmptyPlace ||
+        bytes >= NOTABLE.bytes ||
+        paths.length > NOTABLE.files ||
+        // Programs such as Postfix generate small databases in /etc.
+        (DATABASE_FILE.test(path) && !path.startsWith('/etc/'));
+      if (!isData) continue;
+      found.push(folder);
+      break;
+    }
+  }
+  return found;
 }

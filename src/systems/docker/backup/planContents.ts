@@ -28,7 +28,7 @@ import {
   missingVolumeNotes,
 } from './leftOut';
 import { volumeEntry } from './manifest';
-import { isExcluded } from '../inventory/existingVolumes';
+import { isExcluded } from '../inventory/existingPlaces';
 
 /** The time limit for measuring volumes. The backup does not wait for the result. */
 const VOLUME_SIZES_TIMEOUT_SECONDS = 30;

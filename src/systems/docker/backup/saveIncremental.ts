@@ -10,6 +10,8 @@ import { isDataInUse } from './stoppedData';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
+import { imageId, SHARED_IMAGES_VERSION } from '../archive/layout';
+import { imageTar } from './serviceParts';
 
 interface DataBackup {
   plan: BackupPlan;
@@ -23,7 +25,7 @@ interface DataBackup {
 type RepositoryOf = (node: string) => Promise<NodeRepository>;
 
 /**
- * Stores a backup's volumes, mounted folders and dumps in the repositories of their nodes.
+ * Stores a backup's volumes, mounted folders, dumps and large images in the repositories of their nodes.
  *
  * @throws if a repository can't be written, or restic could store nothing
  */
@@ -41,7 +43,7 @@ export async function saveData(
   };
   const steps = [
     () => saveNodes(backup, repositoryOf, data, context),
-    () => saveDumps(backup.plan, repositoryOf, data, context),
+    () => saveStreams(backup.plan, repositoryOf, data, context),
   ];
   // A stopped program makes no dump.
   for (const step of backup.stopPrograms ? steps.toReversed() : steps) await step();
@@ -104,25 +106,35 @@ function jointProgress(progress: Progress): (node: string) => Progress {
   };
 }
 
-/** Only the engine has a command's output, so dumps pass through this machine. */
-async function saveDumps(
-  { serviceParts: { dumps, tasks }, engines }: BackupPlan,
+/** Only the engine has a command's output and an image's tar, so these pass through this machine. */
+async function saveStreams(
+  { serviceParts: { dumps, images, tasks }, engines, manifest }: BackupPlan,
   repositoryOf: RepositoryOf,
   data: SavedData,
   context: RunContext,
 ): Promise<void> {
-  for (const dump of dumps) {
+  const save = async (id: string, open: () => [node: string, bytes: AsyncIterable<Buffer>]) => {
     try {
-      const task = dumpTaskOf(dump, tasks);
-      const [node = ''] = [...engines].find(([, engine]) => engine === task.engine) ?? [];
+      const [node, bytes] = open();
       const repository = await repositoryOf(node);
-      const output = dumpOutput(dump, task, context);
-      const { contents, added } = await repository.saveStream(dump.id, output, context.signal);
+      const { contents, added } = await repository.saveStream(id, bytes, context.signal);
       for (const content of contents) data.contents.set(content.id, content);
       data.added += added;
     } catch (error) {
       throwIfCancelled(context.signal);
-      data.failed.set(dump.id, asError(error));
+      data.failed.set(id, asError(error));
     }
+  };
+  for (const dump of dumps) {
+    await save(dump.id, () => {
+      const task = dumpTaskOf(dump, tasks);
+      const [node = ''] = [...engines].find(([, engine]) => engine === task.engine) ?? [];
+      return [node, dumpOutput(dump, task, context)];
+    });
   }
+  for (const image of manifest.version === SHARED_IMAGES_VERSION ? images : [])
+    await save(imageId(image.name), () => [
+      image.nodes[0] ?? '',
+      imageTar(image, engines, context),
+    ]);
 }

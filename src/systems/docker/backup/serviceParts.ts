@@ -4,7 +4,13 @@ import type { RunContext } from '../../../core/ports';
 import type { ReachedEngines } from '../cluster/engines';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter, ContentWriter } from '../archive/archiveWriter';
-import { dumpFolder, imageFolder, type Definition, type SwarmManifest } from '../archive/layout';
+import {
+  dumpFolder,
+  imageFolder,
+  type Definition,
+  type SwarmManifest,
+  imageId,
+} from '../archive/layout';
 import {
   dumpCommands,
   misnamedDumps,
@@ -122,11 +128,9 @@ export async function writeServiceParts(
     if (problem !== undefined) failed.set(dump.id, problem);
   }
   for (const image of images) {
-    const { name, nodes } = image;
-    const engine = engines.get(nodes[0] ?? '');
-    if (engine === undefined) throw new Error(`No engine has the image ${name} any more.`);
-    const problem = await writeImage(image, engine, archive.content(imageFolder(name)), context);
-    if (problem !== undefined) failed.set(`image/${name}`, problem);
+    const content = archive.content(imageFolder(image.name));
+    const problem = await writeImage(image, engines, content, context);
+    if (problem !== undefined) failed.set(imageId(image.name), problem);
   }
   return failed;
 }
@@ -168,26 +172,34 @@ async function writeDump(
   return problem;
 }
 
-/**
- * Streams an image into the archive, in the format of `docker save`.
- *
- * @returns why the image is incomplete, or undefined if it is complete
- */
-async function writeImage(
-  { name, id = name }: LocalImage,
-  engine: DockerEngine,
-  content: ContentWriter,
-  { signal, progress, log }: RunContext,
-): Promise<string | undefined> {
+/** Streams an image in the format of `docker save`. It fails if the engine's tar is cut. */
+export async function* imageTar(
+  { name, id = name, nodes: [node = ''] }: LocalImage,
+  engines: ReadonlyMap<string, DockerEngine>,
+  { signal, progress }: RunContext,
+  tar = new JoinedTar(`The tar of image ${name}`),
+): AsyncGenerator<Buffer> {
+  const engine = engines.get(node);
+  if (engine === undefined) throw new Error(`No engine has the image ${name} any more.`);
   progress({ phase: `Reading image ${name}` });
+  const request = { query: { names: id }, purpose: `read image ${name}`, signal };
+  const { body } = await engine.stream('/images/get', request);
+  for await (const chunk of body as AsyncIterable<Buffer>) yield* tar.push(chunk);
+  yield* tar.end();
+}
+
+/** Streams an image into the archive. @returns why the image is incomplete, or undefined if it is complete */
+async function writeImage(
+  image: LocalImage,
+  engines: ReadonlyMap<string, DockerEngine>,
+  content: ContentWriter,
+  context: RunContext,
+): Promise<string | undefined> {
+  const { signal, log } = context;
+  const { name } = image;
   const tar = new JoinedTar(`The tar of image ${name}`);
   try {
-    const request = { query: { names: id }, purpose: `read image ${name}`, signal };
-    const { body } = await engine.stream('/images/get', request);
-    for await (const chunk of body as AsyncIterable<Buffer>) {
-      for (const part of tar.push(chunk)) await content.write(part);
-    }
-    for (const part of tar.end()) await content.write(part);
+    for await (const part of imageTar(image, engines, context, tar)) await content.write(part);
     const { bytes } = await content.end();
     log.info(`Read image ${name}: ${bytes} bytes.`);
     return undefined;

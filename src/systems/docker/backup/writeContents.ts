@@ -4,7 +4,7 @@ import { truncatedListText } from '../../../text/figures';
 import { beginRunJournal } from '../helperContainers/runJournal';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter } from '../archive/archiveWriter';
-import { dataOf, type Definition } from '../archive/layout';
+import { dataOf, type Definition, SHARED_IMAGES_VERSION } from '../archive/layout';
 import type { DockerConnections } from '../cluster/connections';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { saveData } from './saveIncremental';
@@ -75,7 +75,11 @@ export async function writeContents(
   try {
     if (incremental === undefined) await copyToArchive(writing, context);
     else await saveToRepositories(writing, incremental, context);
-    const rest = incremental === undefined ? serviceParts : { ...serviceParts, dumps: [] };
+    const rest = {
+      ...serviceParts,
+      ...(incremental && { dumps: [] }),
+      ...(plan.manifest.version === SHARED_IMAGES_VERSION && { images: [] }),
+    };
     const missing = await writeServiceParts(rest, plan.engines, archive, context);
     for (const [id, reason] of missing) {
       reader.failed.set(id, new Error(reason));

@@ -2,7 +2,7 @@ import { pathName } from '../../../core/contents/pathName';
 import type { DataContent, IncrementalData } from '../../../core/incremental/incrementalData';
 import type { WalkedContent, WalkedData } from '../../../core/ports';
 import { filesOfTar } from '../../shared/tar/filesOfTar';
-import { dataOf, type Definition, type SwarmManifest } from '../archive/layout';
+import { dataOf, imagesOf, type Definition, type SwarmManifest } from '../archive/layout';
 import { folderSchema } from '../objects/folders/folder';
 import { isLeftOutOf } from '../objects/folders/pathRules';
 
@@ -13,6 +13,7 @@ export function walkedDataOf(
   definitions: readonly Definition[],
 ): WalkedData {
   const listed = new Set(dataOf(manifest).map(({ id }) => id));
+  for (const { id } of imagesOf(manifest)) listed.delete(id);
   const dumps = new Set(manifest.dumps?.map(({ id }) => id));
   const byId = new Map(definitions.map((one) => [one.id, one]));
   const walked = (stored: DataContent): WalkedContent => {

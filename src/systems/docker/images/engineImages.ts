@@ -37,6 +37,7 @@ export interface ImageIdentity {
 export interface EngineImage extends ImageIdentity {
   architecture: string;
   labels: JsonObject;
+  bytes: number;
 }
 
 export function isSameImage(a: ImageIdentity, b: ImageIdentity): boolean {
@@ -53,6 +54,7 @@ const imageSchema = z.looseObject({
   RepoDigests: z.array(z.string()).nullish(),
   Created: z.string().nullish(),
   Architecture: z.string().nullish(),
+  Size: z.number().nullish(),
 });
 
 /** Returns undefined if the engine has no image with this name or ID. */
@@ -87,6 +89,7 @@ export async function inspectImage(
     created: Math.floor(createdMs / 1000),
     architecture: image.Architecture ?? '',
     labels,
+    bytes: image.Size ?? 0,
   };
 }
 

@@ -21,6 +21,7 @@ export interface LocalImage {
   id?: string;
   /** Nodes that have it. */
   nodes: string[];
+  bytes: number;
   /** False if a registry that needs a login, or did not respond, may have it. */
   isCertain: boolean;
 }
@@ -45,7 +46,7 @@ export async function findLocalImages(
 ): Promise<LocalImages> {
   const found: LocalImages = { local: [], unseen: [] };
   await mapLimited(usedImages(definitions), LOOKUP_CONCURRENCY, async ({ digests, ...used }) => {
-    const local: LocalImage = { ...used, nodes: [], isCertain: true };
+    const local: LocalImage = { ...used, nodes: [], bytes: 0, isCertain: true };
     let isSeen = false;
     for (const [node, on] of engines) {
       const image = await inspectImage(on.engine, used.id ?? used.name, signal);
@@ -54,6 +55,7 @@ export async function findLocalImages(
       const names = [...new Set([...image.digests, ...digests])];
       if (await isInRegistry(names, on, state, signal)) continue;
       local.nodes.push(node);
+      local.bytes = image.bytes;
       local.isCertain &&= names.length === 0;
     }
     if (local.nodes.length > 0) found.local.push(local);

@@ -24,9 +24,8 @@ export function isStandaloneContainer(
   return !isHelperContainer(labels) && !Object.keys(labels ?? {}).some(isManagedLabel);
 }
 
-/** Inspects the containers of an engine that belong to no service. */
-export async function readContainers(on: NodeEngine, signal: AbortSignal): Promise<Value[]> {
-  const { engine } = on;
+/** Lists the containers of an engine that belong to no service, without that of this program. */
+export async function listStandalone({ engine }: NodeEngine, signal: AbortSignal) {
   const request = { purpose: 'list its containers', signal };
   const listed = await callEngine(
     engine,
@@ -35,9 +34,15 @@ export async function readContainers(on: NodeEngine, signal: AbortSignal): Promi
     containersSchema,
   );
   const ownIds = await findOwnContainerIds();
-  const standalone = listed.filter(
+  return listed.filter(
     ({ Id, Labels }) => isStandaloneContainer(Labels) && !ownIds.some((id) => Id.startsWith(id)),
   );
+}
+
+/** Inspects the containers of `listStandalone`. */
+export async function readContainers(on: NodeEngine, signal: AbortSignal): Promise<Value[]> {
+  const { engine } = on;
+  const standalone = await listStandalone(on, signal);
   const found: Value[] = [];
   const withImageRecord = imageRecorder(on, signal);
   await mapLimited(standalone, INSPECT_CONCURRENCY, async ({ Id }) => {

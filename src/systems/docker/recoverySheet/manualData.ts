@@ -11,7 +11,8 @@ const IS_INCREMENTAL = `grep -q '^  "incremental":' parts/summary.json`;
 const LIST_SNAPSHOTS = String.raw`values() { sed -nE "s/^ *\"($1)\": \"(.*)\",?$/\2/p"; }
 values 'id|repository|snapshot|path' <parts/summary.json |
 while IFS= read -r id && read -r repository && read -r snapshot && IFS= read path; do
-  folder=parts/$(grep -FA 4 "\"id\": \"$id\"," parts/manifest.json | values folder)
+  folder=parts/images/$snapshot
+  [[ $id = image/* ]] || folder=parts/$(grep -FA 4 "\"id\": \"$id\"," parts/manifest.json | values folder)
   mkdir -p "$folder" && printf '%s\n' "$repository" "$snapshot" "$path" >"$folder/snapshot"
 done`;
 

@@ -66,7 +66,9 @@ done`,
     },
     {
       title: 'Get the images that wrote the data',
-      commands: `for folder in parts/images/*; do pieces "$folder" | ${docker} load; done
+      commands: `for folder in parts/images/*; do
+  if [ -f "$folder/snapshot" ]; then unpack "$folder" "$folder/" && cat "$folder/dump"; else pieces "$folder"; fi | ${docker} load
+done
 image_id() { ${docker} image inspect --format '{{.Id}}' "$1" 2>/dev/null; }
 for file in parts/definitions/containers/"$machine"/*.json; do
   name=$(jq -r .Config.Image "$file")

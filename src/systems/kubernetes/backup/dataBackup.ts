@@ -151,13 +151,11 @@ export class DataBackup {
           await repository.discard(saved.snapshot, context.signal);
           throw kubernetesErrors.helperFailed({ message, next });
         }
-        this.gaps.push({
-          reason: 'dataFailed',
-          resource: id,
-          isPartial: true,
-          detail: message,
-          next,
-        });
+        const unread = [...(saved.unread.get(id) ?? [''])];
+        for (const content of saved.contents) content.unread = unread;
+        const names = unread.map((name) => name || 'others').join(', ');
+        const detail = unread.length > 1 ? `${message} Not read: ${names}.` : message;
+        this.gaps.push({ reason: 'dataFailed', resource: id, isPartial: true, detail, next });
       }
       const isInUse = (await podsUsing(cluster, volume)).some((pod) =>
         textAt(pod, 'spec', 'nodeName'),

@@ -1,7 +1,5 @@
-import { posix } from 'node:path';
 import type { Amount, FoundInventory } from '../../../core/inventory';
-import { truncatedListText } from '../../../text/figures';
-import { listAt, textAt, valueAt } from '../../shared/jsonValues';
+import { textAt } from '../../shared/jsonValues';
 import type { Discovery } from '../api/discovery';
 import type { Gap, Selection } from '../archive/layout';
 import { matches, passes, selectionOf } from '../archive/selection';
@@ -15,6 +13,8 @@ import { controllerOf, isRunning, PODS } from '../objects/pods';
 import { selectionRulesOf } from '../selectionRules';
 import type { Settings } from '../settings';
 import { patternId } from '../../../core/protection/selection';
+import { defined } from '../../../core/util/defined';
+import { claimMountsOf, type ClaimMount } from './claimMounts';
 
 type Lacks = NonNullable<FoundInventory['lacking']>;
 
@@ -30,14 +30,19 @@ export class InventoryCollector {
   readonly #namespaces: Record<string, Amount> = {};
   /** By `NAMESPACE/NAME`: whether the user has left out the data. */
   readonly #claims = new Map<string, boolean>();
-  /** By the ID of each claim that a running pod can write to: the paths at which other volumes lie inside it. */
-  readonly #written = new Map<string, Set<string>>();
+  /** The names of the claims' volumes, by the IDs of the claims. */
+  readonly #volumes = new Map<string, string>();
+  readonly #mounts: ClaimMount[] = [];
 
   constructor(
-    private readonly settings: Settings,
+    private readonly settings: Partial<Settings>,
     private readonly selection: Selection,
     private readonly surveyed: Surveyed,
-  ) {}
+  ) {
+    for (const name of surveyed.namespaces ?? [])
+      if (passes(selection.namespaces, name))
+        this.#namespaces[`namespace/${name}`] = { files: 0, bytes: 0 };
+  }
 
   note(ref: ObjectRef, object: KubernetesObject): void {
     const { resource, name } = ref;
@@ -46,10 +51,12 @@ export class InventoryCollector {
     const amount = (this.#namespaces[`namespace/${namespace}`] ??= { files: 0, bytes: 0 });
     if (ref.namespace !== undefined && !isAutomatic(ref, object)) amount.files++;
     if (resource === CLAIMS) {
-      const isBound = textAt(object, 'spec', 'volumeName') !== undefined;
-      this.#claims.set(`${namespace}/${name}`, isBound && !wantsData(this.settings, object));
+      const volume = textAt(object, 'spec', 'volumeName');
+      if (volume) this.#volumes.set(volumeId({ namespace, claim: name }), volume);
+      this.#claims.set(`${namespace}/${name}`, !!volume && !wantsData(this.settings, object));
     }
-    if (resource === PODS.id && isRunning(object)) this.#noteMounts(namespace, object);
+    if (resource === PODS.id ? isRunning(object) : WORKLOADS.includes(resource))
+      this.#mounts.push(...claimMountsOf(object));
   }
 
   finish(data: StoredData | undefined, gaps: readonly Gap[], halfRestored: readonly string[]) {
@@ -58,7 +65,7 @@ export class InventoryCollector {
     const contents = (data?.incremental.contents ?? []).filter(({ id }) => !flawed.has(id));
     const stored = { ...this.#namespaces };
     for (const { id, files, links, bytes } of contents)
-      stored[id] = { files: files + links, bytes };
+      stored[id] = { files: files + links, bytes, ...defined({ instance: this.#volumes.get(id) }) };
     const excluded = [
       ...(surveyed.namespaces ?? []).flatMap((name) =>
         passes(selection.namespaces, name) ? [] : `namespace/${name}`,
@@ -70,54 +77,28 @@ export class InventoryCollector {
       excluded,
       selection: selectionRulesOf(settings),
       lacking: [...this.#hiddenData(stored), ...this.#unusedExclusions(gaps)],
+      // An annotation does not count, because others than the owner of the backups can set it.
       isExcluded(id) {
         const [kind, namespace = '', name = ''] = id.split('/');
-        const isMatch = (pattern: string) => matches(pattern, `${namespace}/${name}`);
-        return (
-          !passes(selection.namespaces, namespace) ||
-          excluded.includes(id) ||
-          (kind === 'volume' && settings.claims?.exclude?.some(isMatch) === true)
-        );
+        const { include, exclude = [] } = settings.claims ?? {};
+        const isLeftOut =
+          kind === 'volume' && !passes({ include, exclude }, `${namespace}/${name}`);
+        return !passes(selection.namespaces, namespace) || (isLeftOut && stored[id] === undefined);
       },
     } satisfies FoundInventory;
   }
 
-  #noteMounts(namespace: string, pod: KubernetesObject): void {
-    const volumes = new Map(
-      listAt(pod, 'spec', 'volumes').map((one) => [textAt(one, 'name'), one]),
-    );
-    for (const container of listAt(pod, 'spec', 'containers')) {
-      const mounts = listAt(container, 'volumeMounts')
-        .filter((mount) => valueAt(mount, 'readOnly') !== true)
-        .map((mount) => ({
-          path: posix.join('/', textAt(mount, 'mountPath') ?? '', '/'),
-          volume: volumes.get(textAt(mount, 'name')),
-        }));
-      const unsaved = mounts.filter(({ volume }) =>
-        UNSAVED_VOLUMES.some((type) => valueAt(volume, type) !== undefined),
-      );
-      for (const { path, volume } of mounts) {
-        const claim = textAt(volume, 'persistentVolumeClaim', 'claimName');
-        if (claim === undefined || valueAt(volume, 'persistentVolumeClaim', 'readOnly') === true)
-          continue;
-        const id = volumeId({ namespace, claim });
-        const inner = this.#written.get(id) ?? new Set();
-        for (const one of unsaved) if (one.path.startsWith(path)) inner.add(one.path.slice(0, -1));
-        this.#written.set(id, inner);
-      }
-    }
-  }
-
   /** A volume that an image declares is in no pod's spec. It shows only as a claim without files. */
   #hiddenData(stored: FoundInventory['stored']): Lacks {
-    return [...this.#written].flatMap(([id, inner]): Lacks => {
+    const lacks = this.#mounts.flatMap(({ id, isInUse, inner }): Lacks => {
       if (stored[id] === undefined) return [];
-      const detail = truncatedListText([...inner], 3);
+      const name = id.replace(/^volume/, 'mount');
       return [
-        ...(inner.size > 0 ? [{ id, cause: 'mountedOver', detail } as const] : []),
-        ...(stored[id].files === 0 ? [{ id, cause: 'noFiles' } as const] : []),
+        ...inner.map((path) => ({ id: name + path, cause: 'mountedOver' as const })),
+        ...(isInUse && stored[id].files === 0 ? [{ id, cause: 'noFiles' } as const] : []),
       ];
     });
+    return [...new Map(lacks.map((one) => [one.id, one])).values()];
   }
 
   #unusedExclusions(gaps: readonly Gap[]): Lacks {
@@ -149,8 +130,8 @@ export class InventoryCollector {
   }
 }
 
-/** The types of volumes that a pod can write to, and that no backup contains. */
-const UNSAVED_VOLUMES = ['emptyDir', 'hostPath', 'ephemeral', 'nfs'];
+/** Their mounts count also while no pod runs. */
+const WORKLOADS = ['deployments.apps', 'statefulsets.apps', 'daemonsets.apps', 'cronjobs.batch'];
 
 /** An emptied namespace still has these. */
 function isAutomatic(ref: ObjectRef, object: KubernetesObject): boolean {

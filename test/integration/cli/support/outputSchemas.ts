@@ -246,6 +246,9 @@ export const outputSchemas = {
           reasons: z.array(
             z.strictObject({ code: z.string(), text: z.string(), next: z.string() }),
           ),
+          protection: z
+            .strictObject({ protected: z.number(), leftOut: z.number(), unprotected: z.number() })
+            .optional(),
         }),
         status: z
           .strictObject({
@@ -260,6 +263,8 @@ export const outputSchemas = {
               .strictObject({ needed: z.number(), alive: z.number(), total: z.number() })
               .optional(),
             warnings: z.array(z.string()),
+            origin: z.record(z.string(), z.string()).optional(),
+            existing: z.array(z.string()).optional(),
           })
           .optional(),
         error: error.optional(),

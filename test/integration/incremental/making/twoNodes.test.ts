@@ -134,7 +134,7 @@ describe('Incremental backups of a swarm of two nodes', function () {
       made.data.repositories.map(({ name }) => openRepository(name, options, NEVER)),
     );
     assert.equal(new Set(opened.map(({ password }) => password)).size, 2);
-    assert.ok(parseInt(await run('du', ['-sb', site.backups])) < 1e6);
+    assert.ok(parseInt(await run('du', ['-sb', site.backups])) < 2e6);
   });
 
   it('bring back every committed row of a PostgreSQL that is written to, from the backup folder too', async () => {

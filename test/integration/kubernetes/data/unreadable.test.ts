@@ -77,7 +77,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
       own,
       'mkdir sub; echo mine > sub/file; chown -R 1234 sub; chmod -R go= sub; echo all > public',
     );
-    await inFolder(foreign, 'echo root > closed; chmod 600 closed; echo all > open');
+    await inFolder(foreign, 'echo root | tee closed shut; chmod 600 closed shut; echo all > open');
     await cluster.create(
       restrictedUserOf('own'),
       userOf(OPEN, 'single', {
@@ -142,6 +142,7 @@ describe('A Kubernetes backup that cannot read all data @repeatable', function (
   it('has the readable files of a claim with an unreadable one', async () => {
     const { out } = await cli('cat', backup.manifest.id, `volume/${STRICT}/foreign/open`);
     assert.equal(out, 'all\n');
+    assert.match(gapsOf(backup), /Not read: (closed, shut|shut, closed)\./);
     assert.equal(backup.manifest.inventory?.stored[`volume/${STRICT}/foreign`], undefined);
   });
 

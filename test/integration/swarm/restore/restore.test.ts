@@ -315,12 +315,13 @@ describe('Docker Swarm: a restore @repeatable', function () {
     });
 
     it('reports a missing image, and creates the service anyway if that is accepted', async () => {
+      const bare = await site.backUp(source, { parts: ['definitions', 'volumes'] });
       await target.docker('rmi', '-f', 'shell:1');
       try {
-        const plan = await site.plan(backup, target, { payloads });
+        const plan = await site.plan(bare, target, { payloads });
         assert.equal(changeOf(plan, 'service/shop_web').code, 'imageMissing');
         const choices = { accept: ['imageMissing'] };
-        const results = await site.restore(backup, target, { choices, payloads });
+        const results = await site.restore(bare, target, { choices, payloads });
         assert.equal(results.find(({ id }) => id === 'service/shop_web')?.result, 'done');
       } finally {
         await target.importBusybox('shell:1');

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { backupsOf } from '../../../../src/core/backups/backup';
-import type { SelectionRule } from '../../../../src/core/inventory';
+import type { Amount, SelectionRule } from '../../../../src/core/inventory';
 import { planRemoval } from '../../../../src/core/operations/prune/deleteBackup';
 import { nextInventory } from '../../../../src/core/protection/nextInventory';
 import { widerFields } from '../../../../src/core/protection/selection';
@@ -83,7 +83,18 @@ describe('A place that loses its contents', () => {
     assert.ok(cluster.keeps(ID, PHOTOS));
   });
 
+  it('is not green, and not replaced by an empty backup, if the cluster has lost all data', () => {
+    const good = cluster.verdict.backup?.id;
+    cluster.places.clear();
+    cluster.backUp();
+    cluster.backUp();
+    assert.deepEqual([cluster.codes, cluster.verdict.backup?.id], [['emptied'], good]);
+    cluster.acknowledge(ID);
+    assert.deepEqual(cluster.codes, []);
+  });
+
   it('gives a warning before its last backup is deleted by hand', () => {
+    cluster.places.set('volume/a/other', { files: PHOTOS, hasDisk: false });
     cluster.places.delete(ID);
     cluster.backUp();
     const all = backupsOf(cluster.backups);
@@ -91,6 +102,55 @@ describe('A place that loses its contents', () => {
     assert.deepEqual(
       plan?.items.map(({ code }) => code),
       ['vault.lastOfPlace'],
+    );
+  });
+});
+
+describe('A place that was created again', () => {
+  const causes = (files: number, instance: string) => {
+    const inventory = { stored: { [ID]: { files: 30, bytes: 30_000, instance: 'first' } } };
+    const stored = { [ID]: { files, bytes: files * 1000, instance } };
+    const next = nextInventory({ stored, isExcluded: () => false }, [
+      made(1, { inventory }).manifest,
+    ]);
+    return next.lost?.map(({ cause }) => cause);
+  };
+
+  it('has lost its contents, unless they were put back', () => {
+    assert.deepEqual(
+      [causes(20, 'second'), causes(30, 'second'), causes(20, 'first')],
+      [['emptied'], undefined, undefined],
+    );
+  });
+});
+
+describe('A place that still has files', () => {
+  const causeOf = (was: Amount, now?: Amount) => {
+    const other = { 'volume/a/other': { files: 1, bytes: 1 } };
+    const { manifest } = made(1, { inventory: { stored: { ...other, [ID]: was } } });
+    const stored = { ...other, ...(now && { [ID]: now }) };
+    return nextInventory({ stored, isExcluded: () => false }, [manifest]).lost?.[0]?.cause;
+  };
+  const full = { files: 120, bytes: 1200 };
+
+  it('is emptied if it has lost most of them, or is left with a marker', () => {
+    assert.equal(causeOf(full, { files: 20, bytes: 200 }), 'emptied');
+    assert.equal(causeOf(full, { files: 20, bytes: 1000 }), undefined);
+    assert.equal(causeOf({ files: 3, bytes: 60_000 }, { files: 1, bytes: 2 }), 'emptied');
+  });
+
+  it('is unmounted if a disk inside it is missing, but not if that is unknown', () => {
+    const was = { ...full, inner: ['/photos/raw'] };
+    assert.deepEqual(
+      [causeOf(was, { ...full, inner: [] }), causeOf(was, full)],
+      ['unmounted', undefined],
+    );
+  });
+
+  it('is unmounted if it vanishes with its disk', () => {
+    assert.deepEqual(
+      [causeOf({ ...full, mount: '/mnt' }), causeOf({ ...full, mount: '/' })],
+      ['unmounted', 'gone'],
     );
   });
 });

@@ -41,12 +41,19 @@ async function findBackupFolder(
     );
     if (own !== undefined) return outsideOfContainer(path, own.Mounts ?? []);
   }
+  return isOnThisMachine(connections, { engine, info }) ? path : undefined;
+}
+
+export function isOnThisMachine(
+  connections: DockerConnections,
+  { engine, info }: Pick<NodeEngine, 'engine' | 'info'>,
+): boolean {
   const host = connections.targetOf(engine)?.host;
-  const isLocal =
+  return (
     host?.kind === 'socket' ||
     (host?.kind === 'tcp' && isLoopback(host.host)) ||
-    info.Name === hostname();
-  return isLocal ? path : undefined;
+    info.Name === hostname()
+  );
 }
 
 /** Returns the machine's path for a path in a container, if it is mounted. */

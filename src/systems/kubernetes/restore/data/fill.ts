@@ -13,6 +13,7 @@ import type { DataRun } from '../../data/dataRun';
 import { MOUNT } from '../../data/helper/helperPod';
 import type { ClaimUser } from '../../objects/pods';
 import type { ClaimName } from '../../data/site/claimUsers';
+import { isAtOrBelow } from '../../../../restic/read/inPlace/pairs';
 
 /** Writes a volume, or files and folders in it. */
 export interface Fill extends ClaimName {
@@ -48,12 +49,17 @@ export function unpackRequest(
   verb: string,
 ): UnpackRequest {
   const { id, repository, snapshot } = content;
+  const unread = content.unread?.map((name) => Buffer.from(name).toString('latin1'));
   return {
     repository,
     snapshot,
     path: MOUNT,
     include: paths,
     exclude: ['lost+found'],
+    ...(unread && {
+      isLeftAlone: (name, _live, saved) =>
+        saved === undefined && unread.some((one) => one === '' || isAtOrBelow(name, one)),
+    }),
     phase: `${verb} ${id}`,
   };
 }

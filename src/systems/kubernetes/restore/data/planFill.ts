@@ -132,13 +132,14 @@ async function decide(
   const effect = fill.paths
     ? 'It is replaced. In a folder, newer files are deleted.'
     : 'Its files are replaced, and newer ones are deleted.';
+  const unread = fill.content.unread ? ' Files that the backup could not read are kept.' : '';
   const owner = isRoot ? '' : " The helper may not run as root, so the files get the pod's user.";
   return {
     ...common,
     action: 'update',
     destructive: true,
     version: uidOf(live),
-    reason: `${effect}${owner}`,
+    reason: `${effect}${unread}${owner}`,
   };
 }
 

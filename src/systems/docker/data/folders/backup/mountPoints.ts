@@ -15,7 +15,7 @@ import { isPlannedFolder } from './planFolders';
 interface ReadData {
   groups: readonly { volumes: readonly Definition[] }[];
   /** By node: the engines that leave out nested file systems when asked to. */
-  shallowEngines: ReadonlyMap<string, DockerEngine>;
+  recentEngines: ReadonlyMap<string, DockerEngine>;
 }
 
 /**
@@ -26,13 +26,13 @@ interface ReadData {
  */
 export async function findMountPoints(
   { journals }: Pick<DockerConnections, 'journals'>,
-  { groups, shallowEngines }: ReadData,
+  { groups, recentEngines }: ReadData,
   { signal, log }: RunContext,
 ): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   const run = new RunHelpers(journals, 'backup', log);
   try {
-    for (const [node, engine] of shallowEngines) {
+    for (const [node, engine] of recentEngines) {
       const places = groups
         .flatMap(({ volumes }) => volumes.filter((one) => one.node === node))
         .flatMap((one) => folderOf(one).map((path) => ({ id: one.id, path })));

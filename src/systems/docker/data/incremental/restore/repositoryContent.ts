@@ -6,7 +6,7 @@ import { resticErrors } from '../../../../../restic/errors';
 import { isHardwareDevice } from '../../../../shared/tar/entryChecker';
 import { decodeRawName } from '../../../../shared/tar/tarHeaders';
 import type { SwarmHead } from '../../../archive/headReader';
-import { dataOf, isPlainContent, type ContentSummary } from '../../../archive/layout';
+import { dataOf, isStreamed, type ContentSummary } from '../../../archive/layout';
 import { entryPathOf } from '../../folders/backup/folderSource';
 import { folderSchema, type MountedFolder } from '../../../objects/folders/folder';
 import { isLeftOutOf } from '../../../objects/folders/pathRules';
@@ -17,7 +17,7 @@ import { engineTar } from './engineTar';
 import { reusingLastRead } from './lastRead';
 import { selectedItems } from './selectedItems';
 
-/** A volume, mounted folder or dump of an incremental backup. Its methods throw `restic.*`. */
+/** A volume, mounted folder, dump or image of an incremental backup. Its methods throw `restic.*`. */
 export class RepositoryContent {
   constructor(
     readonly stored: DataContent,
@@ -36,9 +36,9 @@ export class RepositoryContent {
     return this.origin.bucket;
   }
 
-  /** Otherwise it is a dump or a mounted file. */
+  /** Otherwise it is a dump, an image or a mounted file. */
   get isFolder(): boolean {
-    return !isPlainContent(this.summary.folder) && this.origin.mounted?.Type !== 'file';
+    return !isStreamed(this.summary.folder) && this.origin.mounted?.Type !== 'file';
   }
 
   /** Reads all of it on this machine. */
@@ -94,7 +94,7 @@ export class RepositoryContent {
     const { stored, origin } = this;
     const { mounted, isPodman } = origin;
     const reader = this.reader();
-    if (isPlainContent(this.summary.folder)) return reader.bytes('', stored.bytes);
+    if (isStreamed(this.summary.folder)) return reader.bytes('', stored.bytes);
     if (mounted?.Type === 'file') return engineTar(reader.singleFile(), () => true, isPodman);
     if (names === undefined) return engineTar(reader.whole(), this.filter(), isPodman);
     return reusingLastRead(JSON.stringify([stored, origin, names]), () =>

@@ -6,7 +6,13 @@ import { JoinedTar } from '../../../../shared/tar/joinedTar';
 import { streamArchive } from '../../../archive/archiveWriter';
 import type { ContentWriter, SwarmArchiveWriter } from '../../../archive/archiveWriter';
 import type { SwarmHead } from '../../../archive/headReader';
-import { contentFolders, dataOf, FORMAT_VERSION, isPlainContent } from '../../../archive/layout';
+import {
+  contentFolders,
+  dataOf,
+  FORMAT_VERSION,
+  isPlainContent,
+  isStreamed,
+} from '../../../archive/layout';
 import type { SwarmManifest, SwarmSummary } from '../../../archive/layout';
 import { walkSwarmArchive } from '../../../archive/walkArchive';
 import { TAR_END } from './engineTar';
@@ -34,7 +40,7 @@ async function rewrite(
     async head(head) {
       const manifest = await writeHead(archive, head);
       const contents = repositoryContents(head, summary.incremental, data, context);
-      for (const folder of contentFolders(manifest).slice(0, dataOf(manifest).length)) {
+      for (const folder of contentFolders(manifest).slice(0, dataOf(head.manifest).length)) {
         const writer = archive.content(folder);
         for await (const chunk of contents.get(folder)?.read('Reading') ?? [])
           await writer.write(chunk);
@@ -74,7 +80,8 @@ async function writeHead(archive: SwarmArchiveWriter, head: SwarmHead): Promise<
 }
 
 async function endContent(writer: ContentWriter, folder: string, problem: string | undefined) {
-  if (!isPlainContent(folder))
-    await writer.write(problem === undefined ? TAR_END : await new JoinedTar(folder).giveUp());
+  if (problem !== undefined && !isPlainContent(folder))
+    await writer.write(await new JoinedTar(folder).giveUp());
+  else if (!isStreamed(folder)) await writer.write(TAR_END);
   await writer.end(problem);
 }

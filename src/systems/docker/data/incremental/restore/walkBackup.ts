@@ -6,7 +6,7 @@ import { asError } from '../../../../../core/util/catchErrors';
 import { EntryChecker } from '../../../../shared/tar/entryChecker';
 import { InnerTar } from '../../../archive/contentVerifier';
 import type { SwarmHead } from '../../../archive/headReader';
-import { isPlainContent } from '../../../archive/layout';
+import { isStreamed } from '../../../archive/layout';
 import { readSwarmHead, walkSwarmArchive, type WalkHandlers } from '../../../archive/walkArchive';
 import { TAR_END } from './engineTar';
 import { repositoryContents, type RepositoryContents } from './repositoryContent';
@@ -75,7 +75,7 @@ export async function walkContents(
     const sink = await handlers.content(folder);
     if (sink === undefined) continue;
     const checker = new EntryChecker(folder, handlers.limits);
-    const tar = isPlainContent(folder)
+    const tar = isStreamed(folder)
       ? undefined
       : new InnerTar(folder, (entry) => checker.check(entry));
     try {

@@ -1,0 +1,70 @@
+import type { Amount, Inventory, Loss, LossCause } from '../inventory';
+
+/** A place as its last good backup has it. It has a `cause` if it was lost before the previous backup. */
+export type State = Omit<Loss, 'cause'> & { cause?: string };
+
+interface Comparison {
+  /** What the previous backup has stored, and what the new one has. */
+  before: Inventory['stored'];
+  now: Inventory['stored'];
+  /** Whether the new backup did not try to read a place, or failed to. */
+  isUnread(id: string): boolean;
+}
+
+/** With fewer files and bytes, large changes are ordinary. */
+const NOTABLE = { files: 10, bytes: 100_000 };
+
+/** Returns the places that a new backup does not have as they were. */
+export function findLosses(states: readonly State[], comparison: Comparison): Loss[] {
+  const { before, now } = comparison;
+  const data = states.filter(({ cause, bytes }) => cause === undefined && bytes > 0);
+  const isAllGone = data.length > 0 && data.every(({ id }) => !now[id] && !comparison.isUnread(id));
+  const usedDisks = new Set(Object.values(now).map(({ mount }) => mount));
+  const absenceOf = ({ id, cause, mount = '/' }: State): string => {
+    if (comparison.isUnread(id)) return cause ?? 'gone';
+    if (cause === 'allGone' || (cause === undefined && isAllGone)) return 'allGone';
+    return mount === '/' || usedDisks.has(mount) ? 'gone' : 'unmounted';
+  };
+  return states.flatMap((was): Loss[] => {
+    const amount = now[was.id];
+    if (amount === undefined) return [{ ...was, cause: absenceOf(was) }];
+    const cause = causeOf(was, amount, before[was.id]);
+    if (cause === undefined) return [];
+    return [{ ...was, cause, left: Math.min(was.left ?? Infinity, sizeOf(amount, was)) }];
+  });
+}
+
+/** @param between what the previous backup has of it */
+function causeOf(was: State, now: Amount, between?: Amount): LossCause | undefined {
+  if (hasLostMount(was, now)) return 'unmounted';
+  if (isEmptied(was, now)) return 'emptied';
+  if (was.cause === undefined) return undefined;
+  const [size, sizeNow] = [sizeOf(was, was), sizeOf(now, was)];
+  if (was.cause !== 'emptied' || between === undefined)
+    return sizeNow < size / 2 ? 'emptied' : undefined;
+  // What comes back does so at once. What grows slowly is new data.
+  const gained = sizeNow - sizeOf(between, was);
+  return sizeNow >= size * 0.9 && gained >= (size - (was.left ?? 0)) / 2 ? undefined : 'emptied';
+}
+
+function hasLostMount(was: Amount, { mount, inner }: Amount): boolean {
+  if (was.mount !== undefined && mount !== undefined && mount.length < was.mount.length)
+    return true;
+  return inner !== undefined && was.inner?.some((point) => !inner.includes(point)) === true;
+}
+
+/** Projects and namespaces have no bytes. */
+function sizeOf({ files, bytes }: Amount, was: Amount): number {
+  return was.bytes > 0 ? bytes : files;
+}
+
+/** A program that finds its folder empty often writes a few new files. */
+function isEmptied(was: Amount, now: Amount): boolean {
+  if (now.files === 0 || (was.bytes > 0 && now.bytes === 0)) return true;
+  const isReplaced = was.instance && now.instance && was.instance !== now.instance;
+  if (isReplaced && (now.files < was.files * 0.9 || now.bytes < was.bytes * 0.9)) return true;
+  const hadMany = was.files >= NOTABLE.files;
+  if (hadMany && now.files * 2 < was.files && now.bytes * 2 < was.bytes) return true;
+  const isNotable = hadMany || was.bytes >= NOTABLE.bytes || now.files < was.files;
+  return isNotable && now.bytes * 10 < was.bytes;
+}
