@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import * as z from 'zod';
+import { renamesSchema } from '../core/backups/renamesSchema';
 import { CONFIGURATION_FILE } from '../core/config/storedEntry';
-import { CLUSTER_NAME_PATTERN } from '../core/model';
 import type { ClusterRename, ClusterTakeover } from '../core/ports/backupFolder';
 import { tryParse } from '../core/util/catchErrors';
 import { backupFolderError, unlessMissing } from './errors';
@@ -11,11 +11,11 @@ import { RENAMES_FILE, TAKEOVER_FILE } from './names';
 import { replaceFile } from './replaceFile';
 import { makeClusterFolder } from './writer';
 
-const name = z.string().regex(CLUSTER_NAME_PATTERN);
-const renamesSchema = z.array(z.object({ from: name, to: name, at: z.iso.datetime() }));
 const takeoverSchema = z.object({
   awaitsRestore: z.boolean(),
   refilledFrom: z.array(z.string()).optional(),
+  at: z.iso.datetime().optional(),
+  renames: renamesSchema.optional(),
 });
 
 const readText = (path: string) => unlessMissing(readSmallText(path), 'Reading the file', path);

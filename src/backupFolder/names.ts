@@ -35,8 +35,7 @@ export const LAST_SCHEDULED_FILE = '.schedule.json';
 export const UNDELIVERED_FILE = '.undelivered.json';
 /** Records that a cluster was added from a location. */
 export const TAKEOVER_FILE = '.takeover.json';
-/** The file in a backup folder's root that records renamed clusters. */
-export const RENAMES_FILE = '.renames.json';
+export { RENAMES_FILE } from '../core/backups/renamedClusters';
 /** The index of a cluster's backups. */
 export const INDEX_FILE = '.notes';
 

@@ -196,6 +196,8 @@ export const manifestSchema = z.object({
     .optional(),
   /** In a copy's manifest: the ID of the source backup folder. */
   vault: z.string().optional(),
+  /** In a copy's manifest: when that backup folder has added the cluster from a location. */
+  takenOver: z.iso.datetime().optional(),
   /** A pinned backup is never pruned. */
   pin: z.boolean().optional(),
   /** When the backup was last restored. */

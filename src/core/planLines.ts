@@ -35,3 +35,6 @@ export function blockerOf(error: unknown): PlanLine {
   if (!isClusterBackupError(error)) throw error;
   return blocker(error.code, error.message.replace(/\.$/, ''), adviceOf(error));
 }
+
+/** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
+export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';

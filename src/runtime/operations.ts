@@ -53,6 +53,7 @@ import { createBackupFolderOperations } from './calls/backupFolderOperations';
 import { backupFolderOptions } from './storage/backupFolderOptions';
 import { createIncrementalSetupOperations } from './calls/incrementalSetupOperations';
 import { claimData, freeUnusedData, keepDataForTrash } from './storage/unusedData';
+import { warning } from '../core/planLines';
 import { stopAwaitingRestore } from './newMachine/awaitedRestore';
 import { findClustersAt, openClusterAt } from './newMachine/findClusters';
 import { prepareRecoveredCluster } from './newMachine/prepareFolder';
@@ -188,6 +189,10 @@ export function createOperations(options: OperationsOptions) {
           ),
         );
         await reportLostData(made, stored, decryption, context);
+        if (stored.rivals !== undefined)
+          made.items.push(
+            warning('core.severalFolders', 'Check that this is the right backup', stored.rivals),
+          );
         const isNamedFile = stored.copy === undefined && stored.backup?.manifest.id === namedId;
         const isDamaged = made.items.some(({ code }) => isDamageCode(code));
         return isNamedFile || isDamaged

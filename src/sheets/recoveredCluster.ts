@@ -1,6 +1,6 @@
 import type { PolicyBackup } from '../core/backups/policyBackup';
-import { settingName, settingText } from '../core/config/recoveredEntry';
-import type { OffSetting } from '../core/config/recoveredEntry';
+import { settingName, settingText } from '../core/config/offSettings';
+import type { OffSetting } from '../core/config/offSettings';
 import { applicableEntries } from '../core/sheet';
 import type { Table } from '../core/sheet';
 import { MASK } from '../core/util/redact';
@@ -22,7 +22,15 @@ export function offText(off: readonly OffSetting[]): string | undefined {
   if (off.length === 0) return undefined;
   const names = listText([...new Set(off.map(settingName))]);
   const isMasked = off.some(({ value }) => settingText(value).includes(MASK));
-  return `These settings are off: ${names}. To turn one on, check its line in the configuration${isMasked ? `, replace each ${MASK},` : ''} and remove the "//".`;
+  return `These settings are off: ${names}. To turn one on, check its line in the configuration${isMasked ? `, replace each ${MASK},` : ''} and remove the "//". Delete the lines that you don't want.`;
+}
+
+/** Says what follows for a recovery if several backup folders have copied backups under one name. */
+export function rivalsWarning(rivals: string | undefined): string | undefined {
+  return (
+    rivals &&
+    `${rivals} The settings are those of the first. Choose the backup to restore by its ID.`
+  );
 }
 
 export function remarkOf(backup: PolicyBackup, restorable: string | undefined): string {

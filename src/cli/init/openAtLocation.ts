@@ -19,13 +19,14 @@ type Opened = OpenedCluster & { encryption: EncryptionConfig | undefined };
 /**
  * Opens a cluster at a location with the passphrase or key of the options, or asks for the passphrase.
  *
+ * @param options.typed the passphrases that have opened other clusters; a new one is added
  * @throws `core.needsKey`, `core.needsPassphrase`, `openpgp.wrongPassphrase`
  */
 export async function openAtLocation(
   cli: Cli,
   at: string,
   cluster: ClusterAtLocation,
-  { passphraseEnv: env, privateKey }: DecryptionOptions,
+  { passphraseEnv: env, privateKey, typed }: DecryptionOptions & { typed: string[] },
 ): Promise<Opened> {
   const { name } = cluster;
   const operations = await cli.operations();
@@ -56,12 +57,17 @@ export async function openAtLocation(
   }
   if (cluster.encryption === 'none')
     return { stored: undefined, publicKey: undefined, encryption: undefined };
-  for (;;) {
+  for (let tried = 0; ; tried++) {
+    const earlier = typed[tried];
     try {
-      return { ...(await open({ passphrase: await askPassphrase(cli, name) })), encryption };
+      const next = earlier ?? (await askPassphrase(cli, name));
+      const opened = await open({ passphrase: next });
+      if (earlier === undefined) typed.push(next);
+      return { ...opened, encryption };
     } catch (error) {
       if (!hasCode(error, 'openpgp.wrongPassphrase')) throw error;
-      cli.out.alert(`This passphrase does not open ${cluster.sample.name}.`);
+      if (earlier === undefined)
+        cli.out.alert(`This passphrase does not open ${cluster.sample.name}.`);
     }
   }
 }

@@ -6,6 +6,7 @@ import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
 import { isProtection } from '../../core/backups/restorable';
+import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
 import { coreErrors, fromErrorInfo } from '../../core/errors';
@@ -99,6 +100,7 @@ export async function chooseBackup(
   const choice = choose(stored ?? (await listPlatform(cli, command, cluster, at !== undefined)));
   if ('problem' in choice) throw coreErrors.unknownBackup(choice.problem);
   const { used, olderBySeconds, skipped, message, warning } = choice;
+  if (stored !== undefined && used.copyOnly !== undefined) assertNoRivals(cluster, stored);
   if (warning !== undefined) cli.out.alert(warning);
   cli.out.announce(message);
   if (!isStored(used)) cli.chosenBackups.set(used.id, { cluster, hosted: used.onPlatform });
@@ -116,6 +118,15 @@ export async function chooseBackup(
     olderBySeconds,
     skipped: skipped.map((one) => ({ ...one, created: iso(one.created) })),
   };
+}
+
+/** @throws `core.unknownBackup` if the cluster's name stands for the backups of several backup folders */
+function assertNoRivals(cluster: string, { backups }: BackupList): void {
+  const files = backups.filter(isStored).flatMap((one) => one.files);
+  const message = rivalsText(cluster, rivalsOf(files));
+  if (message === undefined) return;
+  const next = "Use the ID of the right backup instead of the cluster's name.";
+  throw coreErrors.unknownBackup({ message, next });
 }
 
 /** Chooses the backup that the cluster's verdict rests on. */

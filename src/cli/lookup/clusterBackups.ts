@@ -30,11 +30,11 @@ export async function listBackupsOf(
   return backupsOfCluster(cluster, locations, cli.context, {
     backupFolder: await cli.services.openFolderOrCopies(cluster.backupFolder, cli.context.log),
     listPlatform,
-    async listLocation(at, { inFolder, isNeeded }) {
+    async listLocation(at, { isNeeded, ...known }) {
       const { unreachable } = memoryOf(cli);
       if (unreachable.has(at)) throw unreachable.get(at);
       const { listLocation } = await import('../../runtime/storage/listLocation');
-      const request = { cluster: cluster.name, inFolder, isNeeded: isNeeded || isPatient };
+      const request = { cluster: cluster.name, ...known, isNeeded: isNeeded || isPatient };
       return listLocation(at, request, cli.context.signal).catch((error: unknown) => {
         if (hasCode(error, 'copies.unreachable')) unreachable.set(at, error);
         throw error;

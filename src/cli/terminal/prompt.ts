@@ -36,15 +36,17 @@ export async function promptLine(
     lines.setPrompt(printable(question));
     lines.prompt();
   }
+  const asked = new AbortController();
   try {
     return await new Promise<string | undefined>((resolve, reject) => {
       const cancel = () => reject(coreErrors.cancelled({ message: 'Cancelled.' }));
-      signal.addEventListener('abort', cancel, { once: true });
+      signal.addEventListener('abort', cancel, { signal: asked.signal });
       lines.once('SIGINT', cancel);
       lines.once('line', resolve);
       lines.once('close', () => resolve(undefined));
     });
   } finally {
+    asked.abort();
     lines.close();
     if (hidden) stderr.write('\n');
   }

@@ -3,12 +3,13 @@ import type { ErrorInfo } from '../errors';
 import type { BackupFile, HostedListing } from '../model';
 import type { PolicyBackup } from './policyBackup';
 import type { BackupFolder, BackupFolderProblem, RunContext, VanishedBackup } from '../ports';
-import type { Undelivered } from '../ports/backupFolder';
+import type { ClusterRename, Undelivered } from '../ports/backupFolder';
 import type { Observations } from './observations';
 import { asCopyAt, factsOfBackup, newerFirst } from './backup';
 import type { Backup } from './backup';
 import { backupsWithPauses } from './backupsWithPauses';
 import { platformBackupsOf } from './platformBackups';
+import { knownRenames } from './renamedClusters';
 import { hasAllData, hasIntactFile, newestRestorable } from './restorable';
 import type { Requirement } from './restorable';
 import { isDatedBy } from './policyBackup';
@@ -55,7 +56,11 @@ export interface BackupSources extends Requirement {
    */
   listLocation(
     at: string,
-    request: { inFolder: readonly BackupFile[]; isNeeded: boolean },
+    request: {
+      inFolder: readonly BackupFile[];
+      isNeeded: boolean;
+      renames: readonly ClusterRename[];
+    },
   ): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[] }>;
   /** Set if the backups on the platform are wanted. */
   listPlatform?: (() => Promise<HostedListing>) | undefined;
@@ -124,12 +129,13 @@ export async function listClusterBackups(
   const withDamagedCopy = inFolder.filter(({ manifest }) =>
     manifest.copies?.some((one) => one.damaged),
   );
+  const renames = folder ? await knownRenames(backupFolder, cluster).catch(() => []) : [];
   const copies = await Promise.all(
     sources.locations.map(async (location) => {
       const listed = await attempt(
         'location',
         location,
-        sources.listLocation(location, { inFolder, isNeeded }),
+        sources.listLocation(location, { inFolder, isNeeded, renames }),
       );
       addProblems('copy', listed?.problems ?? []);
       return (listed?.files ?? []).map((file) => asCopyAt(location, file, withDamagedCopy));

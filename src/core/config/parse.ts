@@ -13,6 +13,8 @@ import type { SystemDefinition } from '../ports';
 import { writtenBackupFolder } from './backupFolderField';
 import type { BackupFolderSettings } from './backupFolderField';
 import { duplicateFieldProblems } from './duplicateFields';
+import { offSettingsIn } from './offInEntry';
+import type { OffSetting } from './offSettings';
 import { findDuplicateFields, lineCounter, nodeAt, parseJsonc } from './textFile';
 import { closestName, schemaProblems } from './schemaProblems';
 import { policyWarnings, policyErrors } from './policy';
@@ -46,6 +48,8 @@ export interface ClusterConfig {
   policy?: PolicyConfig;
   /** The system's own fields. */
   connection: Record<string, unknown>;
+  /** The settings that are still off after a recovery. */
+  off?: OffSetting[];
 }
 
 export interface ParsedConfig {
@@ -96,13 +100,14 @@ export function parseConfig(source: string, file: string, options: ParseOptions)
   const invalidOffset = text.indexOf('\ufffd');
   if (invalidOffset >= 0)
     warn(invalidOffset, 'This character is not UTF-8: save the file as UTF-8.');
-  parseClusters({ tree, file, options, lineOf, report, warn }, result.clusters);
+  parseClusters({ text, tree, file, options, lineOf, report, warn }, result.clusters);
   return result;
 }
 
 type Report = (offset: number, message: string, cluster?: string) => void;
 
 interface ParseContext {
+  text: string;
   tree: Node;
   file: string;
   options: ParseOptions;
@@ -138,7 +143,9 @@ function parseClusters(reading: ParseContext, clusters: ClusterConfig[]): void {
   for (const [name, entry] of Object.entries(entries as Record<string, unknown>)) {
     if (unusable.has(name)) continue;
     const cluster = parseCluster(reading, headResult.data as Defaults, name, entry);
-    if (cluster !== undefined) clusters.push(cluster);
+    const node = nodeAt(tree, ['clusters', name]);
+    const off = node === undefined ? [] : offSettingsIn(reading.text, node);
+    if (cluster !== undefined) clusters.push({ ...cluster, ...(off.length > 0 && { off }) });
   }
   warnOfSharedFolders(reading, clusters);
 }

@@ -1,19 +1,14 @@
-import type { JSONPath } from 'jsonc-parser';
 import * as z from 'zod';
 import { locationText } from '../copies/copyAddress';
 import type { SetupQuestion, SystemDefinition } from '../ports';
 import { addCluster } from './edit';
+import { OFF_MARK, settingText } from './offSettings';
+import type { OffSetting } from './offSettings';
 import { clusterSchema } from './schema';
 import { HOOK_LISTS } from './secrets';
 import { nodeAt, parseJsonc } from './textFile';
 
 type Fields = Record<string, unknown>;
-
-/** A setting that is written as a comment. A number at the end of its path stands for a row of a list. */
-export interface OffSetting {
-  path: JSONPath;
-  value: unknown;
-}
 
 /** A stored entry, sorted by what it may do if it is hostile. */
 export interface SortedEntry {
@@ -102,19 +97,6 @@ export function hasAddress(fields: Readonly<Fields>): boolean {
   return ADDRESS_FIELDS.some((field) => field in fields);
 }
 
-/** Returns a value as JSON on one line, without characters that could end a comment or hide text. */
-export function settingText(value: unknown): string {
-  return JSON.stringify(value).replace(
-    /[^ -~]/g,
-    (one) => `\\u${one.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
-}
-
-/** Returns the name of a setting for people: `policy.after`. */
-export function settingName({ path }: OffSetting): string {
-  return settingText(path.filter((part) => typeof part === 'string').join('.')).slice(1, -1);
-}
-
 /**
  * Adds a cluster's entry. Each setting that is off becomes a comment at its own place, so that removing the `//` turns it on.
  *
@@ -134,7 +116,7 @@ export function addRecoveredCluster(
     const parent = tree && nodeAt(tree, ['clusters', name, ...path.slice(0, -1)]);
     if (parent === undefined) continue;
     const key = path.at(-1);
-    const line = `// ${typeof key === 'string' ? `${settingText(key)}: ` : ''}${settingText(value)},`;
+    const line = `// ${typeof key === 'string' ? `${settingText(key)}: ` : ''}${settingText(value)}, ${OFF_MARK}`;
     const start = parent.offset + 1;
     if (linesAt.get(start)?.push(line) === undefined) linesAt.set(start, [line]);
   }

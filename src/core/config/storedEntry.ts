@@ -3,16 +3,22 @@ import * as z from 'zod';
 import type { SystemDefinition } from '../ports';
 import { defined } from '../util/defined';
 import { MASK, maskSharePasswords } from '../util/redact';
+import { withSetting } from './offInEntry';
 import type { ClusterConfig } from './parse';
 
 /** The name of the encrypted file in a cluster's folder. Earlier versions ignore hidden files. */
 export const CONFIGURATION_FILE = '.configuration';
+/** Its name at a location that also has the copies of another backup folder. */
+export const configurationFileOf = (folderId: string): string =>
+  `${CONFIGURATION_FILE}-${folderId}`;
 export const MAX_CONFIGURATION_BYTES = 1 << 20;
 
 /** A cluster's settings as they are stored with its backups. `entry` is not validated, because it may be hostile. */
 export const storedConfigurationSchema = z.object({
   version: z.literal(1),
   written: z.iso.datetime(),
+  /** The ID of the backup folder. */
+  vault: z.string().optional(),
   entry: z.record(z.string(), z.unknown()),
 });
 export type StoredConfiguration = z.infer<typeof storedConfigurationSchema>;
@@ -25,14 +31,16 @@ export function storedEntryOf(
   const { copies, drill, ...policy } = config.policy ?? {};
   const isDefault = ([field, value]: [string, unknown]) =>
     isDeepStrictEqual(z.safeParse(system.schema.shape[field] as z.ZodType, undefined).data, value);
-  return withoutSecrets({
+  const entry = {
     system: config.system,
     ...Object.fromEntries(Object.entries(config.connection).filter((one) => !isDefault(one))),
     ...(config.isDefaultBackupFolder !== true && { backupFolder: config.backupFolder }),
     encryption: config.encryption,
     ...defined({ copies, drill }),
     ...(Object.keys(policy).length > 0 && { policy }),
-  });
+  };
+  // Those that are off are stored too, so that a second recovery still lists them.
+  return withoutSecrets((config.off ?? []).reduce<unknown>(withSetting, entry) as object);
 }
 
 function withoutSecrets(object: object): Record<string, unknown> {
@@ -52,7 +60,7 @@ function maskField(field: string, value: unknown): unknown {
   if (field === 'command' || field === 'load')
     return maskWords(value.match(SHELL_WORD) ?? []).join(' ');
   // For most services, the path is the secret.
-  if (field === 'webhook') return `${new URL(value).origin}/${MASK}`;
+  if (field === 'webhook') return URL.canParse(value) ? `${new URL(value).origin}/${MASK}` : MASK;
   return addressWithoutSecrets(value);
 }
 

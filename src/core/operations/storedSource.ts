@@ -23,6 +23,8 @@ export interface StoredSource {
   outdatedManifest?: Manifest | undefined;
   /** The address of the location, if a copy is read. */
   copy?: string;
+  /** See `rivalsText`. Only set for a backup that is only a copy. */
+  rivals?: string | undefined;
   open(): Promise<Readable>;
   /** Opens the repositories next to the file, for an incremental backup. Absent for standard input. */
   openData?: (keys: { encryptor: Encryptor; decryption: DecryptionSecrets }) => Promise<DataReader>;

@@ -63,6 +63,10 @@ export interface ClusterTakeover {
   awaitsRestore: boolean;
   /** The IDs of lost backup folders whose backups were downloaded, so that their copies are now ours. */
   refilledFrom?: string[] | undefined;
+  /** When the cluster was added, in ISO 8601. */
+  at?: string | undefined;
+  /** As the location has recorded them. They only say where to look, and never allow a deletion. */
+  renames?: ClusterRename[] | undefined;
 }
 
 export interface ClusterRename {

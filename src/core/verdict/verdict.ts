@@ -1,5 +1,6 @@
 import { pickNextStep, type Advice } from '../advice';
 import { counted } from '../../text/figures';
+import type { OffSetting } from '../config/offSettings';
 import type { PolicyConfig } from '../config/policy';
 import { locationsOf, locationText } from '../copies/copyAddress';
 import { protectionOf, reasonsOf } from '../protection/protection';
@@ -14,6 +15,7 @@ import type { BackupList, UnknownPart } from '../backups/backupList';
 import { MIN_RUN_MS } from '../schedule/scheduleRunner';
 import { keysChangedReason, unopenedReason } from './keyReasons';
 import { notRunningReason } from './notRunning';
+import { settingsOffReason } from './settingsOff';
 import { unreadDataReason } from './unreadData';
 import { undeliveredReasons } from './undelivered';
 import { hasIntactFile, isProtection, newestRestorable } from '../backups/restorable';
@@ -48,6 +50,7 @@ export interface VerdictReason {
     | 'undated'
     | 'overdue'
     | 'notRunning'
+    | 'settingsOff'
     | 'notOpened'
     | 'keysChanged'
     | 'dataUnread'
@@ -71,6 +74,7 @@ export interface JudgedCluster {
   key: string;
   policy?: PolicyConfig | undefined;
   selection?: Selection | undefined;
+  off?: OffSetting[] | undefined;
   /** See `Observations.existing`, from which `verdictOf` takes it. */
   existing?: string[] | undefined;
 }
@@ -123,6 +127,7 @@ export function verdictOf<B extends PolicyBackup>(
     unreadDataReason(backup, list.backups, cluster.policy, now),
     ...copyReasons(list, cluster, now),
     ...undeliveredReasons(list, cluster.name),
+    settingsOffReason(cluster.off),
     // Last, so that they hide no new problem.
     ...unprotected.filter(({ code }) => LASTING.has(code)),
   ]);
@@ -227,7 +232,10 @@ function onlyCopyReason(
 ): VerdictReason | undefined {
   const { intactCopy, copyOnly } = backup;
   if (intactCopy === undefined || (isVerified(backup) && copyOnly === undefined)) return undefined;
-  const text = `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
+  const text =
+    copyOnly === 'deleted'
+      ? `Only the copy at ${locationText(intactCopy)} has ${backupName(backup)}. It is intact, and can be restored from there.`
+      : `The backup folder has no intact ${backup.incremental ? 'data' : 'file'} of ${backupName(backup)}. Its copy at ${locationText(intactCopy)} is used.`;
   const isLost = backup.missing || backup.copyOnly !== undefined;
   const next = isLost ? `To get it back, run "cluster-backup refill ${name}". ${backUp}` : backUp;
   return { code: 'onlyCopy', label: 'only a copy', text, next };

@@ -1,3 +1,4 @@
+import { knownRenames } from '../../core/backups/renamedClusters';
 import { assertLocationResponds, listLocation } from '../storage/listLocation';
 import { locationText } from '../../core/copies/copyAddress';
 import { toErrorInfo } from '../../core/errors';
@@ -125,10 +126,12 @@ export function createCopyOperations({ record }: Runtime) {
       { log, signal }: Pick<RunContext, 'log' | 'signal'>,
     ) {
       // The copies matter most when the backup folder can't be read, which the caller reports.
-      const inFolder = await openBackupFolder(backupFolderOptions(backupFolder, log))
+      const folder = openBackupFolder(backupFolderOptions(backupFolder, log));
+      const known = await folder
         .list(cluster)
-        .catch(() => []);
-      const listed = await listLocation(at, { cluster, inFolder, isNeeded: true }, signal);
+        .then(async (inFolder) => ({ inFolder, renames: await knownRenames(folder, cluster) }))
+        .catch(() => ({ inFolder: [] }));
+      const listed = await listLocation(at, { cluster, ...known, isNeeded: true }, signal);
       const problems = listed.problems.map(({ path, error }) => ({
         path,
         error: toErrorInfo(error),

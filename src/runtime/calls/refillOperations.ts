@@ -21,6 +21,7 @@ import { applicableEntries } from '../../core/sheet';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 import { backupsOfCluster } from '../cluster/clusterBackups';
 import type { ListedCluster } from '../cluster/clusterBackups';
+import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { listLocation } from '../storage/listLocation';
 import { openCopyLocation } from '../storage/openFolderOrCopies';
 import { openCopy } from '../reading/backupFiles';
@@ -60,12 +61,15 @@ export function createRefillOperations(runtime: Runtime) {
     ): Promise<FolderRefillPlan> {
       const backupFolder = openBackupFolder(backupFolderOptions(cluster.backupFolder, context.log));
       const { backups, unknown } = await backupsOfCluster(cluster, 'always', context, {
-        listLocation: (at, { inFolder }) =>
-          listLocation(at, { cluster: cluster.name, inFolder, isNeeded: true }, context.signal),
+        listLocation: (at, request) =>
+          listLocation(at, { ...request, cluster: cluster.name, isNeeded: true }, context.signal),
       });
       const notMounted = unknown.find(({ what }) => what === 'backupFolder')?.error;
       if (notMounted && notMounted.code !== 'vault.notMounted') throw fromErrorInfo(notMounted);
       const stored = backups.filter(isStored);
+      const rivals = rivalsText(cluster.name, rivalsOf(stored.flatMap(({ files }) => files)));
+      if (rivals !== undefined)
+        context.log.warn(`${rivals} A refill downloads the backups of all of them.`);
       const ofFiles = planRefill(stored, { folderId: await backupFolder.id?.(), all });
       const onUnknown = ({ path }: Copy, error: ErrorInfo) =>
         void unknown.push({ what: 'copy', where: path, error });

@@ -54,11 +54,16 @@ export function schedulesExports({ system, policy }: ListedCluster): boolean {
 
 /** Returns what `verdictOf` needs of a cluster. A schedule of exports says nothing about how recent a backup must be. */
 export function judgedCluster(
-  cluster: ListedCluster & Pick<ClusterConfig, 'connection'>,
+  cluster: ListedCluster & Pick<ClusterConfig, 'connection' | 'off'>,
 ): JudgedCluster {
   const policy = schedulesExports(cluster) ? undefined : cluster.policy;
   const selection = selectionOf(cluster);
-  return { name: cluster.name, key: policyKey(cluster), policy, ...defined({ selection }) };
+  return {
+    name: cluster.name,
+    key: policyKey(cluster),
+    policy,
+    ...defined({ selection, off: cluster.off }),
+  };
 }
 
 /** Returns what a cluster's entry says about the contents of its backups, if its type has such fields. */

@@ -1,27 +1,24 @@
-import { Readable } from 'node:stream';
 import { listCopyFiles } from '../../backupFolder/copies/listCopies';
-import { isStoredVersion } from '../../backupFolder/copies/copyVersions';
 import { openCopies } from '../../backupFolder/copies/openCopies';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { backupsOf, factsOfBackup } from '../../core/backups/backup';
 import type { PolicyBackup } from '../../core/backups/policyBackup';
 import { newestRestorable } from '../../core/backups/restorable';
-import { configErrors } from '../../core/config/configErrors';
-import {
-  CONFIGURATION_FILE,
-  MAX_CONFIGURATION_BYTES,
-  storedConfigurationSchema,
-} from '../../core/config/storedEntry';
+import { clusterOfCopy, previousNamesOf, renamesTo } from '../../core/backups/renamedClusters';
+import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import type { StoredConfiguration } from '../../core/config/storedEntry';
 import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddress';
 import { coreErrors, hasCode, messageOf, throwIfCancelled } from '../../core/errors';
 import { CLUSTER_NAME_PATTERN } from '../../core/model';
 import type { Manifest } from '../../core/model';
 import { isIntactCopy, readCopy } from '../../core/operations/copy/copyFiles';
+import { readRenamesAt } from '../../core/operations/copy/copyRenames';
 import { hiddenTexts, unreadableTexts } from '../../core/operations/copy/copyText';
 import type { CopyStore, DecryptionSecrets, RunContext, StoredCopy } from '../../core/ports';
+import type { ClusterRename } from '../../core/ports/backupFolder';
 import { truncatedListText } from '../../text/figures';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
+import { readStoredConfiguration } from './readConfiguration';
 
 /** A cluster that has backups at a location. All of it is as the manifests there claim. */
 export interface ClusterAtLocation {
@@ -29,8 +26,12 @@ export interface ClusterAtLocation {
   system: string;
   /** Newest first. */
   backups: PolicyBackup[];
-  /** The ID of the backup that a restore would use. */
+  /** The ID of the backup that a restore would use. Undefined with `rivals`, because the user has to choose. */
   restorable: string | undefined;
+  /** See `rivalsText`. The settings are then those of the backup folder that began first. */
+  rivals: string | undefined;
+  /** Those that have led to its name. */
+  renames: ClusterRename[];
   /** The intact file of that backup, or else the newest. A passphrase is tested on it. */
   sample: StoredCopy;
   encryption: Manifest['encryption']['kind'];
@@ -45,9 +46,6 @@ export interface OpenedCluster {
   /** Armored: the public part of the private key that has opened the backup. */
   publicKey: string | undefined;
 }
-
-/** How many of the oldest and of the newest versions of a configuration are tried. */
-const MAX_VERSIONS = 5;
 
 async function withStore<T>(at: string, work: (store: CopyStore) => Promise<T>): Promise<T> {
   const store = withCopyTimeouts(await openCopies(at), locationText(at));
@@ -64,17 +62,26 @@ export async function findClustersAt(
   { signal, clock, log, progress }: RunContext,
 ): Promise<ClusterAtLocation[]> {
   progress({ phase: `Listing ${locationText(at)}` });
-  const { listing } = await withStore(at, (store) => listCopyFiles(store, { address: at, signal }));
+  const { listing, renames } = await withStore(at, async (store) => ({
+    ...(await listCopyFiles(store, { address: at, signal })),
+    renames: await readRenamesAt(store, signal).catch((error: unknown) => {
+      throwIfCancelled(signal);
+      log.warn(`It is not known whether clusters were renamed. ${messageOf(error)}`);
+      return [];
+    }),
+  }));
   const files = listing.copies.map(({ backup }) => backup);
   for (const text of [...hiddenTexts(at, files), ...unreadableTexts(at, listing.unreadable)])
     log.warn(text);
   const folderOf = ({ name }: StoredCopy) => name.slice(0, Math.max(0, name.lastIndexOf('/')));
-  const folders = [...new Set(listing.copies.map(folderOf))].sort();
+  const clusterOf = (one: StoredCopy) => clusterOfCopy(renames, folderOf(one), one.backup.manifest);
+  const folders = [...new Set(listing.copies.map(clusterOf))].sort();
   const names = folders.filter((name) => CLUSTER_NAME_PATTERN.test(name));
   const found = names.flatMap((name): ClusterAtLocation[] => {
-    const copies = listing.copies.filter((one) => folderOf(one) === name);
+    const copies = listing.copies.filter((one) => clusterOf(one) === name);
     const backups = backupsOf(copies.map(({ backup }) => backup));
-    const restorable = newestRestorable(backups, {}, clock.now());
+    const rivals = rivalsOf(copies.map(({ backup }) => backup));
+    const restorable = rivals[0]?.newest ?? newestRestorable(backups, {}, clock.now());
     const sample =
       copies.find(({ backup }) => backup === restorable?.files[0]) ?? copies.find(isIntactCopy);
     if (sample === undefined) {
@@ -90,7 +97,9 @@ export async function findClustersAt(
         name,
         system: system.kind,
         backups: backups.map(factsOfBackup),
-        restorable: restorable?.id,
+        restorable: rivals.length > 0 ? undefined : restorable?.id,
+        rivals: rivalsText(name, rivals),
+        renames: renamesTo(renames, name),
         sample,
         encryption: encryption.kind,
         isBackupFolder: !isRemote(at) && copies.every(({ backup }) => !backup.manifest.vault),
@@ -135,76 +144,14 @@ export function openClusterAt(
         log.warn(`${cluster.sample.name} could not be opened. ${messageOf(error)}`);
       });
     const [key] = encryption?.kind === 'openpgp' ? encryption.publicKeys : [];
+    const names = [
+      cluster.name,
+      ...previousNamesOf(cluster.renames, cluster.name).reverse(),
+    ] as const;
+    const { vault } = cluster.sample.backup.manifest;
     return {
-      stored: await readStoredConfiguration(store, cluster.name, decryption, context),
+      stored: await readStoredConfiguration(store, { names, vault, decryption }, context),
       publicKey: typeof key === 'string' ? key : undefined,
     };
   });
-}
-
-/** If the current file was deleted or overwritten, a bucket may still have a version that opens. */
-async function readStoredConfiguration(
-  store: CopyStore,
-  cluster: string,
-  decryption: DecryptionSecrets,
-  { signal, log }: RunContext,
-): Promise<StoredConfiguration | undefined> {
-  const name = `${cluster}/${CONFIGURATION_FILE}`;
-  let failure: unknown;
-  const tryRead = async (version?: string) => {
-    try {
-      const message = await readUpToLimit(await store.read(name, signal, undefined, version));
-      const plain = await (await loadEncryptor()).decrypt(Readable.from([message]), decryption);
-      return parseConfiguration(await readUpToLimit(plain));
-    } catch (error) {
-      throwIfCancelled(signal);
-      if (hasCode(error, 'copies.unreachable')) throw error;
-      if (!hasCode(error, 'copies.notThere')) failure ??= error;
-      return undefined;
-    }
-  };
-  const current = await tryRead();
-  if (current !== undefined) return current;
-  // The listing of the backups has already reported why versions can't be listed.
-  const listed = (await store.listVersions?.(cluster, signal).catch(() => [])) ?? [];
-  const hidden = listed
-    .filter((one) => one.name === name && !one.isCurrent)
-    .filter(isStoredVersion);
-  const newestFirst = hidden.map(({ id }) => id).reverse();
-  for (const version of new Set([
-    ...newestFirst.slice(0, MAX_VERSIONS),
-    ...newestFirst.slice(-MAX_VERSIONS),
-  ])) {
-    const stored = await tryRead(version);
-    if (stored === undefined) continue;
-    log.warn(
-      `The stored configuration of "${cluster}" was deleted or overwritten. An older version is used.`,
-    );
-    return stored;
-  }
-  if (failure !== undefined)
-    log.warn(`The stored configuration of "${cluster}" is not used. ${messageOf(failure)}`);
-  return undefined;
-}
-
-function parseConfiguration(bytes: Buffer): StoredConfiguration {
-  try {
-    const stored = storedConfigurationSchema.parse(JSON.parse(bytes.toString()));
-    // A value that is nested too deeply fails here, and not when it is shown.
-    JSON.stringify(stored);
-    return stored;
-  } catch {
-    throw configErrors.invalid({ message: 'It is not valid, or is from a newer version.' });
-  }
-}
-
-async function readUpToLimit(stream: Readable): Promise<Buffer> {
-  const chunks: Buffer[] = [];
-  let bytes = 0;
-  for await (const chunk of stream as AsyncIterable<Buffer>) {
-    if ((bytes += chunk.length) > MAX_CONFIGURATION_BYTES)
-      throw configErrors.tooLarge({ message: 'It has more than 1 MiB.' });
-    chunks.push(chunk);
-  }
-  return Buffer.concat(chunks);
 }

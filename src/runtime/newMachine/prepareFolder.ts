@@ -8,12 +8,14 @@ import { isProtection } from '../../core/backups/restorable';
 import { configErrors } from '../../core/config/configErrors';
 import type { ClusterConfig } from '../../core/config/parse';
 import type { RunContext } from '../../core/ports';
+import type { ClusterRename } from '../../core/ports/backupFolder';
 import { backupFolderOptions } from '../storage/backupFolderOptions';
 
 export interface RecoveredFolder {
   config: Pick<ClusterConfig, 'name' | 'backupFolder' | 'encryption'>;
   /** The IDs of the cluster's backups at the location. */
   ids: readonly string[];
+  renames: ClusterRename[];
   /** It is saved as the first of the configured `publicKeys`. */
   publicKey: string | undefined;
 }
@@ -24,8 +26,8 @@ export interface RecoveredFolder {
  * @throws `config.nameTaken` if the folder has only other backups of that name, `config.notWritten`, `vault.…`
  */
 export async function prepareRecoveredCluster(
-  { config: { name, backupFolder: folder, encryption }, ids, publicKey }: RecoveredFolder,
-  { log }: RunContext,
+  { config: { name, backupFolder: folder, encryption }, ids, renames, publicKey }: RecoveredFolder,
+  { clock, log }: RunContext,
 ): Promise<void> {
   const backupFolder = openBackupFolder(backupFolderOptions(folder, log));
   const existing = backupsOf(await backupFolder.list(name)).filter(isProtection);
@@ -39,7 +41,11 @@ export async function prepareRecoveredCluster(
     encryption !== 'none' && 'publicKeys' in encryption ? encryption.publicKeys : [];
   if (keyFile !== undefined && publicKey !== undefined) await savePublicKey(keyFile, publicKey);
   await backupFolder.assertWritable();
-  await writeTakeover(join(folder, name), { awaitsRestore: true });
+  await writeTakeover(join(folder, name), {
+    awaitsRestore: true,
+    at: clock.now().toISOString(),
+    renames,
+  });
 }
 
 async function savePublicKey(file: string, key: string): Promise<void> {

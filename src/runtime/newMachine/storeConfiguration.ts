@@ -1,6 +1,7 @@
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { openBackupFolder } from '../../backupFolder/backupFolder';
 import { readTakeover, writeConfiguration } from '../../backupFolder/clusterRecords';
 import { storedEntryOf } from '../../core/config/storedEntry';
 import type { StoredConfiguration } from '../../core/config/storedEntry';
@@ -10,6 +11,7 @@ import { armor } from '../../openpgp/armor';
 import { systemById } from '../../systems/registry';
 import { loadEncryptor } from '../cluster/createClusterDependencies';
 import type { ResolvedCluster } from '../cluster/resolvedCluster';
+import { backupFolderOptions } from '../storage/backupFolderOptions';
 
 /**
  * Stores a cluster's configuration next to its backups, with their encryption. Without encryption none is stored, because
@@ -23,11 +25,12 @@ export async function storeConfiguration(
   const system = systemById(connected.system);
   try {
     if (encryption.kind === 'none') return await writeConfiguration(folder, undefined);
-    // Until the restore, a location keeps the lost machine's configuration, which also has the settings that are off here.
+    // Until the restore, only the lost machine's configuration describes the backups.
     if (!config || !system || (await readTakeover(folder))?.awaitsRestore) return;
     const stored: StoredConfiguration = {
       version: 1,
       written: clock.now().toISOString(),
+      vault: await openBackupFolder(backupFolderOptions(backupFolder, log)).id?.(),
       entry: storedEntryOf(config, system),
     };
     const plain = Readable.from([Buffer.from(JSON.stringify(stored, undefined, 2))]);

@@ -1,6 +1,8 @@
 import type { Readable } from 'node:stream';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { asCopyAt, backupsOf, idsOf, isUsableFile } from '../../core/backups/backup';
+import { knownRenames } from '../../core/backups/renamedClusters';
+import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { isRemote, joinAddress, locationText, nameInAddress } from '../../core/copies/copyAddress';
 import { copyName } from '../../core/copies/copyNames';
 import { coreErrors, throwIfCancelled, toErrorInfo } from '../../core/errors';
@@ -11,6 +13,7 @@ import { verificationOfDamage } from '../../core/operations/verify/recordDamage'
 import { folderSource } from '../../core/operations/storedSource';
 import type { StoredSource } from '../../core/operations/storedSource';
 import type { BackupFolder, RunContext } from '../../core/ports';
+import type { ClusterRename } from '../../core/ports/backupFolder';
 import type { BackupRef } from '../cluster/createClusterDependencies';
 import { listLocation } from '../storage/listLocation';
 import { openCopyLocation, openFolderOrCopies } from '../storage/openFolderOrCopies';
@@ -27,6 +30,8 @@ export interface BackupFiles {
   backupFolder: BackupFolder;
   /** The file that the reference names, in any state. Undefined if the backup exists only at other locations. */
   named: BackupSource | undefined;
+  /** Whether `usable` has found no file of the cluster in the backup folder. */
+  hasOnlyCopies(): boolean;
   /**
    * Yields the files that are not known to be missing or damaged: those in the backup folder, then the copies. The
    * locations are listed only when a copy is needed.
@@ -59,6 +64,8 @@ export async function findBackupFiles(
     backupsOf(files).find(({ ids }) => ids.includes(ref.id))?.files ?? [];
   let known = named === undefined ? [] : [named];
   let copies: Promise<BackupFile[][]> | undefined;
+  let hasOnlyCopies = false;
+  let rivals: string | undefined;
 
   function sourceOf(file: BackupFile): BackupSource {
     const { location, manifest } = file;
@@ -77,6 +84,7 @@ export async function findBackupFiles(
       backup: { ...file, manifest: { ...manifest, cluster: cluster ?? manifest.cluster } },
       copy: location,
       inFolder: recordedIn,
+      rivals: recordedIn === undefined ? rivals : undefined,
       open: () => openCopy(location, file),
     };
     const onDamage = (damage: ErrorInfo) =>
@@ -100,14 +108,20 @@ export async function findBackupFiles(
     }
     if (named !== undefined) yield* unseen([named]);
     const all = await own.all();
+    hasOnlyCopies = all.length === 0;
     known = filesOfState(all);
     yield* unseen(known);
     if (cluster === undefined) return;
     const recorded = known.flatMap(({ manifest }) => manifest.copies?.map(({ at }) => at) ?? []);
     const locations = new Set([...recorded, ...(ref.locations ?? [])]);
     locations.delete(ref.backupFolder);
-    copies ??= Promise.all(Array.from(locations, (at) => listCopiesAt(at, cluster, all, context)));
-    known = filesOfState([...all, ...(await copies).flat()]);
+    const renames =
+      folderError === undefined ? await knownRenames(backupFolder, cluster).catch(() => []) : [];
+    const request = { cluster, inFolder: all, renames };
+    copies ??= Promise.all(Array.from(locations, (at) => listCopiesAt(at, request, context)));
+    const listed = (await copies).flat();
+    rivals = rivalsText(cluster, rivalsOf(listed));
+    known = filesOfState([...all, ...listed]);
     yield* unseen(known);
   }
 
@@ -126,7 +140,14 @@ export async function findBackupFiles(
     return lastResort();
   }
 
-  return { backupFolder, named: named && sourceOf(named), usable, lastResort, any };
+  return {
+    backupFolder,
+    named: named && sourceOf(named),
+    hasOnlyCopies: () => hasOnlyCopies,
+    usable,
+    lastResort,
+    any,
+  };
 }
 
 /** Finds the file with the reference's ID. The other files of its cluster are listed only on demand. */
@@ -151,12 +172,12 @@ async function listOwnFiles(
 /** A copy with an unreadable manifest counts too, because it can be compared with the manifest in the backup folder. */
 async function listCopiesAt(
   location: string,
-  cluster: string,
-  inFolder: readonly BackupFile[],
+  known: { cluster: string; inFolder: readonly BackupFile[]; renames: readonly ClusterRename[] },
   { signal, log }: ReadingContext,
 ): Promise<BackupFile[]> {
+  const { cluster, inFolder } = known;
   try {
-    const request = { cluster, inFolder, isNeeded: true };
+    const request = { ...known, isNeeded: true };
     const { files, problems } = await listLocation(location, request, signal);
     const unreadable = new Set(problems.map(({ path }) => path));
     const assumed = inFolder.flatMap(({ manifest: { verification: _, ...manifest } }) => {

@@ -65,8 +65,10 @@ export async function readFiles<T>(
     const { path } = stored.backup;
     if (last !== undefined && hasOutput()) return withRetryAdvice(last, stored);
     if (only !== undefined && path !== only) continue;
+    // Whoever lists a cluster without backups in its folder has already been told.
+    const level = last === undefined && files.hasOnlyCopies() ? 'info' : 'warn';
     if (only === undefined && path !== named?.backup.path)
-      context.log.warn(`${last?.problem ?? knownProblem} ${replacementText(stored, named)}`);
+      context.log[level](`${last?.problem ?? knownProblem} ${replacementText(stored, named)}`);
     const tried = await attempt(stored, read, context);
     if (tried.problem === undefined) return tried.outcome;
     if (hasOutput() && !tried.isDamaged) return tried.outcome;

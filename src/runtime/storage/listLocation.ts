@@ -5,12 +5,14 @@ import { listCopies } from '../../backupFolder/copies/listCopies';
 import { copyErrors } from '../../backupFolder/copies/errors';
 import { withCopyTimeouts } from '../../backupFolder/copies/timeouts';
 import { idsOf } from '../../core/backups/backup';
+import { clusterOfCopy, previousNamesOf } from '../../core/backups/renamedClusters';
 import { isRemote, joinAddress, locationText } from '../../core/copies/copyAddress';
 import { copyFolders, copyName } from '../../core/copies/copyNames';
 import { throwIfCancelled } from '../../core/errors';
 import type { BackupFile, Manifest } from '../../core/model';
 import { toPolicyBackup, isVerified } from '../../core/backups/policyBackup';
 import type { BackupFolderProblem, CopyStore } from '../../core/ports';
+import type { ClusterRename } from '../../core/ports/backupFolder';
 import { withLinkedSignal } from '../../core/util/linkedSignal';
 import { untilCancelled } from '../../core/util/untilCancelled';
 import { shellWord } from '../../text/escape';
@@ -23,12 +25,19 @@ const OPTIONAL_TIMEOUT_SECONDS = 2;
 /** Lists a cluster's copies at one location, as `BackupSources.listLocation` requires. */
 export async function listLocation(
   address: string,
-  request: { cluster: string; inFolder: readonly BackupFile[]; isNeeded: boolean },
+  request: {
+    cluster: string;
+    inFolder: readonly BackupFile[];
+    isNeeded: boolean;
+    renames?: readonly ClusterRename[];
+  },
   signal: AbortSignal,
 ): Promise<{ files: BackupFile[]; problems: BackupFolderProblem[] }> {
-  const { cluster, inFolder, isNeeded } = request;
+  const { cluster, inFolder, isNeeded, renames = [] } = request;
   const seconds = isNeeded ? NEEDED_TIMEOUT_SECONDS : OPTIONAL_TIMEOUT_SECONDS;
-  const folders = copyFolders(cluster, inFolder);
+  const folders = [
+    ...new Set([...copyFolders(cluster, inFolder), ...previousNamesOf(renames, cluster)]),
+  ];
   const known = knownManifests(address, inFolder);
   const { copies, unreadable } = await withImpatientStore(address, seconds, signal, (store, stop) =>
     listCopies(store, { address, folders, known, signal: stop }),
@@ -36,10 +45,14 @@ export async function listLocation(
   // Another cluster may now have a previous name of this one.
   const ids = new Set(inFolder.flatMap(idsOf));
   const isOwn = (name: string) => name.startsWith(`${cluster}/`);
+  const isRenamed = (name: string, manifest: Manifest) =>
+    clusterOfCopy(renames, name.slice(0, name.indexOf('/')), manifest) === cluster;
   return {
-    files: copies.flatMap(({ name, backup }) =>
-      isOwn(name) || ids.has(backup.manifest.id) ? backup : [],
-    ),
+    files: copies.flatMap(({ name, backup }) => {
+      const { manifest } = backup;
+      if (isOwn(name) || ids.has(manifest.id)) return backup;
+      return isRenamed(name, manifest) ? { ...backup, manifest: { ...manifest, cluster } } : [];
+    }),
     problems: unreadable
       .filter(({ name }) => isOwn(name))
       .map(({ name, error }) => ({ path: joinAddress(address, name), error })),

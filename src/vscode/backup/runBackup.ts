@@ -154,7 +154,7 @@ export async function confirmNewBackupFolder(
   const isConfirmed = await ui.confirm({
     message: `The backup folder of ${entry.config.name} may not be mounted.`,
     detail:
-      'Cancel, mount the disk or share, and back up again.\nMounting it later would hide a new backup folder.',
+      'Cancel, mount the disk or share, and try again.\nMounting it later would hide a new backup folder.',
     more: backupFolderError.message,
     accept: 'Create New Backup Folder',
   });

@@ -2,13 +2,20 @@ import * as vscode from 'vscode';
 import { isRemote, locationText } from '../../core/copies/copyAddress';
 import { resolveConfigPath } from '../../core/config/parse';
 import type { ClusterConfig } from '../../core/config/parse';
-import { settingName } from '../../core/config/recoveredEntry';
+import { settingName } from '../../core/config/offSettings';
 import { secretNeeds } from '../../core/config/secretNeeds';
 import { commands } from '../../ids';
 import type { ClusterAtLocation } from '../../runtime/newMachine/findClusters';
 import { proposeCluster, withRecoveredCluster } from '../../runtime/newMachine/recoveredCluster';
 import type { ProposedCluster } from '../../runtime/newMachine/recoveredCluster';
-import { offLines, offText, remarkOf, settingLines, sizeText } from '../../sheets/recoveredCluster';
+import {
+  offLines,
+  offText,
+  remarkOf,
+  rivalsWarning,
+  settingLines,
+  sizeText,
+} from '../../sheets/recoveredCluster';
 import { systemById } from '../../systems/registry';
 import { counted, truncatedListText } from '../../text/figures';
 import { timeText } from '../../text/localTime';
@@ -48,7 +55,8 @@ export async function recoverFromLocation(services: Services): Promise<void> {
   const { config } = addTo(await readConfigText(file));
   if (!(await confirm(services, { ...proposed, connection: connection.fields }, config))) return;
   const ids = found.backups.map(({ id }) => id);
-  await client.call('prepareRecoveredCluster', { config, ids, publicKey: proposed.publicKey });
+  const { publicKey } = proposed;
+  await client.call('prepareRecoveredCluster', { config, ids, renames: found.renames, publicKey });
   // The secrets come first, because the cluster is checked as soon as the file changes.
   const secrets = { ...connection.secrets, ...opened.secrets };
   for (const need of secretNeeds(config, proposed.system)) {
@@ -169,6 +177,7 @@ function confirm({ ui }: Services, proposed: ProposedCluster, config: ClusterCon
     ...fitDialog(
       `Add cluster "${found.name}" with these settings?`,
       [
+        rivalsWarning(found.rivals),
         config.encryption === 'none' && 'Its backups are not encrypted.',
         stored === undefined && 'No stored configuration could be read.',
         ...settingLines({ ...connection, ...settings, ...ownLocation }),

@@ -17,6 +17,7 @@ import { hostedLabel } from '../../sheets/hosted';
 import { staysLine } from '../../sheets/restoreOutcome';
 import { hasNothingToDo } from '../../sheets/unfinished';
 import { possibleFormats, readsFormat, typesRestoring } from '../../systems/formats';
+import { offerBackupFolder } from './offerBackupFolder';
 import type { PlanSession } from './planSession';
 import { closeUnusedPlan, showRestorePlan } from './restorePlanPanel';
 import { configuredDecryption, withDecryption } from '../secrets/decryption';
@@ -247,6 +248,15 @@ export async function restoreFrom(
       ),
     chooseOtherTarget:
       chooseOther && (() => chooseOther({ dryRun, choices: page.shown.choices, replaces: page })),
+  });
+  runInBackground(services, async () => {
+    if (way !== undefined || !(await offerBackupFolder(services, entry, plan))) return;
+    const { choices } = page.shown;
+    await restoreFrom(services, entry, opened, {
+      ...options,
+      ...defined({ choices }),
+      replaces: page,
+    });
   });
   const shown = { entry, target, page, askKey, planRevert };
   const restoreWhenConfirmed = () =>

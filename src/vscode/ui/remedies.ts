@@ -56,6 +56,7 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   undated: BACK_UP,
   keysChanged: BACK_UP,
   dataUnread: VERIFY,
+  settingsOff: { ...remedy(commands.openConfig, 'Open Configuration', 'open'), menu: 'problem' },
   notOpened: remedy(commands.enterSecrets, 'Enter Secrets…', 'enter'),
   overdue: BACK_UP,
   copyDamaged: COPY,

@@ -1,6 +1,6 @@
 import type { Advice } from '../../../core/advice';
 import { coreErrors } from '../../../core/errors';
-import { NO_SAFETY_BACKUP_CODE } from '../../../core/operations/restore/planRestore';
+import { NO_SAFETY_BACKUP_CODE } from '../../../core/planLines';
 import { isUndoPlan } from '../../../core/plan';
 import type { AnyPlan, ChangeAction } from '../../../core/plan';
 import { chosenWith } from '../../../core/restoreChoices';

@@ -3,7 +3,8 @@ import { proposeCluster, withRecoveredCluster } from '../../../runtime/newMachin
 import type { ProposedCluster } from '../../../runtime/newMachine/recoveredCluster';
 import { changeConfigFile, readConfigText } from '../../../runtime/setup/configFiles';
 import { configErrors } from '../../../core/config/configErrors';
-import { hasAddress, settingName } from '../../../core/config/recoveredEntry';
+import { settingName } from '../../../core/config/offSettings';
+import { hasAddress } from '../../../core/config/recoveredEntry';
 import { locationText, parseCopyAddress } from '../../../core/copies/copyAddress';
 import { coreErrors } from '../../../core/errors';
 import type { Notice, Sheet } from '../../../core/sheet';
@@ -11,6 +12,7 @@ import {
   newestBackupsTable,
   offLines,
   offText,
+  rivalsWarning,
   settingLines,
 } from '../../../sheets/recoveredCluster';
 import { expandHome } from '../../../core/util/home';
@@ -46,10 +48,11 @@ export async function initFrom(
   const all = await (await cli.operations()).findClustersAt({ at }, cli.context);
   const chosen = chooseClusters(cli, { at, file, all, taken, name }, options);
   const added = [];
+  const typed: string[] = [];
   for (const found of chosen) {
     const isWanted = () => askYesOrNo(cli, `Look at "${found.name}"?`);
     if (chosen.length > 1 && canAsk(cli, options) && !(await isWanted())) continue;
-    const cluster = await addFoundCluster(cli, { at, file }, found, options);
+    const cluster = await addFoundCluster(cli, { at, file, typed }, found, options);
     if (cluster !== undefined) added.push(cluster);
   }
   if (added.length === 0) throw cliErrors.notConfirmed({ message: 'No cluster was added.' });
@@ -79,7 +82,11 @@ function chooseClusters(cli: Cli, search: Search, { set }: InitOptions): Cluster
   const { at, file, all, taken, name } = search;
   const namesOf = (list: readonly ClusterAtLocation[]) =>
     listText(list.map((one) => `"${one.name}"`));
-  const named = all.filter((one) => one.name === (name ?? one.name));
+  const exact = all.filter((one) => one.name === (name ?? one.name));
+  const renamed = all.filter(({ renames }) => renames.some(({ from }) => from === name));
+  const named = exact.length > 0 ? exact : renamed;
+  if (renamed.some((one) => one.name !== name))
+    cli.out.alert(`"${name}" was renamed to ${namesOf(renamed)}, which has its backups.`);
   if (named.length === 0) {
     throw coreErrors.unknownCluster({
       message: `There is no backup of "${name}" at ${locationText(at)}.`,
@@ -105,15 +112,17 @@ function chooseClusters(cli: Cli, search: Search, { set }: InitOptions): Cluster
 /** @returns the cluster for `--json`, or undefined if the user declines */
 async function addFoundCluster(
   cli: Cli,
-  { at, file }: Pick<Search, 'at' | 'file'>,
+  { at, file, typed }: Pick<Search, 'at' | 'file'> & { typed: string[] },
   found: ClusterAtLocation,
   options: InitOptions,
 ) {
-  const { name, backups, restorable } = found;
-  const { encryption, ...opened } = await openAtLocation(cli, at, found, options);
+  const { name, backups, restorable, renames } = found;
+  const { encryption, ...opened } = await openAtLocation(cli, at, found, { ...options, typed });
   const proposed = proposeCluster(at, found, opened);
   const { system, off, publicKey } = proposed;
   show(cli, proposed, encryption === undefined);
+  const rivals = rivalsWarning(found.rivals);
+  if (rivals !== undefined) cli.out.alert(rivals);
   const connection = await chooseConnection(cli, proposed, options);
   const backupFolder = await chooseBackupFolder(cli, proposed, options);
   const answers = { file, connection, backupFolder, encryption };
@@ -127,7 +136,7 @@ async function addFoundCluster(
       message: `Adding "${name}" with these settings needs your confirmation.`,
     });
   }
-  const params = { config, ids: backups.map(({ id }) => id), publicKey };
+  const params = { config, ids: backups.map(({ id }) => id), renames, publicKey };
   await (await cli.operations()).prepareRecoveredCluster(params, cli.context);
   await changeConfigFile(file, (text) => addTo(text).text);
   cli.out.text(`Added "${name}" to ${file}\n`);

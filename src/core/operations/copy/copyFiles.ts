@@ -55,12 +55,17 @@ export async function putCopy(
 
 /** Returns the manifest that the copy of a file of the backup folder gets. */
 export async function manifestOfCopy(
-  backupFolder: Pick<BackupFolder, 'id'>,
+  backupFolder: Pick<BackupFolder, 'id' | 'takeover'>,
   manifest: Manifest,
 ): Promise<Manifest> {
   // The end of a restore does not reach the copies, so they would be kept forever.
-  const { copies: _, neededBy: __, ...rest } = manifest;
-  return { ...rest, file: copyName(manifest), ...defined({ vault: await backupFolder.id?.() }) };
+  const { copies: _, neededBy: __, takenOver: ___, ...rest } = manifest;
+  const takenOver = (await backupFolder.takeover?.(manifest.cluster))?.at;
+  return {
+    ...rest,
+    file: copyName(manifest),
+    ...defined({ vault: await backupFolder.id?.(), takenOver }),
+  };
 }
 
 /** If several versions may contain the copy, they are first read to find the one with its checksum. */

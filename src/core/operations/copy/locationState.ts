@@ -1,8 +1,8 @@
 import { asCopyAt, backupsOf, filesInFolder, isUsableFile, stateKeys } from '../../backups/backup';
 import type { StoredBackup } from '../../backups/backup';
 import { latestFile } from '../../backups/reencrypted';
+import { clusterOfCopy, knownRenames, previousNamesOf } from '../../backups/renamedClusters';
 import { copyFolders, copyName } from '../../copies/copyNames';
-import { currentNameOf, previousNamesOf } from './renamedClusters';
 import type { BackupFile, Manifest } from '../../model';
 import type { RunContext, StoredCopy } from '../../ports';
 import type { ClusterRename } from '../../ports/backupFolder';
@@ -55,9 +55,8 @@ export async function readLocation(
   const { backupFolder, cluster, store, to } = location;
   const inFolder = await backupFolder.list(cluster);
   const renames = (await backupFolder.renames?.()) ?? [];
-  const folders = [
-    ...new Set([...copyFolders(cluster, inFolder), ...previousNamesOf(renames, cluster)]),
-  ];
+  const previousNames = previousNamesOf(await knownRenames(backupFolder, cluster), cluster);
+  const folders = [...new Set([...copyFolders(cluster, inFolder), ...previousNames])];
   const listing = await location.list(store, { to, folders }, context);
   const originals = new Map(inFolder.map(({ manifest }) => [manifest.id, manifest]));
   const listed = listing.copies.map(({ name, backup }) => ({
@@ -128,7 +127,7 @@ async function ownCopies(
   const orphans = copies.filter(
     (one) =>
       !isKnown(one) &&
-      currentNameOf(renames, folderOf(one), one.backup.manifest.created) === cluster &&
+      clusterOfCopy(renames, folderOf(one), one.backup.manifest) === cluster &&
       // Its data can't be moved, so it is reported as left behind.
       (folderOf(one) === cluster || one.backup.manifest.incremental === undefined) &&
       ownIds.includes(one.backup.manifest.vault),

@@ -29,7 +29,8 @@ export async function moveRenamed(
   );
   if (store.move === undefined || old.length === 0) return;
   progress({ phase: `Moving copies at ${to}` });
-  const folderIds = [undefined, await backupFolder.id?.()];
+  const { refilledFrom = [] } = (await backupFolder.takeover?.(cluster)) ?? {};
+  const folderIds = [undefined, await backupFolder.id?.(), ...refilledFrom];
   // If a folder of the backup folder was copied instead of renamed, two clusters have the same backups.
   const others = (await backupFolder.list()).filter(({ manifest }) => manifest.cluster !== cluster);
   const otherClusterIds = new Set(others.map(({ manifest }) => manifest.id));

@@ -7,6 +7,7 @@ import { readRepairedLocation, refreshData } from './copyData';
 import { isIntactCopy, isManifestOnly, isVisibleCopy } from './copyFiles';
 import { updatePin } from './copyPins';
 import { forgetCopies, recordCopy } from './copyRecords';
+import { copyRenames } from './copyRenames';
 import { keptAtLocation } from './copyRetention';
 import type { CopyRetention } from './copyRetention';
 import { copyAndReport } from './copySource';
@@ -20,6 +21,7 @@ import { moveRenamed } from './moveRenamed';
 import { deletableBackups, removeExpired } from './removeExpired';
 import { replaceOutdated } from './replaceOutdated';
 import { forEachItem } from './runSteps';
+import { warnOfRivals } from './warnOfRivals';
 
 /**
  * Compares the copies that a location should have with its listing, and removes the differences. `report` is filled step by
@@ -76,8 +78,10 @@ export async function updateLocation(
       report.error?.code === 'copies.full' ? inFolder.filter((one) => !wanted.all.has(one)) : [];
     await forEach(older, async (one) => backups.some(isStored) || copy(one));
 
-    if (backups.some(isStored))
-      await copyConfiguration(location, report.copied.length > 0, context);
+    const news = { isDue: report.copied.length > 0, isShared: state.foreign.length > 0 };
+    if (backups.some(isStored)) await copyConfiguration(location, news, context);
+    await copyRenames(location, context);
+    await warnOfRivals(location, state, context.log);
     await forEach([backups], (all) => refreshData(location, all));
 
     // An unreadable copy may be damaged, so no deletion relies on it.

@@ -58,7 +58,7 @@ export async function applyEncryption(
         replaceAtLocation(deps, location, one, tester, c),
       );
       await removePreviousPasswords(deps, location, survey, result, locked);
-      await copyConfiguration(location, true, locked);
+      await copyConfiguration(location, { isDue: true, isShared: survey.isShared }, locked);
       const replacedIds = [...survey.replacedIds, ...survey.backups.flatMap(({ ids }) => ids)];
       result.left.push(...(await keptVersions(location, replacedIds, locked.signal)));
     }),

@@ -102,7 +102,7 @@ export async function surveyLocation(
   location: OpenLocation,
   tester: EncryptionTester,
   context: RunContext,
-): Promise<Survey<SurveyedCopies> & { replacedIds: string[] }> {
+): Promise<Survey<SurveyedCopies> & { replacedIds: string[]; isShared: boolean }> {
   const { store, cluster, to: at } = location;
   const { signal } = context;
   const state = await readLocation(location, context);
@@ -144,7 +144,8 @@ export async function surveyLocation(
     backup.files.flatMap(({ manifest }) => manifest.previousIds ?? []),
   );
   const files = state.backups.flatMap(({ copies }) => copies.map(({ backup }) => backup));
-  return { backups, repositories: repositoriesOf(files), left, replacedIds };
+  const isShared = state.foreign.length > 0;
+  return { backups, repositories: repositoriesOf(files), left, replacedIds, isShared };
 }
 
 /**

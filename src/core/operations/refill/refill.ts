@@ -160,7 +160,7 @@ function manifestInFolder(cluster: string, backup: StoredBackup, copy: Copy, now
     manifest.id === copy.manifest.id && manifest.sha256.stored === copy.manifest.sha256.stored;
   const left = filesInFolder(backup).find(isSameFile);
   if (left !== undefined) return left.manifest;
-  const { vault: _, ...manifest } = copy.manifest;
+  const { vault: _, takenOver: __, ...manifest } = copy.manifest;
   const locations = new Set(
     intactCopiesOf(backup)
       .filter((one) => isSameFile(one) && one.hidden === undefined)

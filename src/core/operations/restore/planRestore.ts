@@ -10,7 +10,7 @@ import type {
   RestorePlan,
   RestorePlanItem,
 } from '../../plan';
-import { warning, blocker, info } from '../../planLines';
+import { NO_SAFETY_BACKUP_CODE, warning, blocker, info } from '../../planLines';
 import { isItemised, restoresFromBackupFolder } from '../../ports';
 import type {
   ItemisedPlan,
@@ -31,9 +31,6 @@ import { isUnwritable } from '../optionalWrite';
 import { DATA_DAMAGE, isDataDamage } from '../../incremental/dataDamage';
 import { safetyEncryptionWarnings, withSafetyEncryption } from './safetyEncryption';
 import { lossLines } from './lossLines';
-
-/** The backup folder can't store a safety backup now: it is full, read-only or unreachable. */
-export const NO_SAFETY_BACKUP_CODE = 'core.noSafetyBackup';
 
 export interface PlanOptions {
   safetyBackup: boolean;

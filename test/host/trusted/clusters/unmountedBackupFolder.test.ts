@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdir, rm } from 'node:fs/promises';
+import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Services } from '../../../../src/vscode/services';
 import { confirmNewBackupFolder } from '../../../../src/vscode/backup/runBackup';
+import { NO_SAFETY_BACKUP_CODE, warning } from '../../../../src/core/planLines';
+import { offerBackupFolder } from '../../../../src/vscode/restore/offerBackupFolder';
 import { ClusterTree } from '../../../../src/vscode/tree/clusterTree';
 import {
   activatedServices,
@@ -63,5 +65,20 @@ describe('An empty backup folder that had backups before @repeatable', () => {
     await assert.rejects(confirmNewBackupFolder({ ui: no }, entry), { code: 'core.cancelled' });
     assert.match(no.dialogs.join(), /is missing.* not be mounted/);
     assert.equal(await confirmNewBackupFolder({ ui: scriptedUi({ confirm: true }) }, entry), true);
+  });
+
+  it('is created for the safety backup of a restore, if the user accepts the offer', async () => {
+    const [entry] = services.store.entries;
+    assert.ok(entry);
+    const plan = { items: [warning(NO_SAFETY_BACKUP_CODE, 'No safety backup')] };
+    const offer = (answer: string | undefined) => {
+      const info = (() => Promise.resolve(answer)) as Services['ui']['info'];
+      const ui = { ...scriptedUi({ confirm: true }), info };
+      return offerBackupFolder({ client: services.client, ui }, entry, plan);
+    };
+    assert.equal(await offer(undefined), false);
+    assert.deepEqual(await readdir(backupFolder()), []);
+    assert.equal(await offer('Create New Backup Folder…'), true);
+    assert.notDeepEqual(await readdir(backupFolder()), []);
   });
 });

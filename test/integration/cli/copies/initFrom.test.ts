@@ -13,6 +13,8 @@ import { temporaryFolder } from '../../../programs/folders';
 import { startMinio } from '../../../programs/storage/minio';
 import { ensureGpg } from '../../../programs/tools/gpg';
 import { CliWorkspace } from '../support/cliWorkspace';
+import { onTerminal } from '../support/onTerminal';
+import type { Answer } from '../support/onTerminal';
 
 const PASSPHRASE = 'correct horse battery';
 const ENCRYPTED = { encryption: { passphrase: { env: 'PASSPHRASE' } } };
@@ -174,12 +176,124 @@ describe('init --from', function () {
     const old = await backedUp({ ...ENCRYPTED, copies, policy: { manualCount: 1 } });
     await old.json(['create', 'prod']);
     await old.json(['prune', 'prod', '--yes']);
-    await writeFile(old.config, (await readFile(old.config, 'utf8')).replace('"prod"', '"live"'));
+    await rename(old, 'prod', 'live');
     assert.match((await old.run(['copy', 'live'])).err, /were moved to its new name "live"/);
     const { clusters } = z
       .object({ clusters: z.array(z.object({ cluster: z.string(), backups: z.number() })) })
       .parse(await (await machine('new')).json(init(...OPEN)));
     assert.deepEqual(clusters, [{ cluster: 'live', backups: 2 }]);
+  });
+
+  const rename = async (at: CliWorkspace, from: string, to: string) =>
+    writeFile(at.config, (await readFile(at.config, 'utf8')).replace(`"${from}"`, `"${to}"`));
+  /** Returns the messages of a command, without the line breaks. */
+  const said = async (at: CliWorkspace, ...args: string[]) => {
+    const { out, err } = await at.run(args);
+    return (err + out).replace(/\s+/g, ' ');
+  };
+  const create = async (at: CliWorkspace, name = 'prod') =>
+    /Backed up "\w+": (\w+)/.exec(await said(at, 'create', name))?.[1] ?? assert.fail('no backup');
+
+  it('lets the user choose after a test of a recovery has copied to the same location', async () => {
+    const old = await backedUp({ ...ENCRYPTED, policy: { manualCount: 7 } });
+    const test = await machine('test');
+    await addTo(test, ...OPEN);
+    await writeFile(test.config, (await readFile(test.config, 'utf8')).replace(': 7', ': 3'));
+    const real = await create(old);
+    const stale = await create(test);
+    for (const at of [old, test])
+      assert.match(await said(at, 'copy', 'prod'), /Another backup folder also copies "prod"/);
+
+    const at = await machine('new');
+    const both = new RegExp(`2 backup folders .* backup ${real} .* recovered .* backup ${stale}`);
+    assert.match(await said(at, ...init(...OPEN)), both);
+    assert.match(await readFile(at.config, 'utf8'), /"manualCount": 7/);
+    const refused = await said(at, 'restore', 'prod', '--yes');
+    assert.match(refused, both);
+    assert.match(refused, /core\.unknownBackup/);
+    assert.match(await said(at, 'restore', real, '--dry-run'), both);
+  });
+
+  for (const isRefilled of [false, true]) {
+    it(`follows a rename after a recovery${isRefilled ? ' and a refill' : ''}`, async () => {
+      let newest = await create(await backedUp({ ...ENCRYPTED, policy: { manualCount: 7 } }));
+      const second = await machine('second');
+      await addTo(second, ...OPEN);
+      if (isRefilled) await second.json(['refill', '--yes']);
+      else newest = await create(second);
+      await rename(second, 'prod', 'live');
+      assert.doesNotMatch(await said(second, 'copy', 'live'), /Another backup folder/);
+      const stay = await backupsIn(location);
+      assert.equal(stay.length, isRefilled ? 0 : 2);
+      const listed = await said(second, 'list', 'live');
+      for (const file of stay) assert.match(listed, new RegExp(file.slice(-15, -9), 'i'));
+
+      const at = await machine('new');
+      assert.match(await said(at, ...init('prod', ...OPEN)), /"prod" was renamed to "live"/);
+      assert.match(await readFile(at.config, 'utf8'), /"live"[^]*"manualCount": 7/);
+      assert.match(
+        await said(at, 'restore', 'live', '--dry-run'),
+        new RegExp(`Using backup ${newest}`),
+      );
+    });
+  }
+
+  it('restores the copies that are still under the previous name', async () => {
+    const id = await create(await backedUp(ENCRYPTED));
+    const second = await machine('second');
+    await addTo(second, ...OPEN);
+    await second.json(['list', 'prod']);
+    await rename(second, 'prod', 'live');
+    await second.run(['copy', 'live']);
+    const at = await machine('new');
+    assert.ok((await addTo(at, 'live', ...OPEN)).storedAt);
+    assert.doesNotMatch(await said(at, 'status', 'live'), /no intact/);
+    const restored = await said(at, 'restore', 'live', '--yes');
+    assert.match(restored, new RegExp(`Using backup ${id}.*Restored "live"`));
+    assert.equal(restored.match(/Using (the copies|its copy)/g)?.length, 1);
+    assert.match(await said(second, 'restore', id, '--dry-run'), /Restore plan: live/);
+  });
+
+  it('is at risk while a setting is off, also after a second recovery', async () => {
+    await backedUp({ ...ENCRYPTED, copies: [location, join(folder, 'more')] });
+    const second = await machine('second');
+    await addTo(second, ...OPEN);
+    await create(second);
+    assert.match(await said(second, 'status', 'prod'), /off since the recovery: copies\..*At risk/);
+    assert.deepEqual((await addTo(await machine('new'), ...OPEN)).off, ['copies']);
+    const text = await readFile(second.config, 'utf8');
+    await writeFile(second.config, text.replace(/^ *\/\/ .*\n/gm, ''));
+    assert.equal((await second.run(['status', 'prod'])).code, 0);
+  });
+
+  it('asks once for the passphrase of several clusters', async () => {
+    const names = ['one', 'three', 'two', 'zero'];
+    const old = await machine('old');
+    const entry = { system: 'consul', address: consul.address, copies: [location], ...ENCRYPTED };
+    await old.configure(Object.fromEntries(names.map((name) => [name, entry])));
+    for (const name of names) await create(old, name);
+    const answers = names.flatMap((_, at): Answer[] => [
+      [/Look at/, 'y'],
+      ...(at === 0 ? [[/Passphrase of/, PASSPHRASE] satisfies Answer] : []),
+      [/Connect as the lost/, 'y'],
+      [/Backup folder \(it was/, ''],
+      [/Add "\w+" to/, 'y'],
+    ]);
+    const line = `cluster-backup init --from ${location}`;
+    const { code, text } = await onTerminal(await machine('new'), line, answers);
+    assert.equal(code, 0, text);
+    assert.doesNotMatch(text, /MaxListeners/);
+  });
+
+  it('names the previous passphrase for a backup from before a change', async () => {
+    const id = await create(await backedUp(ENCRYPTED));
+    const at = await machine('new');
+    await addTo(at, ...OPEN);
+    const env = { PASSPHRASE: 'the new passphrase' };
+    const args = ['restore', id, '--dry-run'];
+    assert.match(await said(await machine('new', env), ...args), /previous one.*_FORMER/);
+    const withPrevious = await machine('new', { ...env, PASSPHRASE_FORMER: PASSPHRASE });
+    assert.match(await said(withPrevious, ...args), /Restore plan/);
   });
 
   it('finds the configuration that was overwritten and deleted in a locked bucket', async () => {

@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
+import { settingName } from '../../../../src/core/config/offSettings';
 import { parseConfig } from '../../../../src/core/config/parse';
-import {
-  addRecoveredCluster,
-  settingName,
-  sortEntry,
-} from '../../../../src/core/config/recoveredEntry';
+import { addRecoveredCluster, sortEntry } from '../../../../src/core/config/recoveredEntry';
 import { storedEntryOf } from '../../../../src/core/config/storedEntry';
 import { systemById, systems } from '../../../../src/systems/registry';
 
@@ -115,6 +112,16 @@ describe('A configuration from a location', () => {
     });
   });
 
+  it('keeps the settings that are off, until they are turned on or deleted', () => {
+    const { settings, connection, off } = sortEntry(entry, system, FROM);
+    const added = { system: system.id, ...settings, ...connection, copies: [] };
+    const text = addRecoveredCluster('{\n  "clusters": {}\n}\n', 'prod', added, off);
+    const again = sortEntry(storedEntryOf(read(text).config, system), system, FROM);
+    assert.deepEqual(again.off.map(settingName).sort(), off.map(settingName).sort());
+    for (const decided of [text.replace(/^( *)\/\/ /gm, '$1'), text.replace(/^ *\/\/ .*\n/gm, '')])
+      assert.equal(read(decided).config.off, undefined);
+  });
+
   it('counts the name of a site as part of the connection, but not that of an image', () => {
     for (const [prod, expected] of [
       [{ system: 'consul', datacenter: 'east' }, { datacenter: 'east' }],
@@ -130,7 +137,8 @@ describe('A configuration from a location', () => {
     const odd = { [escape]: escape, folders: escape, policy: { at: escape, retries: 2 } };
     const { settings, off } = sortEntry(odd, system, FROM);
     const text = addRecoveredCluster('', 'prod', { system: system.id, ...settings }, off);
-    const { config } = read(text);
+    const { off: found, ...config } = read(text).config;
+    assert.deepEqual(new Set(found?.map(settingName)), new Set(off.map(settingName)));
     assert.deepEqual(storedEntryOf(config, system), {
       system: system.id,
       encryption: 'none',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { openBackupFolder } from '../../../../src/backupFolder/backupFolder';
 import { addRename } from '../../../../src/backupFolder/clusterRecords';
 import { parseConfig } from '../../../../src/core/config/parse';
-import { currentNameOf } from '../../../../src/core/operations/copy/renamedClusters';
+import { currentNameOf } from '../../../../src/core/backups/renamedClusters';
 import { userFolders } from '../../../../src/runtime/environment/userFolders';
 import { followRenames } from '../../../../src/runtime/setup/followRenames';
 import { systems } from '../../../../src/systems/registry';

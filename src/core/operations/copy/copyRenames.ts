@@ -1,0 +1,62 @@
+import { isDeepStrictEqual } from 'node:util';
+import { RENAMES_FILE, knownRenames, renamesTo } from '../../backups/renamedClusters';
+import { renamesSchema } from '../../backups/renamesSchema';
+import { locationText } from '../../copies/copyAddress';
+import { hasCode, throwIfCancelled, toErrorInfo } from '../../errors';
+import type { CopyStore, RunContext } from '../../ports';
+import type { ClusterRename } from '../../ports/backupFolder';
+import { tryParse } from '../../util/catchErrors';
+import type { OpenLocation } from './copyTypes';
+
+/** About 700 renames. */
+const MAX_RENAMES_BYTES = 64 << 10;
+
+/** Returns the renames that a location has recorded, oldest first. A damaged record counts as empty. */
+export async function readRenamesAt(
+  store: CopyStore,
+  signal: AbortSignal,
+): Promise<ClusterRename[]> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of (await store.read(RENAMES_FILE, signal)) as AsyncIterable<Buffer>) {
+      if ((bytes += chunk.length) > MAX_RENAMES_BYTES) return [];
+      chunks.push(chunk);
+    }
+  } catch (error) {
+    if (hasCode(error, 'copies.notThere')) return [];
+    throw error;
+  }
+  const json = tryParse((): unknown => JSON.parse(Buffer.concat(chunks).toString()));
+  return renamesSchema.safeParse(json).data ?? [];
+}
+
+/**
+ * Records a cluster's renames at a location, so that a new machine also finds the copies that could not be moved. A
+ * failure is only a warning.
+ */
+export async function copyRenames(
+  { backupFolder, store, cluster, to }: OpenLocation,
+  { signal, log }: RunContext,
+): Promise<void> {
+  try {
+    const own = renamesTo(await knownRenames(backupFolder, cluster), cluster);
+    if (own.length === 0) return;
+    const stored = await readRenamesAt(store, signal).catch((error: unknown) => {
+      if (!hasCode(error, 'copies.denied')) throw error;
+      return [];
+    });
+    const isNew = (one: ClusterRename) => !stored.some((other) => isDeepStrictEqual(one, other));
+    if (!own.some(isNew)) return;
+    // With those of the other clusters, which may be writing the same file now.
+    const all = [...stored, ...(await knownRenames(backupFolder, cluster)).filter(isNew)];
+    all.sort((a, b) => Date.parse(a.at) - Date.parse(b.at));
+    await store.write(RENAMES_FILE, `${JSON.stringify(all)}\n`, signal);
+  } catch (error) {
+    throwIfCancelled(signal);
+    const { message, next } = toErrorInfo(error);
+    log.warn(
+      `The new name of "${cluster}" was not recorded at ${locationText(to)}. ${message} ${next}`,
+    );
+  }
+}

@@ -1,0 +1,26 @@
+import type { AnyRestorePlan } from '../../core/plan';
+import { NO_SAFETY_BACKUP_CODE } from '../../core/planLines';
+import { confirmNewBackupFolder } from '../backup/runBackup';
+import type { Services } from '../services';
+import type { ClusterEntry } from '../store/clusterStore';
+import { isFolderMissing } from '../tree/menus';
+
+/**
+ * Offers to create a lost backup folder, if the plan has no safety backup without it.
+ *
+ * @returns whether it was created, so that the plan is outdated
+ * @throws `core.cancelled`
+ */
+export async function offerBackupFolder(
+  { client, ui }: Pick<Services, 'client' | 'ui'>,
+  entry: ClusterEntry,
+  { items }: Pick<AnyRestorePlan, 'items'>,
+): Promise<boolean> {
+  const isNeeded = items.some(({ code }) => code === NO_SAFETY_BACKUP_CODE);
+  if (!isNeeded || !isFolderMissing(entry)) return false;
+  const text = `The safety backup of ${entry.config.name} needs a backup folder.`;
+  if ((await ui.info(text, 'Create New Backup Folder…')) === undefined) return false;
+  await confirmNewBackupFolder({ ui }, entry);
+  await client.call('beginBackupFolder', { backupFolder: entry.config.backupFolder });
+  return true;
+}
