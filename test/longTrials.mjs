@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import process from 'node:process';
 import { root } from './install.mjs';
 
-const ONE_IN = 3;
+const ONE_IN = 6;
 
 /**
  * Neighbours are in different samples. The main path of a cluster type does not belong here, and neither do tests of

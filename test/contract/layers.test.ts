@@ -129,6 +129,7 @@ describe('the layers', () => {
       // These read /proc, our own state, or a configuration that was read before.
       'backupFolder/locks/processOwner.ts',
       'runtime/environment/container.ts',
+      'systems/docker/backup/localMounts.ts',
       'systems/docker/cluster/ownContainer.ts',
       'systems/docker/data/pause/pauseRules.ts',
       'systems/docker/swarm/raftState.ts',

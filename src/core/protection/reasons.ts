@@ -61,7 +61,7 @@ const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
   staleMount: {
     label: 'container misses its disk',
     text: 'Containers were started before the disks of these folders were mounted, so they write where no backup reads',
-    fix: 'Copy their new files out with "docker exec" and "tar", restart them, and back up again.',
+    fix: 'Copy the new files out of the running containers, restart them, and back up again.',
   },
   noFiles: {
     label: 'volume without files',
