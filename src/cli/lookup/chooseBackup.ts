@@ -5,7 +5,7 @@ import { isStored, newerFirst } from '../../core/backups/backup';
 import type { Backup } from '../../core/backups/backup';
 import { platformBackupsOf } from '../../core/backups/platformBackups';
 import type { BackupList } from '../../core/backups/backupList';
-import { isProtection } from '../../core/backups/restorable';
+import { isProtection, hasIntactFile } from '../../core/backups/restorable';
 import { rivalsOf, rivalsText } from '../../core/backups/rivals';
 import { verdictOf } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
@@ -145,7 +145,8 @@ function chooseRestorable(list: BackupList, request: Request): Choice {
     .filter((one) => isProtection(one) && one.copyOnly !== 'deleted')
     .filter(({ created }) => created > used.created && created <= time)
     .map((one) => {
-      const reason = skipReasonOf(one, config) ?? 'unverified';
+      const reason =
+        skipReasonOf(one, config) ?? (hasIntactFile(one) ? 'incomplete' : 'unverified');
       return { id: one.id, created: one.created, reason };
     });
   const choice = describeChoice(used, 'newest restorable backup', request);

@@ -47,7 +47,7 @@ export function hasAllData(
 }
 
 /** Whether a backup was made after the cluster had lost all data, and before it got any again. */
-function isOfEmptyCluster({ inventory }: PolicyBackup): boolean {
+export function isOfEmptyCluster({ inventory }: PolicyBackup): boolean {
   if (inventory?.lost?.some(({ cause }) => cause === 'allGone') !== true) return false;
   return Object.values(inventory.stored).every(({ bytes, isTransient }) => !bytes || isTransient);
 }
@@ -63,11 +63,11 @@ export function newestRestorable<B extends PolicyBackup>(
 ): B | undefined {
   let candidates = backups.filter((backup) => isProtection(backup) && hasIntactFile(backup));
   const preferences: ((backup: B) => boolean)[] = [
+    (backup) => !isOfEmptyCluster(backup),
     ({ copyOnly }) => copyOnly !== 'deleted',
     (backup) => isDatedBy(backup, now.getTime()),
     (backup) => hasAllData(backup, requirement),
     ({ halfRestored }) => halfRestored === undefined,
-    (backup) => !isOfEmptyCluster(backup),
   ];
   for (const isPreferred of preferences) {
     if (candidates.some(isPreferred)) candidates = candidates.filter(isPreferred);

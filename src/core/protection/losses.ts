@@ -9,14 +9,16 @@ interface Comparison {
   now: Inventory['stored'];
   /** Whether the new backup did not try to read a place, or failed to. */
   isUnread(id: string): boolean;
+  /** Whether a restore may have run after this time. */
+  isRestoredSince(time: string): boolean;
 }
 
 /** With fewer files and bytes, large changes are ordinary. */
-const NOTABLE = { files: 10, bytes: 100_000 };
+const NOTABLE = { files: 10, bytes: 10_000 };
 
 /** Returns the places that a new backup does not have as they were. */
 export function findLosses(states: readonly State[], comparison: Comparison): Loss[] {
-  const { before, now } = comparison;
+  const { now } = comparison;
   const data = states.filter(({ cause, bytes }) => cause === undefined && bytes > 0);
   const isAllGone = data.length > 0 && data.every(({ id }) => !now[id] && !comparison.isUnread(id));
   const usedDisks = new Set(Object.values(now).map(({ mount }) => mount));
@@ -28,16 +30,16 @@ export function findLosses(states: readonly State[], comparison: Comparison): Lo
   return states.flatMap((was): Loss[] => {
     const amount = now[was.id];
     if (amount === undefined) return [{ ...was, cause: absenceOf(was) }];
-    const cause = causeOf(was, amount, before[was.id]);
+    const cause = causeOf(was, amount, comparison);
     if (cause === undefined) return [];
     return [{ ...was, cause, left: Math.min(was.left ?? Infinity, sizeOf(amount, was)) }];
   });
 }
 
-/** @param between what the previous backup has of it */
-function causeOf(was: State, now: Amount, between?: Amount): LossCause | undefined {
+function causeOf(was: State, now: Amount, comparison: Comparison): LossCause | undefined {
+  const between = comparison.before[was.id];
   if (hasLostMount(was, now)) return 'unmounted';
-  if (isEmptied(was, now)) return 'emptied';
+  if (isEmptied(was, now) || isReplaced(was, now, comparison)) return 'emptied';
   if (was.cause === undefined) return undefined;
   const [size, sizeNow] = [sizeOf(was, was), sizeOf(now, was)];
   if (was.cause !== 'emptied' || between === undefined)
@@ -61,10 +63,16 @@ function sizeOf({ files, bytes }: Amount, was: Amount): number {
 /** A program that finds its folder empty often writes a few new files. */
 function isEmptied(was: Amount, now: Amount): boolean {
   if (now.files === 0 || (was.bytes > 0 && now.bytes === 0)) return true;
-  const isReplaced = was.instance && now.instance && was.instance !== now.instance;
-  if (isReplaced && (now.files < was.files * 0.9 || now.bytes < was.bytes * 0.9)) return true;
   const hadMany = was.files >= NOTABLE.files;
   if (hadMany && now.files * 2 < was.files && now.bytes * 2 < was.bytes) return true;
   const isNotable = hadMany || was.bytes >= NOTABLE.bytes || now.files < was.files;
   return isNotable && now.bytes * 10 < was.bytes;
+}
+
+/** Whether a place was created again, and did not get its contents back. */
+function isReplaced(was: State, now: Amount, comparison: Comparison): boolean {
+  if (!was.instance || !now.instance || was.instance === now.instance) return false;
+  if (now.files < was.files * 0.9 || now.bytes < was.bytes * 0.9) return true;
+  const isEqual = now.files === was.files && now.bytes === was.bytes;
+  return !isEqual && !comparison.isRestoredSince(was.at);
 }

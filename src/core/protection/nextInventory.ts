@@ -10,7 +10,16 @@ const MAX_ENTRIES = { stored: MAX_STORED, lost: 500, other: 300 };
 
 type Earlier = Pick<
   Manifest,
-  'id' | 'created' | 'origin' | 'scope' | 'inventory' | 'incremental' | 'incomplete' | 'folders'
+  | 'id'
+  | 'vault'
+  | 'restored'
+  | 'created'
+  | 'origin'
+  | 'scope'
+  | 'inventory'
+  | 'incremental'
+  | 'incomplete'
+  | 'folders'
 >;
 
 /**
@@ -37,6 +46,13 @@ export function nextInventory(
     cause === 'emptied' && acknowledged?.some((one) => one.id === id && one.cause === cause);
   const comparison = {
     before,
+    isRestoredSince: (time: string) =>
+      // A copy does not record its restores.
+      previous?.vault !== undefined ||
+      earlier.some(
+        ({ restored, origin, created }) =>
+          Date.parse((origin.kind === 'safety' ? created : restored) ?? '') > Date.parse(time),
+      ),
     now: Object.fromEntries(amounts),
     isUnread: (id: string) => isPartialScope(made.scope) || made.incomplete?.includes(id) === true,
   };

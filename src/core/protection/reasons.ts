@@ -118,7 +118,7 @@ const LOSS_WORDS = {
   },
   emptied: {
     label: 'data was emptied',
-    text: 'Emptied, or replaced by less data',
+    text: 'Emptied or replaced',
     fix: 'Mount the disk or restore the contents',
   },
   allGone: {

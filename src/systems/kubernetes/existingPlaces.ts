@@ -4,7 +4,7 @@ import { namespacesToList, passes, selectionOf } from './archive/selection';
 import { volumeId } from './archive/storedData';
 import { listNamespaces } from './cluster/survey';
 import type { KubernetesClient } from './connection/client';
-import { wantsData } from './data/chosenClaims';
+import { isBound, wantsData } from './data/chosenClaims';
 import { claimNameOf } from './data/site/claimUsers';
 import { CLAIM_RESOURCE as resource } from './objects/known';
 import type { Settings } from './settings';
@@ -23,7 +23,8 @@ export async function existingPlaces(
   for (const namespace of namespacesToList(selection, resource)) {
     await listObjects(client, { resource, namespace, signal }, (claim) => {
       const name = claimNameOf(claim);
-      if (isSelected(name.namespace) && wantsData(settings, claim)) ids.push(volumeId(name));
+      if (isSelected(name.namespace) && isBound(claim) && wantsData(settings, claim))
+        ids.push(volumeId(name));
     });
   }
   return ids;

@@ -100,10 +100,7 @@ describe('What is protected on a machine with Compose', () => {
   it('keeps the last backup of an emptied volume and of a project that is down', async () => {
     const first = (await backUp('--quiet')).out.trim();
     await inWeb('rm /data/table');
-    assert.match(
-      (await backUp()).err,
-      /Emptied, or replaced by less data: volume\/node1\/shop_data/,
-    );
+    assert.match((await backUp()).err, /Emptied or replaced: volume\/node1\/shop_data/);
     await machine.compose('shop', ['down']);
     await backUp();
     const { out } = await at.run(['prune', 'shop', '--yes']);
@@ -120,7 +117,10 @@ describe('What is protected on a machine with Compose', () => {
     await backUp();
     await rm(at.backupFolder, { recursive: true });
     await inWeb('rm /data/table');
-    assert.match((await backUp('--new-backup-folder')).err, /less data: volume\/node1\/shop_data/);
+    assert.match(
+      (await backUp('--new-backup-folder')).err,
+      /or replaced: volume\/node1\/shop_data/,
+    );
   });
 
   it('notices a lost mount although a program has filled the mount point', async () => {
@@ -158,6 +158,10 @@ describe('What is protected on a machine with Compose', () => {
     );
     try {
       assert.match(await backUpOnMachine(), /started before the disks.*shop\/photos/);
+      await machine.compose('shop', ['restart']);
+      assert.doesNotMatch(await backUpOnMachine(), /started before/);
+      await onMachine(`cd ${photos}; mkdir late; mount -t tmpfs disk late`);
+      assert.match(await backUpOnMachine(), /started before the disks/);
       await onMachine(`umount ${photos}/raw`);
       assert.match(await backUpOnMachine(), /on their disks.*photos\/raw/);
     } finally {

@@ -1,4 +1,5 @@
 import { readFile } from 'node:fs/promises';
+import { posix } from 'node:path';
 import * as z from 'zod';
 import { unlessCancelled } from '../../../core/errors';
 import type { Lack } from '../../../core/inventory';
@@ -33,7 +34,9 @@ export async function readLocalMounts(
   const points = [...new Set(table.map(({ point }) => point))].sort();
   const inner = new Map(contents.map((one) => [one.id, innerMountsOf(one, points)]));
   const folders = contents.filter(isPlannedFolder).filter((one) => one.value['Type'] !== 'file');
-  const stale = await findStale(engine, folders, table, signal).catch(unlessCancelled(() => []));
+  const stale = await findStale(engine, folders, { table, inner }, signal).catch(
+    unlessCancelled(() => []),
+  );
   return { inner, stale };
 }
 
@@ -61,7 +64,7 @@ const inspectedSchema = z.object({ State: z.object({ Pid: z.number() }) });
 async function findStale(
   engine: DockerEngine,
   folders: readonly PlannedFolder[],
-  table: readonly MountEntry[],
+  { table, inner }: { table: readonly MountEntry[]; inner: ReadonlyMap<string, string[]> },
   signal: AbortSignal,
 ): Promise<(Lack & { cause: 'staleMount' })[]> {
   if (folders.length === 0) return [];
@@ -76,7 +79,7 @@ async function findStale(
   for (const { Id, Mounts } of running) {
     const used = (Mounts ?? []).flatMap(({ Source, Destination, RW }) => {
       const folder = folders.find(({ paths }) => paths.includes(Source ?? ''));
-      return folder && RW !== false ? { folder, target: Destination } : [];
+      return folder && Destination && RW !== false ? { folder, target: Destination } : [];
     });
     if (used.length === 0) continue;
     const { State } = await callEngine(
@@ -90,8 +93,19 @@ async function findStale(
     if (!text.includes(Id)) continue;
     const own = parseMountTable(text);
     for (const { folder, target } of used) {
-      const seen = own.findLast(({ point }) => point === target)?.device;
-      if (seen !== undefined && seen !== deviceOf(folder.realPath, table)) stale.add(folder.id);
+      const lacks = (point: string) =>
+        deviceOf(posix.join(target, point.slice(folder.realPath.length)), own) !==
+        deviceOf(point, table);
+      // Another volume of the container may cover a disk on purpose.
+      const others = (Mounts ?? []).flatMap(({ Destination: path }) =>
+        path && path !== target && isWithin(path, target)
+          ? posix.join(folder.realPath, posix.relative(target, path))
+          : [],
+      );
+      const disks = [folder.realPath, ...(inner.get(folder.id) ?? [])].filter(
+        (point) => !others.some((path) => isWithin(point, path)),
+      );
+      if (disks.some(lacks)) stale.add(folder.id);
     }
   }
   return [...stale].map((id) => ({ id, cause: 'staleMount' }));

@@ -27,7 +27,7 @@ const ADDED = 1;
 const NO_DATA = new RegExp(
   [
     '^/(tmp|run|dev|proc|sys|bin|sbin|lib|lib64)/',
-    '^/etc/(?!.*\\.(db|sqlite3?)$)',
+    '^/etc/(?!.*\\.(db|sqlite3?)$)|^/etc/(aliases|postfix|mail|pki|ssl)\\b',
     '^/var/(tmp|run|lock|log|cache|spool/cron|lib/(apt|dpkg|rpm|nginx))/',
     '^/usr/(local/)?(bin|sbin|lib|lib64|libexec|share(?!/elasticsearch/data|/opensearch/data)|include|etc)/',
     '/(\\.?cache|\\.npm|__pycache__|node_modules|tmp|temp|logs?)/',
@@ -147,8 +147,7 @@ async function dataFoldersOf(
         hasEmptyPlace ||
         bytes >= NOTABLE.bytes ||
         paths.length > NOTABLE.files ||
-        // Programs such as Postfix generate small databases in /etc.
-        (DATABASE_FILE.test(path) && !path.startsWith('/etc/'));
+        DATABASE_FILE.test(path);
       if (!isData) continue;
       found.push(folder);
       break;

@@ -7,8 +7,10 @@ import { widerFields } from '../../../../src/core/protection/selection';
 import { verdictOf } from '../../../../src/core/verdict/verdict';
 import { verdictReport } from '../../../../src/core/verdict/verdictReport';
 import { listOf } from '../../../support/backupList';
-import { damaged, made, NOW } from '../backups/files';
+import { copied, damaged, made, NOW } from '../backups/files';
 import { SimulatedCluster } from './simulatedCluster';
+import { dependsOnCopies } from '../../../../src/core/backups/backupList';
+import { newestRestorable } from '../../../../src/core/backups/restorable';
 
 const ID = 'folder/a/photos';
 const filesOf = (...sizes: number[]) => new Map(sizes.map((size, at) => [String(at), size]));
@@ -107,20 +109,30 @@ describe('A place that loses its contents', () => {
 });
 
 describe('A place that was created again', () => {
-  const causes = (files: number, instance: string) => {
+  const isLost = (files: number, instance: string, more = {}) => {
     const inventory = { stored: { [ID]: { files: 30, bytes: 30_000, instance: 'first' } } };
     const stored = { [ID]: { files, bytes: files * 1000, instance } };
-    const next = nextInventory({ stored, isExcluded: () => false }, [
-      made(1, { inventory }).manifest,
-    ]);
-    return next.lost?.map(({ cause }) => cause);
+    const { manifest } = made(1, { inventory, ...more });
+    return nextInventory({ stored, isExcluded: () => false }, [manifest]).lost !== undefined;
   };
 
   it('has lost its contents, unless they were put back', () => {
+    const restored = { restored: NOW.toISOString() };
+    assert.deepEqual([isLost(40, 'second'), isLost(20, 'second', restored)], [true, true]);
     assert.deepEqual(
-      [causes(20, 'second'), causes(30, 'second'), causes(20, 'first')],
-      [['emptied'], undefined, undefined],
+      [isLost(40, 'second', restored), isLost(30, 'second'), isLost(20, 'first')],
+      [false, false, false],
     );
+  });
+});
+
+describe('The backup of a new machine that is still empty', () => {
+  it('does not come before the copy of the lost machine', () => {
+    const good = made(2, { inventory: { stored: { [ID]: { files: 1, bytes: 1 } } } });
+    const inventory = nextInventory({ stored: {}, isExcluded: () => false }, [good.manifest]);
+    const empty = made(1, { inventory });
+    assert.ok(dependsOnCopies(listOf(backupsOf([empty])), {}, NOW));
+    assert.equal(newestRestorable(backupsOf([empty, copied(good)]), {}, NOW)?.id, good.manifest.id);
   });
 });
 
