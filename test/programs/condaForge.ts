@@ -48,7 +48,12 @@ export async function ensureEnvironmentFromCondaForge(
 let root: ReturnType<typeof temporaryFolder> | undefined;
 let queue: Promise<unknown> = Promise.resolve();
 
-async function install(program: string, prefix: string, args: readonly string[]): Promise<void> {
+/** Installs packages into the folder `prefix`. @param args the packages, and options of `micromamba create` */
+export async function install(
+  program: string,
+  prefix: string,
+  args: readonly string[],
+): Promise<void> {
   const micromamba = findOnPath('micromamba');
   if (micromamba === undefined) {
     throw new MissingPart(program, 'Install micromamba, which fetches it from conda-forge.');

@@ -129,7 +129,8 @@ export async function importImage(
   await removeFolder(work);
 }
 
-async function importArchive(node: Machine['node'], image: string): Promise<void> {
+/** Gives the node an image. @param image a file as `docker save` writes it */
+export async function importArchive(node: Machine['node'], image: string): Promise<void> {
   const { containerd } = await ensureRuntime(noLog);
   const ctr = ['--address', SOCKET, '--connect-timeout', '3m', '--namespace', 'k8s.io'];
   await runInNode(node, join(containerd, 'ctr'), ...ctr, 'images', 'import', '--local', image);
