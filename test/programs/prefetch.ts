@@ -3,6 +3,7 @@
  * download the same program at once, and each would read the package lists of Debian and conda-forge again.
  */
 import { ensureConsul } from './consul/binary';
+import { DATABASE_IMAGES, databaseImageFile } from './databases/images';
 import { ensureEnginePrograms } from './docker/binaries';
 import { ensureCompose } from './docker/compose';
 import { downloadDatabases } from './docker/databaseImage';
@@ -53,6 +54,8 @@ const fromCondaForge: Install[] = [
   resticImageFiles,
 ];
 
+const databases: Install[] = DATABASE_IMAGES.map((name) => () => databaseImageFile(name));
+
 /** A failure is only printed: the test that needs the program tries again, and reports it. */
 async function installInTurn(installs: readonly Install[]): Promise<void> {
   for (const install of installs) await install().catch((error: unknown) => log(String(error)));
@@ -61,5 +64,5 @@ async function installInTurn(installs: readonly Install[]): Promise<void> {
 const queues =
   process.argv[2] === 'editor'
     ? [[() => ensureCodeServer(log)], [() => ensureChromium(log)]]
-    : [fromDebian, fromCondaForge];
+    : [fromDebian, fromCondaForge, databases];
 for (const queue of queues) void installInTurn(queue);

@@ -1,13 +1,23 @@
 /** Stand-ins for the vendors' images: the real servers and clients, started as the originals start them. */
 import type { RunningEngine } from '../docker/engine';
 import { ensureImage } from './layers';
+import { MONGO } from './mongo';
+import { MARIADB, MYSQL } from './mysql';
 import { bitnamiPostgres, pgvector, postgres } from './postgres';
+import { REDIS, VALKEY } from './redis';
+import { SQLITE_APP } from './sqliteApp';
 
 const IMAGES = {
   'postgres:17': postgres(17),
   'postgres:18': postgres(18),
   'pgvector/pgvector:pg17': pgvector(17),
   'bitnami/postgresql:17': bitnamiPostgres(17),
+  'mysql:8': MYSQL,
+  'mariadb:11': MARIADB,
+  'mongo:8': MONGO,
+  'redis:8': REDIS,
+  'valkey/valkey:9': VALKEY,
+  'sqlite-app:1': SQLITE_APP,
 };
 
 export type DatabaseImage = keyof typeof IMAGES;

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { startEngine } from '../../../programs/docker/engine';
 import type { RunningEngine } from '../../../programs/docker/engine';
 import { repositoryRoot, temporaryFolder } from '../../../programs/folders';
-import { importVendorImages } from '../../../programs/docker/vendorImages';
+import { loadDatabaseImages } from '../../../programs/databases/images';
 import { waitFor } from '../../../programs/wait';
 import { outputSchemas } from '../../cli/support/outputSchemas';
 import { CliWorkspace } from '../../cli/support/cliWorkspace';
@@ -19,14 +19,15 @@ const MARIADB = 'MYSQL_PWD="$(cat /run/secrets/db_password)" mariadb -u root -NB
 const EXAMPLES = {
   PostgreSQL: {
     service: 'postgres_db',
-    fill: `${POSTGRES} -c 'CREATE DATABASE shop' && ${POSTGRES} -d shop -c 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 2000) n'`,
+    // The temporary server of the first start listens only on the socket.
+    fill: `pg_isready -h 127.0.0.1 && ${POSTGRES} -c 'CREATE DATABASE shop' && ${POSTGRES} -d shop -c 'CREATE TABLE orders AS SELECT n FROM generate_series(1, 2000) n'`,
     lose: `${POSTGRES} -d shop -c 'DROP TABLE orders'`,
     read: `${POSTGRES} -d shop -c 'SELECT sum(n) FROM orders'`,
     expected: '2001000\n',
   },
   MariaDB: {
     service: 'mariadb_db',
-    fill: `${MARIADB} -e 'CREATE DATABASE shop; CREATE TABLE shop.orders (n INT); INSERT INTO shop.orders VALUES (3), (4)'`,
+    fill: `healthcheck.sh --connect && ${MARIADB} -e 'CREATE DATABASE shop; CREATE TABLE shop.orders (n INT); INSERT INTO shop.orders VALUES (3), (4)'`,
     lose: `${MARIADB} -e 'DROP TABLE shop.orders'`,
     read: `${MARIADB} -e 'SELECT sum(n) FROM shop.orders'`,
     expected: '7\n',
@@ -72,7 +73,7 @@ describe('The examples of databases in the documentation @repeatable', function 
     folder = await temporaryFolder('database-examples');
     engine = await startEngine();
     await engine.docker('swarm', 'init', '--advertise-addr', engine.address);
-    await importVendorImages(engine);
+    await loadDatabaseImages(engine, 'postgres:17', 'mariadb:11', 'redis:8');
     const password = join(folder.path, 'password');
     await writeFile(password, 'a-password');
     await engine.docker('secret', 'create', 'db_password', password);
