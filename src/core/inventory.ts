@@ -15,6 +15,8 @@ const amountSchema = z.object({
   instance: z.string().optional(),
   /** It is deleted as a matter of course, like an old image. So it is not missed when it is gone. */
   isTransient: z.boolean().optional(),
+  /** A database's tables are counted instead of its files. */
+  isDumped: z.boolean().optional(),
 });
 
 /** A field of the configuration that limits what is backed up. */

@@ -41,11 +41,11 @@ const rehearsalSchema = verificationSchema
 const backupId = z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/);
 
 /** The newest version of a manifest that can be read. */
-export const NEWEST_MANIFEST_VERSION = 4;
+export const NEWEST_MANIFEST_VERSION = 6;
 
 export const manifestSchema = z.object({
-  /** Version 2 is compressed, and later ones are incremental. See `SnapshotReport.manifestVersion`. */
-  version: z.literal([1, 2, 3, NEWEST_MANIFEST_VERSION]),
+  /** Each new version of a format has one. See `SnapshotReport.manifestVersion`. */
+  version: z.literal([1, 2, 3, 4, 5, NEWEST_MANIFEST_VERSION]),
   /** ULID. */
   id: backupId,
   /** The IDs of the files that this one replaced when the backup was re-encrypted or renamed. */

@@ -47,7 +47,7 @@ export function hasAllData(
 }
 
 /** Whether a backup was made after the cluster had lost all data, and before it got any again. */
-export function isOfEmptyCluster({ inventory }: PolicyBackup): boolean {
+function isOfEmptyCluster({ inventory }: PolicyBackup): boolean {
   if (inventory?.lost?.some(({ cause }) => cause === 'allGone') !== true) return false;
   return Object.values(inventory.stored).every(({ bytes, isTransient }) => !bytes || isTransient);
 }

@@ -39,6 +39,12 @@ export function findLosses(states: readonly State[], comparison: Comparison): Lo
 function causeOf(was: State, now: Amount, comparison: Comparison): LossCause | undefined {
   const between = comparison.before[was.id];
   if (hasLostMount(was, now)) return 'unmounted';
+  if (was.isDumped !== now.isDumped) {
+    // Tables and files can't be compared.
+    const isOther = !!was.instance && !!now.instance && was.instance !== now.instance;
+    const isLost = (isOther || was.cause !== undefined) && !comparison.isRestoredSince(was.at);
+    return now.files === 0 || isLost ? 'emptied' : undefined;
+  }
   if (isEmptied(was, now) || isReplaced(was, now, comparison)) return 'emptied';
   if (was.cause === undefined) return undefined;
   const [size, sizeNow] = [sizeOf(was, was), sizeOf(now, was)];

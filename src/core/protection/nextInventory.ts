@@ -11,7 +11,6 @@ const MAX_ENTRIES = { stored: MAX_STORED, lost: 500, other: 300 };
 type Earlier = Pick<
   Manifest,
   | 'id'
-  | 'vault'
   | 'restored'
   | 'created'
   | 'origin'
@@ -20,7 +19,7 @@ type Earlier = Pick<
   | 'incremental'
   | 'incomplete'
   | 'folders'
->;
+> & { vault?: string | undefined };
 
 /**
  * Completes the inventory of a new backup with what the cluster has lost. That is decided now, because the backups in

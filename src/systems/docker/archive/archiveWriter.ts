@@ -76,7 +76,7 @@ export interface SwarmArchiveWriter {
   readLive(folder: string, message: string): void;
   /** Names the snapshots of an incremental backup, and the contents that they lack. */
   incremental(data: IncrementalData, incomplete: { folder: string; message: string }[]): void;
-  finish(finished: Date): Promise<void>;
+  finish(finished: Date, databases?: SwarmSummary['databases']): Promise<void>;
   /** Aborts the archive, and fails its stream with the error. */
   fail(error: Error): void;
 }
@@ -240,7 +240,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
       this.incomplete.push({ folder, message: message.slice(0, 4096) });
   }
 
-  async finish(finished: Date): Promise<void> {
+  async finish(finished: Date, databases?: SwarmSummary['databases']): Promise<void> {
     this.enter('contents');
     if (this.open || this.contents.length !== this.expected.length) {
       throw new Error('Not all contents that the manifest names were written.');
@@ -251,7 +251,7 @@ class ArchiveWriter implements SwarmArchiveWriter {
       contents: this.contents,
       ...(this.incomplete.length > 0 && { incomplete: this.incomplete }),
       ...(this.live.length > 0 && { readLive: this.live }),
-      ...defined({ incremental: this.data }),
+      ...defined({ incremental: this.data, databases }),
     };
     await this.text(SUMMARY_MEMBER, toJson(summary));
     await this.text(SUMS_MEMBER, this.sums.join(''));

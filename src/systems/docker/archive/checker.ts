@@ -128,6 +128,7 @@ class ReportFacts {
         ...(manifest !== undefined && manifestFacts(manifest, incomplete)),
         ...defined({ headSha256: reader.head.sha256 }),
         ...(complete.length > 0 && { contents: complete.map(checksumLine) }),
+        ...(reader.summary && summaryFacts(reader.summary)),
         ...refusalFacts(reasons),
         ...(this.sparseLines.length > 0 && { sparseFiles: [...this.sparseLines] }),
         ...(this.lostTimes.size > 0 && {
@@ -147,6 +148,17 @@ function completeContents({ manifest, summary, contents }: ArchiveReader): Conte
 /** Formats `<sha256> <bytes> <folder>`, which a restore compares a volume with. */
 function checksumLine({ sha256, bytes, folder }: ContentSummary): string {
   return `${sha256} ${bytes} ${folder}`;
+}
+
+/** What a restore needs from the end of the archive, before it gets there. */
+function summaryFacts({ readLive = [], databases }: SwarmSummary): SnapshotReport['facts'] {
+  if (databases === undefined) return {};
+  return {
+    readLive: readLive.map(({ folder }) => folder),
+    databases: Object.entries(databases).flatMap(([id, one]) =>
+      one.databases.map((name) => `${id}/${name}`),
+    ),
+  };
 }
 
 function manifestFacts(

@@ -14,7 +14,7 @@ import {
   DEFINITION_KINDS,
   dumpFolder,
   dumpId,
-  SHARED_IMAGES_VERSION,
+  NEWEST_VERSION,
   imageFolder,
   MANIFEST_MEMBER,
   mountedFolderFolder,
@@ -138,7 +138,7 @@ function parseManifest(bytes: Buffer): SwarmManifest {
   } catch (cause) {
     throw snapshotErrors.badManifest({ message: 'manifest.json is not valid JSON.', cause });
   }
-  assertKnownVersion(value, swarmManifestSchema.shape.format.value, SHARED_IMAGES_VERSION);
+  assertKnownVersion(value, swarmManifestSchema.shape.format.value, NEWEST_VERSION);
   const parsed = swarmManifestSchema.safeParse(value);
   if (!parsed.success) {
     assertNotNewer(value);

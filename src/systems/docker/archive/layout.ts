@@ -1,6 +1,11 @@
 import * as z from 'zod';
 import { incrementalDataSchema } from '../../../core/incremental/incrementalData';
 import { maskSharePasswords } from '../../../core/util/redact';
+import {
+  dumpContentsSchema,
+  storedDatabaseSchema,
+  type StoredDatabase,
+} from '../../shared/databases/record';
 
 /*
  * A `.swarm.tar` is a plain POSIX tar with these members, in this order:
@@ -26,14 +31,37 @@ import { maskSharePasswords } from '../../../core/util/redact';
  *   tar -xOf FILE --wildcards 'dumps/shop_db/all/data.*' | gzip -dc > all.sql
  *
  * In version 1, pieces are not compressed and have no `.gz`. Version 3 is an incremental backup: it has no pieces of
- * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either.
+ * volumes, folders and dumps, and its summary names their snapshots. Version 4 has no pieces of images either. Versions 5
+ * and 6 are 2 and 4 with dumps that stand for the files of databases. Their images come first, because a load needs one.
  */
 
 /** The version of a backup in one file. All earlier ones are read. */
 export const FORMAT_VERSION = 2;
-export const INCREMENTAL_VERSION = 3;
+const INCREMENTAL_VERSION = 3;
 /** An incremental backup whose images are in the repositories too. */
-export const SHARED_IMAGES_VERSION = 4;
+const SHARED_IMAGES_VERSION = 4;
+const DATABASES_VERSION = 5;
+export const NEWEST_VERSION = 6;
+
+/** Returns the oldest version that no reader of it would misread. */
+export function versionFor(has: {
+  repositories: boolean;
+  largeImages: boolean;
+  databases: boolean;
+}) {
+  if (has.databases) return has.repositories ? NEWEST_VERSION : DATABASES_VERSION;
+  if (!has.repositories) return FORMAT_VERSION;
+  return has.largeImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION;
+}
+
+export function isIncremental({ version }: Pick<SwarmManifest, 'version'>): boolean {
+  return version >= INCREMENTAL_VERSION && version !== DATABASES_VERSION;
+}
+
+/** Whether the images are in the repositories too. */
+export function sharesImages({ version }: Pick<SwarmManifest, 'version'>): boolean {
+  return version === SHARED_IMAGES_VERSION || version === NEWEST_VERSION;
+}
 export const SWARM_EXTENSION = '.swarm.tar';
 export const MANIFEST_MEMBER = 'manifest.json';
 export const SUMMARY_MEMBER = 'summary.json';
@@ -216,7 +244,14 @@ const leftOutSchema = z.object({
 /** The archive's `manifest.json`, written before any content. */
 export const swarmManifestSchema = z.object({
   format: z.literal('cluster-backup/swarm'),
-  version: z.literal([1, FORMAT_VERSION, INCREMENTAL_VERSION, SHARED_IMAGES_VERSION]),
+  version: z.literal([
+    1,
+    FORMAT_VERSION,
+    INCREMENTAL_VERSION,
+    SHARED_IMAGES_VERSION,
+    DATABASES_VERSION,
+    NEWEST_VERSION,
+  ]),
   /** Exported from an incremental backup: its tars have the engine's entries, but not its exact bytes. */
   rebuilt: z.boolean().optional(),
   created: isoTime,
@@ -299,6 +334,8 @@ export const swarmManifestSchema = z.object({
         folder: text,
         /** The command that loads the dump from standard input, in a task of the service. */
         load: text.optional(),
+        /** Set for a database that the backup has found by itself. */
+        database: storedDatabaseSchema.optional(),
       }),
     )
     .optional(),
@@ -340,6 +377,12 @@ export const swarmManifestSchema = z.object({
     .optional(),
 });
 export type SwarmManifest = z.infer<typeof swarmManifestSchema>;
+export type StoredDump = NonNullable<SwarmManifest['dumps']>[number];
+export type DatabaseDump = StoredDump & { database: StoredDatabase };
+
+export function databaseDumpsOf({ dumps = [] }: Pick<SwarmManifest, 'dumps'>): DatabaseDump[] {
+  return dumps.filter((one): one is DatabaseDump => one.database !== undefined);
+}
 
 /** Folders of the contents, in the order in which they follow. */
 export function contentFolders(manifest: SwarmManifest): string[] {
@@ -349,16 +392,17 @@ export function contentFolders(manifest: SwarmManifest): string[] {
     (a, b) => (places.get(a.folder) ?? 0) - (places.get(b.folder) ?? 0),
   );
   const folders = [
-    ...(manifest.version < INCREMENTAL_VERSION ? [...data, ...dumps] : []),
+    ...(manifest.version === DATABASES_VERSION ? images : []),
+    ...(isIncremental(manifest) ? [] : [...data, ...dumps]),
     ...(manifest.version < SHARED_IMAGES_VERSION ? images : []),
   ].map(({ folder }) => folder);
   return raft === undefined ? folders : [...folders, raft.folder];
 }
 
-/** The volumes, mounted folders and dumps of a backup, and in version 4 its images. An incremental backup has them in repositories. */
+/** The volumes, mounted folders and dumps of a backup, and the images that it shares. An incremental backup has them in repositories. */
 export function dataOf(manifest: SwarmManifest): { id: string; folder: string }[] {
-  const { volumes, folders = [], dumps = [], version } = manifest;
-  const images = version === SHARED_IMAGES_VERSION ? imagesOf(manifest) : [];
+  const { volumes, folders = [], dumps = [] } = manifest;
+  const images = sharesImages(manifest) ? imagesOf(manifest) : [];
   return [...images, ...volumes, ...folders, ...dumps];
 }
 
@@ -397,6 +441,8 @@ export const swarmSummarySchema = z.object({
   readLive: z.array(z.object({ folder: text, message: maskedText })).optional(),
   /** A volume, folder or dump of the manifest that is not among these contents is listed in `incomplete`. */
   incremental: incrementalDataSchema.optional(),
+  /** The tables in each complete dump of a database, by the dump's ID. */
+  databases: z.record(z.string(), dumpContentsSchema).optional(),
 });
 export type SwarmSummary = z.infer<typeof swarmSummarySchema>;
 

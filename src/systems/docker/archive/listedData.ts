@@ -3,7 +3,7 @@ import type { IncrementalData } from '../../../core/incremental/incrementalData'
 import { snapshotErrors } from '../../shared/snapshotErrors';
 import {
   dataOf,
-  INCREMENTAL_VERSION,
+  isIncremental,
   type ContentSummary,
   type SwarmManifest,
   type SwarmSummary,
@@ -41,7 +41,7 @@ export function assertDataListed(
   manifest: SwarmManifest,
   { incremental, incomplete }: SwarmSummary,
 ): void {
-  if (manifest.version >= INCREMENTAL_VERSION !== (incremental !== undefined))
+  if (isIncremental(manifest) !== (incremental !== undefined))
     throw snapshotErrors.badSummary({ message: 'summary.json is that of another version.' });
   if (incremental === undefined) return;
   const stored = new Set(incremental.contents.map(({ id }) => id));

@@ -6,13 +6,7 @@ import type { BackupRequest, RunContext } from '../../../core/ports';
 import { hasCode, messageOf } from '../../../core/errors';
 import { markedPlaces } from '../../../core/restoreRecord';
 import { unknownDumps } from '../data/dumps/dumpCommands';
-import {
-  INCREMENTAL_VERSION,
-  SHARED_IMAGES_VERSION,
-  type Definition,
-  type LeftOut,
-  type SwarmManifest,
-} from '../archive/layout';
+import { versionFor, type Definition, type LeftOut, type SwarmManifest } from '../archive/layout';
 import {
   incrementalPlanOf,
   type IncrementalPlan,
@@ -130,7 +124,12 @@ export async function planBackup(
     connections,
   };
   const files = planProjectFiles(cluster.files, chosen.definitions, { ...request, connections });
-  const serviceParts = await planServiceParts({ ...scoped, fileValues: files.secrets }, context);
+  // A safety backup reads the files after a stop, and a comparison runs no command.
+  const places = { contents: request.purpose ? [] : [...read], isPaused: mode === 'consistent' };
+  const serviceParts = await planServiceParts(
+    { ...scoped, fileValues: files.secrets, places },
+    context,
+  );
   out.push(serviceParts.misnamed);
   notes.push(...files.notes, ...serviceParts.notes, ...leftOutNotes(serviceParts.misnamed));
   const raft = parts.includes('raft') ? planRaftCopy(reached, cluster) : undefined;
@@ -154,8 +153,9 @@ export async function planBackup(
   if (raft === undefined) void sizes.then((known) => (size = totalVolumeBytes([...read], known)));
   const { name } = connections.cluster;
   const { dumps, images } = serviceParts;
-  const sharesImages = images.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_IMAGES_BYTES;
-  const dataCount = read.size + dumps.length + (sharesImages ? images.length : 0);
+  const databases = dumps.some(({ found }) => found !== undefined);
+  const largeImages = images.reduce((sum, { bytes }) => sum + bytes, 0) > SMALL_IMAGES_BYTES;
+  const dataCount = read.size + dumps.length + (largeImages || databases ? images.length : 0);
   let isIncremental = incremental !== undefined && dataCount > 0;
   if (incremental !== undefined && isIncremental && isSafety) {
     const nodes = [...engines].filter(([node]) => [...read].some((one) => one.node === node));
@@ -167,7 +167,7 @@ export async function planBackup(
   return {
     manifest: {
       ...(await manifestHead(name, reached, cluster.definitions, clock, signal)),
-      ...(isIncremental && { version: sharesImages ? SHARED_IMAGES_VERSION : INCREMENTAL_VERSION }),
+      version: versionFor({ repositories: isIncremental, largeImages, databases }),
       mode,
       parts: parts.filter((part) => !isEmptyPart(part, serviceParts)),
       ...defined({ only: chosen.only }),

@@ -13,6 +13,7 @@ import { HelperContainers, type HelperMount } from '../helperContainers/helperCo
 import type { ContentSpool } from '../data/pause/contentSpool';
 import { isPermanentFailure, isVolumeFailure } from '../cluster/volumeRetries';
 import type { EngineOf } from '../inventory/volumes';
+import { dumpedFoldersOf, dumpedPathTest } from '../data/databases/dumpedFiles';
 
 /** The maximum number of attempts to read a volume, even if each gets further than the last. */
 const MAX_ATTEMPTS = 20;
@@ -26,7 +27,7 @@ interface ContentCopy {
   /** Whether the content is buffered until the containers are resumed. */
   isBuffered: boolean;
   tar: JoinedTar;
-  /** For a mounted folder. */
+  /** For a mounted folder, and for the volume of a dumped database. */
   filter?: FolderFilter;
 }
 
@@ -118,8 +119,10 @@ export class ContentCopier {
 
   #begin(volume: Definition, buffer?: ContentSpool): ContentCopy {
     const copy = this.#open(volume.id, contentsText([volume]), contentFolderOf(volume), buffer);
-    if (!isPlannedFolder(volume)) return copy;
-    return { ...copy, filter: new FolderFilter(volume.source.folder) };
+    const isDumped = dumpedPathTest(volume);
+    if (!isPlannedFolder(volume) && isDumped === undefined) return copy;
+    const folder = isPlannedFolder(volume) ? volume.source.folder : undefined;
+    return { ...copy, filter: new FolderFilter(folder, isDumped) };
   }
 
   #open(id: string, subject: string, folder: string, buffer?: ContentSpool): ContentCopy {
@@ -248,7 +251,13 @@ export class ContentCopier {
 }
 
 function mountOf(volume: Definition): HelperMount {
-  return isPlannedFolder(volume) ? volume.source.mount : { volume: volume.name };
+  const mount = isPlannedFolder(volume) ? volume.source.mount : { volume: volume.name };
+  const dumped = dumpedFoldersOf(volume);
+  if (dumped.length === 0) return mount;
+  return {
+    ...mount,
+    covered: [...new Set([...('covered' in mount ? mount.covered : []), ...dumped])],
+  };
 }
 
 async function write({ content, filter }: ContentCopy, bytes: Buffer): Promise<void> {

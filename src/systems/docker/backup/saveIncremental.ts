@@ -10,7 +10,7 @@ import { isDataInUse } from './stoppedData';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { NodeBackup, type Pausing, type SavedData } from '../data/incremental/backup/nodeBackup';
-import { imageId, SHARED_IMAGES_VERSION } from '../archive/layout';
+import { imageId, sharesImages } from '../archive/layout';
 import { imageTar } from './serviceParts';
 
 interface DataBackup {
@@ -132,7 +132,7 @@ async function saveStreams(
       return [node, dumpOutput(dump, task, context)];
     });
   }
-  for (const image of manifest.version === SHARED_IMAGES_VERSION ? images : [])
+  for (const image of sharesImages(manifest) ? images : [])
     await save(imageId(image.name), () => [
       image.nodes[0] ?? '',
       imageTar(image, engines, context),

@@ -27,6 +27,7 @@ import type { DockerConnections } from '../cluster/connections';
 import { messageOf } from '../../../core/errors';
 import { dumpOutput, dumpTaskOf } from '../data/dumps/dumpOutput';
 import { JoinedTar } from '../../shared/tar/joinedTar';
+import { findDatabases, type Undumped } from '../data/databases/findDatabases';
 
 /** What a backup reads from running services, in addition to their definitions and volumes. */
 export interface ServiceParts {
@@ -42,6 +43,8 @@ export interface ServiceParts {
   misnamed: LeftOut;
   notes: Note[];
   tasks: readonly RunningTask[];
+  /** The running database servers that are not dumped, although `databases` is on. */
+  undumped: readonly Undumped[];
 }
 
 interface Scope {
@@ -56,11 +59,13 @@ interface Scope {
   connections: DockerConnections;
   /** The values of projects' secrets, by their IDs. */
   fileValues: ReadonlyMap<string, Buffer>;
+  /** The volumes and folders in which databases are looked for, and whether their files are read in a pause. */
+  places: { contents: readonly Definition[]; isPaused: boolean };
 }
 
 /** Finds the secrets, dumps and images to back up. Secret values are small and are read now. The rest is read later. */
 export async function planServiceParts(
-  { parts, definitions, all, reached, engines, connections, fileValues }: Scope,
+  { parts, definitions, all, reached, engines, connections, fileValues, places }: Scope,
   context: RunContext,
 ): Promise<ServiceParts> {
   const secrets = definitions.filter((one) => one.kind === 'secret' && !isMountedFile(one));
@@ -68,9 +73,13 @@ export async function planServiceParts(
   const dumps = dumpCommands(labelled, withProjectNames(all, connections.connection.dumps));
   const wantsSecrets = parts.includes('secrets') && secrets.length > 0;
   const tasks = containerTasks(definitions, engines);
-  if (wantsSecrets || dumps.length > 0) {
+  const field = places.contents.length > 0 && connections.connection.databases;
+  if (wantsSecrets || dumps.length > 0 || field) {
     tasks.push(...(await listRunningTasks(reached, context.signal)));
   }
+  const search = { ...places, field, owners: labelled, labelled: dumps, tasks, engines };
+  const { found: databases, undumped } = await findDatabases(search, context);
+  dumps.push(...databases);
   const { values, missing } = wantsSecrets
     ? await readMountedSecrets(secrets, tasks, context)
     : { values: new Map<string, Buffer>(), missing: new Map<string, string>() };
@@ -88,6 +97,7 @@ export async function planServiceParts(
     images,
     unsavedImages: images.length > 0 ? [] : found.local.map(({ name }) => name),
     tasks,
+    undumped,
     misnamed: misnamedDumps(labelled),
     manifest: {
       ...(values.size > 0 && { secrets: [...values.keys()] }),
@@ -109,12 +119,15 @@ export async function planServiceParts(
         object: id,
         text: `Left out: the value of ${id}. ${reason}`,
       })),
+      ...undumped.map(
+        ({ service, problem }) => `The database in ${service} was not dumped. ${problem}`,
+      ),
       ...localImageNotes(found, images.length > 0),
     ],
   };
 }
 
-/** Writes the dumps, then the images. @returns why each failed one could not be read, by ID */
+/** Writes dumps, then images. @returns why each failed one could not be read, by ID */
 export async function writeServiceParts(
   { dumps, images, tasks }: ServiceParts,
   engines: ReadonlyMap<string, DockerEngine>,
@@ -135,9 +148,9 @@ export async function writeServiceParts(
   return failed;
 }
 
-function dumpEntry({ id, service, name, load }: DumpCommand) {
+function dumpEntry({ id, service, name, load, found }: DumpCommand) {
   const folder = dumpFolder(service, name);
-  return { id, service, name, folder, ...defined({ load }) };
+  return { id, service, name, folder, ...defined({ load, database: found?.database }) };
 }
 
 function secretNote(count: number): string[] {

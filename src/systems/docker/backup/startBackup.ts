@@ -128,7 +128,13 @@ function streamBackup(
         if (reason !== undefined && isLost && isEmptyBackup(plan.definitions, [], undefined))
           throw purpose === 'safety' ? safetyBackupError(reason) : reason;
       }
-      await archive.finish(context.clock.now());
+      const tables = dumps.flatMap(({ id, found }) =>
+        found?.contents && !incomplete.includes(id) ? [[id, found.contents] as const] : [],
+      );
+      await archive.finish(
+        context.clock.now(),
+        tables.length > 0 ? Object.fromEntries(tables) : undefined,
+      );
     },
   );
   connections.keepOpenUntil(done);

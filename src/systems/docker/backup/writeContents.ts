@@ -4,7 +4,7 @@ import { truncatedListText } from '../../../text/figures';
 import { beginRunJournal } from '../helperContainers/runJournal';
 import type { DockerEngine } from '../engine/engine';
 import type { SwarmArchiveWriter } from '../archive/archiveWriter';
-import { dataOf, type Definition, SHARED_IMAGES_VERSION } from '../archive/layout';
+import { dataOf, type Definition, contentFolders, imagesOf } from '../archive/layout';
 import type { DockerConnections } from '../cluster/connections';
 import type { IncrementalPlan } from '../data/incremental/backup/incrementalPlan';
 import { saveData } from './saveIncremental';
@@ -13,7 +13,7 @@ import { PausingReader } from '../data/pause/pausingReader';
 import type { BackupPlan } from './backupPlan';
 import { ContentCopier } from './contentCopier';
 import { contentFolderOf, contentsText } from '../data/contents';
-import { writeServiceParts } from './serviceParts';
+import { writeServiceParts, type ServiceParts } from './serviceParts';
 
 /** How a safety backup reads data that programs use. */
 export interface SafetyStop {
@@ -73,18 +73,22 @@ export async function writeContents(
   };
   const writing = { connections, plan, archive, reader, quiet, note, markLive, stop };
   try {
+    const writeParts = async (parts: Partial<Pick<ServiceParts, 'dumps' | 'images'>>) => {
+      const some = { ...serviceParts, dumps: [], images: [], ...parts };
+      for (const [id, reason] of await writeServiceParts(some, plan.engines, archive, context)) {
+        reader.failed.set(id, new Error(reason));
+        note(`Left out: ${id}. ${reason}`);
+      }
+    };
+    const { dumps, images } = serviceParts;
+    const inFile = contentFolders(plan.manifest);
+    const at = inFile.indexOf(imagesOf(plan.manifest)[0]?.folder ?? '');
+    const areImagesFirst = at === 0 && incremental === undefined && stop === undefined;
+    if (areImagesFirst) await writeParts({ images });
     if (incremental === undefined) await copyToArchive(writing, context);
     else await saveToRepositories(writing, incremental, context);
-    const rest = {
-      ...serviceParts,
-      ...(incremental && { dumps: [] }),
-      ...(plan.manifest.version === SHARED_IMAGES_VERSION && { images: [] }),
-    };
-    const missing = await writeServiceParts(rest, plan.engines, archive, context);
-    for (const [id, reason] of missing) {
-      reader.failed.set(id, new Error(reason));
-      note(`Left out: ${id}. ${reason}`);
-    }
+    if (incremental === undefined) await writeParts({ dumps });
+    if (at >= 0 && !areImagesFirst) await writeParts({ images });
     if (raft !== undefined) await reader.copyRaftFolder(raft.engine, raft.path);
     await quiet?.waitUntilHealthy();
   } finally {

@@ -9,6 +9,7 @@ import type { Definition, DefinitionKind, SwarmManifest } from '../archive/layou
 import type { NameMap } from '../objects/portable';
 import type { ImageLocation } from './images/imageLocation';
 import type { SparseFiles } from '../../shared/tar/holes';
+import type { DatabaseDump } from '../archive/layout';
 
 /** The backup that is restored: its manifest and objects. */
 export interface RestoreSource {
@@ -35,6 +36,8 @@ export interface SourceContent {
   lostTimes?: number;
   /** Not known for a content in a repository. */
   sparse?: SparseFiles;
+  /** The dumps that are loaded after the content is written, because it has no files of theirs from a pause. */
+  loads?: readonly DatabaseDump[];
 }
 
 /** A node of the target. */

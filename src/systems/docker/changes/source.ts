@@ -8,13 +8,21 @@ import type { ContentSummary } from '../archive/layout';
 import { nameMapOf } from '../objects/portable';
 import type { RestoreSource, SourceContent } from './model';
 import { isInMemoryVolume } from '../objects/volumeStorage';
+import { databaseDumpsOf } from '../archive/layout';
+import { answeredYes } from './model';
+import { WITHOUT_CONTAINERS } from './rehearsal';
+import type { RestoreChoices } from '../../../core/model';
 
 /**
  * Builds the restore source from the archive's head and its verification report.
  *
  * @throws `core.planChanged` if the backup is not the one that was verified
  */
-export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): RestoreSource {
+export function buildRestoreSource(
+  head: SwarmHead,
+  { facts }: SnapshotReport,
+  choices: RestoreChoices = {},
+): RestoreSource {
   if (head.sha256 !== facts['headSha256']) {
     throw coreErrors.planChanged({
       message: 'The backup has changed since it was verified.',
@@ -43,6 +51,16 @@ export function buildRestoreSource(head: SwarmHead, { facts }: SnapshotReport): 
     [...head.secrets].map(([id, value]) => [id, value.toString('base64')]),
   );
   const dumps = new Map(manifest.dumps?.map(contentOf));
+  const readLive = factLines(facts['readLive']);
+  // A rehearsal starts its databases elsewhere.
+  for (const dump of answeredYes(choices, WITHOUT_CONTAINERS) ? [] : databaseDumpsOf(manifest)) {
+    const { place, hasFiles } = dump.database;
+    const content = contents.get(place);
+    if (content === undefined || (hasFiles && !readLive.includes(content.folder))) continue;
+    const cut = refusedOf(dump.folder);
+    if (cut === undefined) content.loads = [...(content.loads ?? []), dump];
+    else if (!hasFiles) content.refused ??= cut;
+  }
   return { manifest, definitions, names: nameMapOf(definitions), contents, dumps, secrets };
 }
 

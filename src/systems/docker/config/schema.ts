@@ -3,6 +3,7 @@ import { incrementalField } from '../../../core/incremental/settings';
 import { foldersField } from './folderFields';
 import { dockerConnectionSchema, enginesField } from '../engine/connectionFields';
 import { dumpsField } from './dumpsField';
+import { databasesField } from '../../shared/databases/field';
 
 const seconds = z.number().positive().max(86_400);
 
@@ -33,6 +34,7 @@ export const dockerSchema = z.object({
       'Containers or services that a backup in mode "consistent" never pauses, by name; `*` stands for any text. Their ' +
         'volumes are read while they run.',
     ),
+  databases: databasesField,
   dumps: dumpsField,
   timeouts: dockerConnectionSchema.shape.timeouts
     .unwrap()

@@ -164,7 +164,9 @@ export class HelperContainers {
       if ((await this.#readVolumeLabels(mount, signal)) === undefined)
         throw volumeLostError(this.engine, nameOf(mount));
     }
-    const hasOwnVolume = mounts.some((one) => 'folder' in one && one.isIsolated === true);
+    const hasOwnVolume = mounts.some(
+      (one) => 'temporary' in one || ('folder' in one && one.isIsolated === true),
+    );
     const Id = await this.#createContainer(
       hasOwnVolume ? { [OWN_VOLUME_LABEL]: 'true' } : {},
       mounts.flatMap((mount) => mountsOf(mount, { [RUN_LABEL]: this.run })),
@@ -276,7 +278,7 @@ interface RunnableSettings {
 type VolumeLabels = Readonly<Record<string, string>>;
 
 function nameOf(mount: HelperMount): string {
-  return 'volume' in mount ? mount.volume : mount.folder;
+  return 'volume' in mount ? mount.volume : 'folder' in mount ? mount.folder : mount.temporary;
 }
 
 /** Whether a container is a helper of a backup or a restore, and so does not count as a user of its volume. */

@@ -19,8 +19,19 @@ interface MachineMount {
   covered?: readonly string[];
 }
 
+interface VolumeMount extends Pick<MachineMount, 'covered'> {
+  volume: string;
+  /** A folder in it. Docker has this since version 26. */
+  subpath?: string;
+}
+
+/** Empty, and deleted with the container. */
+interface TemporaryMount {
+  temporary: 'volume' | 'tmpfs';
+}
+
 /** What a helper container gives access to. */
-export type HelperMount = ({ volume: string } | MachineMount) & {
+export type HelperMount = (VolumeMount | MachineMount | TemporaryMount) & {
   writable?: boolean;
   /** Its path in the container. Default: `TARGET`. */
   target?: string;
@@ -30,13 +41,21 @@ export type HelperMount = ({ volume: string } | MachineMount) & {
 export function mountsOf(mount: HelperMount, Labels: Readonly<Record<string, string>>): object[] {
   const ReadOnly = mount.writable !== true;
   const { target: Target = TARGET } = mount;
-  if ('volume' in mount) {
-    const VolumeOptions = { NoCopy: true, Labels };
-    return [{ Type: 'volume', Source: mount.volume, VolumeOptions, Target, ReadOnly }];
+  if ('temporary' in mount) {
+    const options = mount.temporary === 'volume' && { VolumeOptions: { NoCopy: true, Labels } };
+    return [{ Type: mount.temporary, Target, ...options }];
   }
-  const { folder, as = '', covered = [], isShallow, isIsolated } = mount;
+  const covers = (mount.covered ?? []).map((name) => readOnlyBind(COVER, posix.join(Target, name)));
+  if ('volume' in mount) {
+    const VolumeOptions = {
+      NoCopy: true,
+      Labels,
+      ...(mount.subpath && { Subpath: mount.subpath }),
+    };
+    return [{ Type: 'volume', Source: mount.volume, VolumeOptions, Target, ReadOnly }, ...covers];
+  }
+  const { folder, as = '', isShallow, isIsolated } = mount;
   const place = { Target: posix.join(Target, as), ReadOnly };
-  const covers = covered.map((name) => readOnlyBind(COVER, posix.join(Target, name)));
   if (isIsolated === true) {
     // Every engine mounts such a volume without the file systems below it.
     const Options = { type: 'none', o: ReadOnly ? 'bind,ro' : 'bind', device: folder };

@@ -46,6 +46,8 @@ import { changesOnlyState } from '../compose/projects/changeKinds';
 import { projectNotices } from '../compose/projects/notices';
 import { withProjectNeeds } from '../compose/projects/selection';
 import { targetNodeFor } from '../changes/targetNode';
+import { planDatabases, selectsDatabases } from './databases/planDatabases';
+import { addLoadedBytes, loadNotices } from '../changes/loads';
 
 type Request = Parameters<ItemisedAdapter['planChanges']>[0];
 type OpenRequest = Request & { backup: SavedBackup };
@@ -72,9 +74,12 @@ async function planSelection(
   request: OpenRequest,
   context: RunContext,
 ): Promise<ItemisedPlan> {
-  const saved = buildRestoreSource(request.backup.head, request.content);
+  const saved = buildRestoreSource(request.backup.head, request.content, request.choices);
   const source = moveFolders(saved, request.choices);
-  if (selectsOnlyDumps(request.choices.only)) return planDumps(swarm, source, request, context);
+  if (selectsOnlyDumps(request.choices.only)) {
+    const plan = selectsDatabases(source, request.choices) ? planDatabases : planDumps;
+    return plan(swarm, source, request, context);
+  }
   if (selectsVolumeFiles(request.choices.only, source)) {
     const plan = await planFiles(swarm, source, request, context);
     return { ...plan, items: [...moveBlockers(saved, request.choices), ...plan.items] };
@@ -98,6 +103,7 @@ async function planSelection(
   );
   const items = [
     ...spaceLines,
+    ...loadNotices(changes, input),
     ...restorePlanNotices(input, changes, await advertisableAddresses(reached, context)),
     ...projectNotices(changes, emptyPlanning(input)),
     ...lostTimeNotices(changes, source.contents),
@@ -192,6 +198,7 @@ async function buildPlan(
     disks: new Disks(swarm, restic, context.signal),
     signal: context.signal,
   });
+  addLoadedBytes(data.places, finalInput.source);
   const spaceLines = [...blockers, ...sparse.lines];
   return { changes, input: finalInput, cachedReads, data, spaceLines };
 }

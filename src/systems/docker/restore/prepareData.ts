@@ -54,7 +54,7 @@ async function readNeeded(
   context: RunContext,
 ) {
   const backup = await openSavedBackup(request, context);
-  const source = buildRestoreSource(backup.head, request.content);
+  const source = buildRestoreSource(backup.head, request.content, request.choices);
   const restic = new NodeRestic(swarm, helpers, backup.inRepositories, context);
   let live: LiveTarget | undefined;
   const findOn = async (node: string, folder: string) => {
@@ -65,8 +65,14 @@ async function readNeeded(
   };
   const asTar = new Set<string>();
   const listings = new Map<string, Map<string, ListedEntry>>();
+  for (const dump of source.manifest.dumps ?? []) {
+    const isNeeded = ({ id }: PlannedChange) =>
+      `${id}/`.startsWith(`${dump.id}/`) ||
+      source.contents.get(id)?.loads?.some((one) => one === dump);
+    if (request.changes.some(isNeeded))
+      await backup.inRepositories.get(dump.folder)?.assertReadable();
+  }
   for (const { id, destructive } of request.changes) {
-    await backup.inRepositories.get(source.dumps.get(id)?.folder ?? '')?.assertReadable();
     const folder = source.contents.get(id)?.folder;
     const definition = source.definitions.find((one) => one.id === id);
     if (folder === undefined || definition === undefined) continue;

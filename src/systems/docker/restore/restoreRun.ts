@@ -46,9 +46,11 @@ import {
 } from './volumes/volumeSink';
 import { VolumeRecords } from './volumes/volumeState';
 import type { ChangeTask } from '../changes/changeTask';
-import { definitionId } from '../archive/layout';
+import { definitionId, isPlainContent } from '../archive/layout';
 import { hasChosenSubnet } from '../changes/subnets';
 import { isInMemoryVolume } from '../objects/volumeStorage';
+import { DatabaseRun } from './databases/databaseRun';
+import { applyDatabases } from './databases/applyDatabases';
 
 /** One run of a restore. */
 class RestoreRun extends RunState {
@@ -56,6 +58,7 @@ class RestoreRun extends RunState {
   private readonly containers = new ContainerRun(this);
   private readonly files = new FileRun(this);
   private readonly images = new ImageRun(this);
+  private readonly databases = new DatabaseRun(this);
   private restic: NodeRestic | undefined;
   private sparse: SparseWriters | undefined;
 
@@ -65,6 +68,7 @@ class RestoreRun extends RunState {
         head: (head) => this.begin(head),
         content: (folder) => this.openContentSink(folder),
         end: async () => {
+          this.databases.failUnloaded();
           await this.files.restore();
           await this.completeWrites();
           await this.request.replacement.settle();
@@ -76,6 +80,7 @@ class RestoreRun extends RunState {
       });
       await this.verifyRestored();
     } catch (error) {
+      this.databases.failUnloaded();
       await this.completeWrites();
       this.handleAbort(error);
     } finally {
@@ -105,7 +110,10 @@ class RestoreRun extends RunState {
   /** Restores the objects that do not need the archive's contents. */
   private async begin(head: SwarmHead): Promise<void> {
     const { request, context } = this;
-    this.source = moveFolders(buildRestoreSource(head, request.content), request.choices);
+    this.source = moveFolders(
+      buildRestoreSource(head, request.content, request.choices),
+      request.choices,
+    );
     const contents = repositoryContents(head, request.content.incremental, request.data, context);
     this.restic = new NodeRestic(this.swarm, this.helpers, contents, context);
     this.sparse = new SparseWriters(this.swarm, this.restic, context);
@@ -131,6 +139,7 @@ class RestoreRun extends RunState {
     }
     this.live = await readTarget(reached, context);
     await this.images.pull();
+    await this.databases.pullImages();
     const { target } = this.live;
     const named = namedServices(this.source, request.changes);
     this.source = nameUnnamedVolumes(
@@ -167,7 +176,9 @@ class RestoreRun extends RunState {
     const id = [...this.source.contents].find(([, content]) => content.folder === folder)?.[0];
     const change = this.active.find((one) => one.id === id);
     const image = this.source.manifest.images?.find((one) => one.folder === folder);
-    if (image !== undefined) return this.images.openSink(folder, image.name);
+    if (image !== undefined)
+      return this.images.openSink(folder, image.name, await this.databases.enginesLacking(image));
+    if (isPlainContent(folder)) return this.databases.openSink(folder);
     if (change === undefined || this.results.has(change.id)) return undefined;
     // Completing a place needs its engine, which may be lost during the next one.
     await this.completeWrites();
@@ -312,7 +323,10 @@ export async function applyChanges(
   { replacement, ...given }: Parameters<ItemisedAdapter['applyChanges']>[0],
   context: RunContext,
 ): Promise<ChangeResult[]> {
-  if (areDumpChanges(given.changes)) return applyDumps(swarm, given, context);
+  if (areDumpChanges(given.changes)) {
+    if (replacement === undefined) return applyDumps(swarm, given, context);
+    return applyDatabases(swarm, { ...given, replacement }, context);
+  }
   if (replacement === undefined) throw new Error('Data is written only through a replacement');
   const request = { ...given, replacement };
   if (!areVolumeFileChanges(request.changes)) return new RestoreRun(swarm, request, context).run();

@@ -63,7 +63,8 @@ export function blockedByUsers(
   return blocked;
 }
 
-function obstacleOf({ change, definition, node }: LocalChange, planning: Planning) {
+/** Returns a sentence if a user of the change's object can't make way. */
+export function obstacleOf({ change, definition, node }: LocalChange, planning: Planning) {
   const { containers, unstoppable } = usersOf(change, definition, planning);
   if (unstoppable.length > 0) {
     const them = unstoppable.length === 1 ? 'it' : 'them';

@@ -7,12 +7,22 @@ import {
   dumpNameSchema,
   type ConfiguredDumps,
 } from '../../config/dumpsField';
+import type { DumpContents, StoredDatabase } from '../../../shared/databases/record';
+import type { DockerEngine } from '../../engine/engine';
 
 /** The label with a dump command. A service with several dumps uses `cluster-backup.dump.NAME`. */
 const DUMP_LABEL = 'cluster-backup.dump';
 const LOAD_LABEL = 'cluster-backup.load';
 /** How many characters of an invalid name a message shows. */
 const MAX_SHOWN_CHARS = 100;
+
+export interface FoundDatabase {
+  database: StoredDatabase;
+  command: string[];
+  task: { engine: DockerEngine; container: string };
+  /** Set when the dump is complete. */
+  contents?: DumpContents;
+}
 
 /** A dump that a backup contains, and the commands that write and read it. */
 export interface DumpCommand {
@@ -24,6 +34,8 @@ export interface DumpCommand {
   name: string;
   command: string;
   load: string | undefined;
+  /** Set for a database that the backup has found by itself. Its `command` is empty. */
+  found?: FoundDatabase;
 }
 
 /**

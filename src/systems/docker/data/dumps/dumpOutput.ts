@@ -3,6 +3,9 @@ import type { DockerEngine } from '../../engine/engine';
 import { runInContainer } from '../../engine/exec';
 import type { RunningTask } from '../../inventory/runningTasks';
 import type { DumpCommand } from './dumpCommands';
+import { scannedDump } from '../../../shared/databases/dumpContents';
+import { userCommand } from '../../../shared/databases/scripts';
+import { databaseTypeOf } from '../../../shared/databases/types';
 
 /** A command with almost no output for this long counts as stalled. */
 const DUMP_IDLE_TIMEOUT_SECONDS = 600;
@@ -14,9 +17,10 @@ interface DumpTask {
 
 /** Returns the running task in which a dump is made. @throws if there is none */
 export function dumpTaskOf(
-  { serviceId, service }: DumpCommand,
+  { serviceId, service, found }: DumpCommand,
   tasks: readonly RunningTask[],
 ): DumpTask {
+  if (found !== undefined) return found.task;
   const serviceTasks = tasks.filter((task) => task.service === serviceId);
   const task = serviceTasks.find(({ engine }) => engine !== undefined);
   if (serviceTasks.length === 0) throw new Error(`No task of service ${service} is running.`);
@@ -26,14 +30,25 @@ export function dumpTaskOf(
 }
 
 /** Runs a dump command as the container's user. The output ends with an error unless the dump is complete. */
-export async function* dumpOutput(
-  { service, command }: DumpCommand,
+export function dumpOutput(
+  { service, command, found }: DumpCommand,
+  task: DumpTask,
+  context: RunContext,
+): AsyncGenerator<Buffer> {
+  const output = commandOutput(service, found?.command ?? userCommand(command), task, context);
+  if (found === undefined) return output;
+  return scannedDump(databaseTypeOf(found.database), output, (all) => (found.contents = all));
+}
+
+async function* commandOutput(
+  service: string,
+  command: readonly string[],
   { engine, container }: DumpTask,
   { signal, progress }: RunContext,
 ): AsyncGenerator<Buffer> {
   progress({ phase: `Writing the dump of ${service}` });
   const running = await runInContainer(engine, container, {
-    command: ['sh', '-c', command],
+    command,
     purpose: `write the dump of ${service}`,
     signal,
     idle: DUMP_IDLE_TIMEOUT_SECONDS,

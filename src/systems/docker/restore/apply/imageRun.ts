@@ -44,14 +44,18 @@ export class ImageRun {
   }
 
   /** Returns a sink that loads an image of the backup, if a restored container or service needs it. */
-  async openSink(folder: string, name: string): Promise<ContentSink | undefined> {
+  async openSink(
+    folder: string,
+    name: string,
+    forLoads: readonly NodeEngine[],
+  ): Promise<ContentSink | undefined> {
     const { run } = this;
     const { request, live, context } = run;
     const engines = this.definitionsOf('container').flatMap((container) => {
       const source = this.locations.get(container.id)?.source;
       return source?.from === 'backup' && source.folder === folder ? run.engineOf(container) : [];
     });
-    engines.push(...(await this.enginesLackingMount(name)));
+    engines.push(...forLoads, ...(await this.enginesLackingMount(name)));
     const isForService =
       this.definitionsOf('service').some((one) => serviceImage(one, request) === name) &&
       (await findImages([name], live.reached, context)).get(name) !== 'found';

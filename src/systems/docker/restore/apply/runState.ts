@@ -23,6 +23,7 @@ import { readTarget, type LiveTarget } from '../../changes/target';
 import { RestoreResults } from './results';
 import { NOT_IN_BACKUP } from '../../compose/projects/changeKinds';
 import { targetNodeFor } from '../../changes/targetNode';
+import type { DatabaseDump } from '../../archive/layout';
 
 export type ApplyRequest = Parameters<ItemisedAdapter['applyChanges']>[0] & {
   replacement: Replacement;
@@ -41,6 +42,8 @@ export class RunState {
   live!: LiveTarget;
   /** The places that were begun, by the IDs of their changes. */
   readonly writes = new Map<string, PlaceWrite>();
+  /** The IDs of the dumps that were loaded. */
+  readonly loaded = new Set<string>();
 
   constructor(
     readonly swarm: DockerConnections,
@@ -85,10 +88,15 @@ export class RunState {
     this.writes.set(change.id, await this.request.replacement.begin(id, access));
   }
 
+  /** The dumps that a place still waits for. */
+  unloadedIn(place: string): DatabaseDump[] {
+    return (this.source.contents.get(place)?.loads ?? []).filter(({ id }) => !this.loaded.has(id));
+  }
+
   /** Reports to the core the places whose changes are done. */
   async completeWrites(): Promise<void> {
     for (const [id, write] of this.writes) {
-      if (!this.results.isDone(id)) continue;
+      if (!this.results.isDone(id) || this.unloadedIn(id).length > 0) continue;
       await write.complete().catch((error: unknown) => this.results.failed(id, messageOf(error)));
       if (this.results.isDone(id)) this.writes.delete(id);
     }

@@ -21,6 +21,7 @@ import { readTarget } from '../../changes/target';
 import { DUMP_FOLDER_ANSWER, dumpFile, saveDump, findSaveProblem } from './saveDump';
 import { containerTasks, listRunningTasks, type RunningTask } from '../../inventory/runningTasks';
 import { dumpOwners, ownerId, projectServiceOf } from '../../data/dumps/dumpOwners';
+import { userCommand } from '../../../shared/databases/scripts';
 
 const DUMP_KIND = 'dump';
 
@@ -30,7 +31,7 @@ type Request = Pick<Parameters<ItemisedAdapter['planChanges']>[0], 'choices' | '
 /**
  * The key of the plan's answer that overrides the load command. The command in the backup may be missing or outdated.
  */
-function loadAnswerKey({ service, name }: Dump): string {
+export function loadAnswerKey({ service, name }: Dump): string {
   return `load:${service}/${name}`;
 }
 
@@ -132,8 +133,8 @@ export async function planDumps(
       ),
     ],
     safety: {
-      // If the volume is excluded, only a dump saves the service's current data.
-      parts: ['definitions', 'volumes', ...(swarm.connection.excludeVolumes ? ['dumps'] : [])],
+      // The server keeps running, so only its dump is sure to be consistent.
+      parts: ['definitions', 'volumes', 'dumps'],
       only: [...owners].map(({ kind, name }) => ({ kind, name })),
     },
   };
@@ -265,7 +266,7 @@ async function loadDump(
   input.on('error', () => undefined);
   try {
     const running = await runInContainer(task.engine, task.container, {
-      command: ['sh', '-c', load],
+      command: userCommand(load),
       purpose: `load the dump of ${service}`,
       signal,
       input,

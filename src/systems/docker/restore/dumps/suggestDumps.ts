@@ -24,7 +24,13 @@ export function suggestDumps(
       ({ kind, name }) => (kind === 'service' || kind === 'container') && name === dump.service,
     );
     const change = changes.find(({ id }) => id === workload?.id);
-    if (!isComplete || workload === undefined || change?.chosen !== true) return [];
+    if (
+      !isComplete ||
+      dump.database !== undefined ||
+      workload === undefined ||
+      change?.chosen !== true
+    )
+      return [];
     const lost = volumesWithoutData(workload, source, changes);
     return lost === undefined ? [] : [{ dump, lost, isActive: isActiveChange(change) }];
   });

@@ -60,7 +60,9 @@ export async function compareFolders(
       folders.set(id, facts);
       const { bytes = Infinity, sha256 } = content;
       const isOpen = facts.state === 'empty' ? bytes <= MAX_EMPTY_BYTES : facts.state !== 'missing';
-      if (!chosen || !isOpen || facts.otherKind !== undefined) continue;
+      if (content.loads !== undefined) noteComparison(facts, false);
+      if (!chosen || !isOpen || content.loads !== undefined || facts.otherKind !== undefined)
+        continue;
       const key = [engineId(target.machine.on), target.realPath, sha256].join(' ');
       const known = previous[key];
       const found = recentComparisonResult(previous[key], context);

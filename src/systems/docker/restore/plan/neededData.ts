@@ -3,10 +3,15 @@ import { isActiveChange } from '../../../../core/restoreChoices';
 import type { RestoreSource } from '../../changes/model';
 import type { RepositoryContent } from '../../data/incremental/restore/repositoryContent';
 import type { SavedBackup } from '../../data/incremental/restore/walkBackup';
+import { databaseDumpsOf } from '../../archive/layout';
 
 /** Lists the contents in repositories that these changes restore as a whole. */
 function neededBy(changes: readonly PlannedChange[], backup: SavedBackup): RepositoryContent[] {
   const ids = new Set(changes.filter(isActiveChange).map(({ id }) => id));
+  for (const { id, database } of databaseDumpsOf(backup.head.manifest)) {
+    const isLoaded = !database.hasFiles && ids.has(database.place);
+    if (isLoaded || [...ids].some((one) => one.startsWith(`${id}/`))) ids.add(id);
+  }
   return [...backup.inRepositories.values()].filter(({ stored }) => ids.has(stored.id));
 }
 

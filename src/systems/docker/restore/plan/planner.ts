@@ -30,6 +30,7 @@ import { withProjectNeeds } from '../../compose/projects/selection';
 import { blockedByUsers, withStops } from '../../compose/projects/stops';
 import { replacedTogether, withMark } from '../../compose/projects/halfRestored';
 import { targetNodeFor } from '../../changes/targetNode';
+import { withLoads } from '../../changes/loads';
 
 const DECIDE_BY_KIND: Record<
   DefinitionKind,
@@ -199,7 +200,7 @@ class Planner implements Planning {
     const decision =
       skippedInRehearsal(definition, this.choices) ??
       blocked ??
-      withMark(decide(definition, this), definition, this);
+      withLoads(withMark(decide(definition, this), definition, this), definition, this);
     const change = this.resolveDuplicate(definition, {
       ...base,
       chosen: isChosen(this.choices, base),

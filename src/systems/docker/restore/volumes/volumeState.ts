@@ -256,6 +256,13 @@ async function compareVolume(
     const engineHelpers = await helpers.on(on.engine);
     return await engineHelpers.use({ volume }, signal, async (container) => {
       const read = () => engineHelpers.read(container, signal);
+      if (content.loads !== undefined)
+        return compareVolumeTar(
+          await read(),
+          volume,
+          { ...content, sha256: '', bytes: 0 },
+          reportProgress,
+        );
       const listed = backup.inRepositories.get(content.folder);
       // A content in a repository has no checksum, so this only finds an empty volume.
       const tar = listed === undefined ? content : { ...content, bytes: 0 };

@@ -9,6 +9,7 @@ import { entryPathOf, type FolderSource } from './folderSource';
 
 const KEY_NAME = /\.(key|pem|env|p12|pfx)$|^id_(rsa|dsa|ecdsa|ed25519)(_sk)?$/i;
 const MAX_KEY_FILES = 1000;
+const VOLUME: FolderSource['folder'] = { Name: '', Type: 'folder', Exclude: [], Without: [] };
 
 /** Removes from a folder's tar what its content lacks on purpose, and devices, which no restore would accept. */
 export class FolderFilter {
@@ -19,8 +20,14 @@ export class FolderFilter {
   /** Hard links whose content came under a name that is left out. */
   readonly #orphans = new Set<string>();
 
-  constructor(private readonly folder: FolderSource['folder']) {
-    this.#isLeftOut = isLeftOutOf(folder);
+  /** @param isDumped for names in the tar */
+  constructor(
+    private readonly folder: FolderSource['folder'] = VOLUME,
+    isDumped?: (name: string) => boolean,
+  ) {
+    const isLeftOut = isLeftOutOf(folder);
+    this.#isLeftOut = (path, isFolder) =>
+      isLeftOut(path, isFolder) || isDumped?.(posix.relative(`/${folder.Name}`, path)) === true;
     this.#picker = new EntryPicker((entry) => this.#keeps(entry), `The tar of /${folder.Name}`);
   }
 
@@ -53,7 +60,7 @@ export class FolderFilter {
     if (this.folder.Type === 'file' && type === 'directory') return false;
     const path = entryPathOf(this.folder, entry.path);
     if (this.#isLeftOut(path, type === 'directory')) return false;
-    const isKey = type === 'file' && KEY_NAME.test(posix.basename(path));
+    const isKey = this.folder !== VOLUME && type === 'file' && KEY_NAME.test(posix.basename(path));
     if (isKey && this.keyFiles.length < MAX_KEY_FILES) this.keyFiles.push(path);
     if (type !== 'hardlink' || !this.#isLeftOut(entryPathOf(this.folder, entry.linkname), false)) {
       return true;

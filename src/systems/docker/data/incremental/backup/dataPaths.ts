@@ -4,6 +4,7 @@ import { excludePatterns, literalPattern } from '../../../../../restic/patterns'
 import type { Definition } from '../../../archive/layout';
 import { isPlannedFolder } from '../../folders/backup/planFolders';
 import { machinePathOf } from '../../../objects/folders/folder';
+import { dumpedPatternsOf } from '../../databases/dumpedFiles';
 
 /** Each mounted folder has a root of its own, because one may lie inside another that leaves it out. */
 function folderRootOf({ name }: Definition): string {
@@ -19,8 +20,13 @@ export function dataPathOf(content: Definition): string {
 
 /** Returns restic's patterns for what a content lacks on purpose. */
 export function exclusionsOf(content: Definition): string[] {
-  if (!isPlannedFolder(content)) return [];
+  const dumped = dumpedPatternsOf(content, dataPathOf(content));
+  if (!isPlannedFolder(content)) return dumped;
   const { Exclude, Without } = content.source.folder;
   const root = folderRootOf(content);
-  return [...excludePatterns(root, Exclude), ...Without.map((path) => literalPattern(root + path))];
+  return [
+    ...excludePatterns(root, Exclude),
+    ...Without.map((path) => literalPattern(root + path)),
+    ...dumped,
+  ];
 }

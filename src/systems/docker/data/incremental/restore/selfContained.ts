@@ -9,7 +9,8 @@ import type { SwarmHead } from '../../../archive/headReader';
 import {
   contentFolders,
   dataOf,
-  FORMAT_VERSION,
+  databaseDumpsOf,
+  versionFor,
   isPlainContent,
   isStreamed,
 } from '../../../archive/layout';
@@ -40,7 +41,8 @@ async function rewrite(
     async head(head) {
       const manifest = await writeHead(archive, head);
       const contents = repositoryContents(head, summary.incremental, data, context);
-      for (const folder of contentFolders(manifest).slice(0, dataOf(head.manifest).length)) {
+      const shared = new Set(dataOf(head.manifest).map(({ folder }) => folder));
+      for (const folder of contentFolders(manifest).filter((one) => shared.has(one))) {
         const writer = archive.content(folder);
         for await (const chunk of contents.get(folder)?.read('Reading') ?? [])
           await writer.write(chunk);
@@ -65,13 +67,15 @@ async function rewrite(
       if (!isDeepStrictEqual(again, summary))
         throw snapshotErrors.badSummary({ message: 'The backup has changed while it was read.' });
       for (const { folder, message } of summary.readLive ?? []) archive.readLive(folder, message);
-      return archive.finish(new Date(summary.finished));
+      return archive.finish(new Date(summary.finished), summary.databases);
     },
   });
 }
 
 async function writeHead(archive: SwarmArchiveWriter, head: SwarmHead): Promise<SwarmManifest> {
-  const manifest: SwarmManifest = { ...head.manifest, version: FORMAT_VERSION, rebuilt: true };
+  const databases = databaseDumpsOf(head.manifest).length > 0;
+  const version = versionFor({ repositories: false, largeImages: false, databases });
+  const manifest: SwarmManifest = { ...head.manifest, version, rebuilt: true };
   await archive.manifest(manifest);
   for (const definition of head.definitions) await archive.definition(definition);
   for (const [id, value] of head.secrets) await archive.secret(id, value);

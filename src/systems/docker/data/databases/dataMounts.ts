@@ -1,0 +1,27 @@
+import { listAt, textAt, valueAt } from '../../../shared/jsonValues';
+import { normalizedPath } from '../../objects/folders/mounts';
+
+/** A volume or a folder of the machine that a container can write to. */
+export type DataMount = { target: string } & (
+  { volume: string; subpath: string } | { folder: string }
+);
+
+/** @param value an inspected container, or a service. A service's volumes without a name are left out */
+export function dataMountsOf(value: unknown): DataMount[] {
+  const ofService = listAt(value, 'Spec', 'TaskTemplate', 'ContainerSpec', 'Mounts');
+  const specified = [...ofService, ...listAt(value, 'HostConfig', 'Mounts')];
+  return [...ofService, ...listAt(value, 'Mounts')].flatMap((mount): DataMount[] => {
+    const target = targetOf(mount);
+    const source = textAt(mount, 'Name') ?? textAt(mount, 'Source');
+    if (!source || valueAt(mount, 'RW') === false || valueAt(mount, 'ReadOnly') === true) return [];
+    const type = textAt(mount, 'Type') ?? 'bind';
+    if (type === 'bind') return [{ target, folder: normalizedPath(textAt(mount, 'Source') ?? '') }];
+    const spec = specified.find((one) => targetOf(one) === target);
+    const subpath = textAt(spec, 'VolumeOptions', 'Subpath') ?? '';
+    return type === 'volume' ? [{ target, volume: source, subpath }] : [];
+  });
+}
+
+function targetOf(mount: unknown): string {
+  return normalizedPath(textAt(mount, 'Destination') ?? textAt(mount, 'Target') ?? '');
+}

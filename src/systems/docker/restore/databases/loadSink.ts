@@ -1,0 +1,90 @@
+import { PassThrough } from 'node:stream';
+import { asError } from '../../../../core/util/catchErrors';
+import type { RestoreChoices } from '../../../../core/model';
+import type { RunContext } from '../../../../core/ports';
+import { isLenient } from '../../../shared/databases/loadLine';
+import { restoreDatabase, SCRATCH_MOUNT } from '../../../shared/databases/restoreDatabase';
+import type { DatabaseRestore } from '../../../shared/databases/restoreDatabase';
+import type { DatabaseDump } from '../../archive/layout';
+import type { ContentSink } from '../../archive/walkArchive';
+import type { RestoreSource } from '../../changes/model';
+import { assertContentUnchanged } from '../../changes/source';
+import { withDatabaseContainer } from '../../data/databases/databaseContainer';
+import { untilWritable } from '../../engine/untilWritable';
+import type { HelperMount } from '../../helperContainers/helperContainers';
+import type { ImageHost } from '../../helperContainers/runningHelper';
+
+/** Where a dump is loaded. */
+export interface LoadTarget extends Pick<DatabaseRestore, 'only'> {
+  host: ImageHost;
+  /** As the server's own container has it. */
+  mount: HelperMount & { target: string };
+  /** The container's own value of `Server.folderVariable`. */
+  Env: string[];
+}
+
+/**
+ * Loads a dump while it streams by. A failure does not end the walk of the archive.
+ *
+ * @param onDone gets the errors that were ignored, or the failure
+ */
+export function loadSink(
+  dump: DatabaseDump,
+  open: () => Promise<LoadTarget>,
+  from: { source: RestoreSource; choices: RestoreChoices; context: RunContext },
+  onDone: (outcome: string | Error) => Promise<void> | void,
+): ContentSink {
+  const { source, choices, context } = from;
+  const checked = source.dumps.get(dump.id);
+  const total = checked?.bytes ?? 0;
+  const input = new PassThrough({ highWaterMark: 1 << 20 }).on('error', () => undefined);
+  const load = async () => {
+    const { host, mount, Env, only } = await open();
+    const scratch = only ? [{ temporary: 'volume', target: SCRATCH_MOUNT } as const] : [];
+    const mounts = [{ ...mount, writable: true }, ...scratch];
+    const request = {
+      server: dump.database,
+      dump: { chunks: input, bytes: total },
+      within: mount.target,
+      only,
+      isLenient: isLenient(choices),
+    };
+    return withDatabaseContainer(host, { mounts, Env }, context.signal, (container) =>
+      restoreDatabase(container, request, context),
+    );
+  };
+  const outcome = load()
+    .catch(asError)
+    .finally(() => input.destroy());
+  let done = 0;
+  return {
+    async write(chunk) {
+      context.progress({
+        phase: `Loading ${dump.id}`,
+        done: (done += chunk.length),
+        total,
+        unit: 'bytes',
+      });
+      if (!input.destroyed && !input.write(Buffer.from(chunk))) await untilWritable(input);
+    },
+    async end(summary) {
+      try {
+        assertContentUnchanged(dump.id, summary, checked);
+        input.end();
+      } catch (error) {
+        input.destroy(asError(error));
+      }
+      await onDone(await outcome);
+    },
+    async abort(error) {
+      input.destroy(error);
+      await outcome;
+      await onDone(error);
+    },
+  };
+}
+
+/** Returns the message of a load's result. */
+export function loadedText(ignored: string): string {
+  return ignored === '' ? '' : ` Errors were ignored, the last of them: ${ignored.slice(-600)}`;
+}

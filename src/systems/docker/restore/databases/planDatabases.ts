@@ -1,0 +1,212 @@
+import { posix } from 'node:path';
+import type { RestoreChoices } from '../../../../core/model';
+import type { PlannedChange } from '../../../../core/plan';
+import { applicableLines, info, warning } from '../../../../core/planLines';
+import type {
+  ItemisedPlan,
+  ItemisedRequest,
+  Place,
+  PlannedData,
+  RunContext,
+} from '../../../../core/ports';
+import { isActiveChange, isChosen, selectorOfId } from '../../../../core/restoreChoices';
+import { defined } from '../../../../core/util/defined';
+import { listText, truncatedListText } from '../../../../text/figures';
+import { loadLine } from '../../../shared/databases/loadLine';
+import { databaseDumpsOf, definitionId } from '../../archive/layout';
+import type { DatabaseDump, Definition, StoredDump } from '../../archive/layout';
+import { BLOCKER_CODES, cannotRestore } from '../../changes/model';
+import type { Planning, RestoreSource, TargetFacts } from '../../changes/model';
+import { ownPortsOf, readTarget, type LiveTarget } from '../../changes/target';
+import type { DockerConnections } from '../../cluster/connections';
+import { obstacleOf, withStops } from '../../compose/projects/stops';
+import { swarmErrors } from '../../errors';
+import { loadAnswerKey } from '../dumps/restoreDumps';
+import { DUMP_FOLDER_ANSWER } from '../dumps/saveDump';
+import { usersToHold } from '../places/plannedData';
+import { emptyPlanning } from '../plan/planner';
+import { ownersOf, serverIn } from './serverOnTarget';
+import { secretFilesOf } from '../../compose/files/secretPaths';
+
+/* The plan for dumps, or single databases in them, that go into the existing containers, whatever their version is. */
+
+/** @throws `swarm.unknownItem` if dumps with a load command are selected too */
+export function selectsDatabases({ manifest }: RestoreSource, choices: RestoreChoices): boolean {
+  if (choices.answers?.[DUMP_FOLDER_ANSWER]) return false;
+  const isNamed = ({ id }: StoredDump) =>
+    isChosen({ only: choices.only }, selectable(id)) ||
+    choices.only?.some(({ kind, name }) => `${kind}/${name}`.startsWith(`${id}/`));
+  const selected = (manifest.dumps ?? []).filter(isNamed);
+  const others = selected.filter((one) => !one.database || choices.answers?.[loadAnswerKey(one)]);
+  if (others.length === 0 || others.length === selected.length)
+    return others.length < selected.length;
+  throw swarmErrors.unknownItem({
+    message: 'Dumps with and without a load command can’t be restored together.',
+    next: `Restore ${truncatedListText(others.map(({ id }) => id))} separately.`,
+  });
+}
+
+function selectable(id: string) {
+  return { id, ...selectorOfId(id) };
+}
+
+/** Finds the place in which the target's container has its data. @returns a sentence if there is none */
+export function locate(dump: DatabaseDump, planning: Planning) {
+  const { live, node } = ownersOf(dump, planning);
+  const whole = `Restore it with ${dump.database.place} instead.`;
+  if (live === undefined) return `${dump.service} does not exist. ${whole}`;
+  const { mount, ...server } = serverIn(live, dump);
+  const name = mount && ('volume' in mount ? mount.volume : mount.folder.slice(1));
+  const kind = mount && 'volume' in mount ? 'volume' : 'folder';
+  const id = definitionId(kind, name ?? '', node);
+  const existing = planning.findLive(kind, name ?? '', node);
+  if (mount === undefined || name === undefined || (kind === 'volume' && existing === undefined))
+    return `No volume or folder with the data of ${live.name} was found on ${node}. ${whole}`;
+  const place: Definition = existing ?? { id, kind, name, node, value: {} };
+  return { ...server, mount, place, node };
+}
+
+export async function planDatabases(
+  swarm: DockerConnections,
+  source: RestoreSource,
+  { choices, content }: Pick<ItemisedRequest, 'choices' | 'content'>,
+  context: RunContext,
+): Promise<ItemisedPlan> {
+  const live = await readTarget(await swarm.reach(context.signal, context.log), context);
+  const planning = planningFor(source, live, choices, await ownPortsOf(swarm, live.reached));
+  const { databases } = content.facts;
+  const singles = Array.isArray(databases) ? databases : [];
+  const plans = databaseDumpsOf(source.manifest).flatMap((dump) => {
+    const isNamed = (id: string) => isChosen({ only: choices.only }, selectable(id));
+    const own = singles.filter((id) => id.startsWith(`${dump.id}/`));
+    const ids = isNamed(dump.id) ? [dump.id] : own.filter(isNamed);
+    return ids.length === 0 ? [] : { dump, own, ...planDump(dump, ids, planning, live) };
+  });
+  const changes = plans.flatMap((one) => one.changes);
+  const places = plans.flatMap((one) => one.places);
+  const active = plans.filter((one) => one.places.length > 0);
+  const stopped = changes.flatMap((one) => [...(one.stops ?? []), ...(one.stopsContainers ?? [])]);
+  const alone = active.flatMap(({ dump, own, changes: [one] }) => (one?.id === dump.id ? own : []));
+  const only = [...new Set(places.map(({ id }) => id))].map(selectorOfId);
+  return {
+    changes,
+    conflictPolicies: [],
+    items: applicableLines(
+      stopped.length > 0 &&
+        warning(
+          'swarm.stoppedForFiles',
+          `Stopped, and started again: ${listText([...new Set(stopped)])}`,
+        ),
+      active.length > 0 &&
+        loadLine(
+          active.map(({ dump }) => dump.service),
+          choices,
+        ),
+      alone.length > 1 &&
+        info(
+          'database.single',
+          'A single database can be restored instead',
+          `Select one of ${truncatedListText(alone, 10)}.`,
+        ),
+    ),
+    data: { places, users: active.flatMap((one) => one.users), records: live.target.records ?? [] },
+    safety:
+      only.length === 0
+        ? { parts: ['definitions'] }
+        : { parts: ['volumes'], only, secretFiles: secretFilesOf(planning) },
+  };
+}
+
+export function planningFor(
+  source: RestoreSource,
+  { target }: LiveTarget,
+  choices: RestoreChoices,
+  ownPorts?: TargetFacts['ownPorts'],
+) {
+  const facts = { images: new Map(), contents: new Map(), ...defined({ ownPorts }) };
+  return emptyPlanning({ source, target, choices, payloads: {}, facts });
+}
+
+/** Returns the names of a change's database in the dump and on the target. Undefined for the whole server. */
+export function singleDatabaseOf({ id, target }: PlannedChange, dump: DatabaseDump) {
+  const database = id.slice(dump.id.length + 1);
+  return id === dump.id ? undefined : { database, target: target ?? database };
+}
+
+function planDump(
+  dump: DatabaseDump,
+  ids: string[],
+  planning: Planning,
+  live: LiveTarget,
+): Omit<PlannedData, 'records'> & { changes: PlannedChange[] } {
+  const { source, choices } = planning;
+  const { bytes, refused } = source.dumps.get(dump.id) ?? {};
+  const planned = ids.map((id): PlannedChange => ({
+    ...selectable(id),
+    chosen: choices.except?.includes(id) !== true,
+    action: 'update',
+    destructive: true,
+    ...(id === dump.id
+      ? defined({ bytes })
+      : { renamable: true, ...defined({ target: choices.rename?.[id] }) }),
+  }));
+  const block = (decision: Partial<PlannedChange>) => ({
+    changes: planned.map((one) => ({ ...one, destructive: false, ...decision })),
+    places: [],
+    users: [],
+  });
+  if (refused !== undefined) return block(cannotRestore(BLOCKER_CODES.noContent, refused.message));
+  if (choices.rename?.[dump.id] !== undefined)
+    return block(
+      cannotRestore(BLOCKER_CODES.nameTaken, 'Only a single database can get another name.'),
+    );
+  const found = locate(dump, planning);
+  if (typeof found === 'string')
+    return block(cannotRestore(BLOCKER_CODES.dependencyMissing, found));
+  const { place } = found;
+  if (!live.engines.has(found.node))
+    return block(
+      cannotRestore(BLOCKER_CODES.nodeMissing, `The engine of ${found.node} is not connected.`),
+    );
+  const marks = (live.target.records ?? []).flatMap((record) => record.marks);
+  if (marks.some((one) => one.id === place.id && !one.paths))
+    return block(
+      cannotRestore(
+        BLOCKER_CODES.halfRestored,
+        `${place.id} is half restored. Finish that restore or go back first.`,
+      ),
+    );
+
+  // The programs that stop are those of a restore of the whole place.
+  const contents = new Map([[place.id, { folder: '', sha256: undefined, bytes }]]);
+  const own = planningFor(
+    { ...source, definitions: [place], contents },
+    live,
+    { only: [] },
+    planning.facts.ownPorts,
+  );
+  const whole: PlannedChange = {
+    id: place.id,
+    kind: place.kind,
+    name: place.name,
+    action: 'update',
+    chosen: true,
+    bytes: 0,
+  };
+  const obstacle = obstacleOf({ change: whole, definition: place, node: found.node }, own);
+  if (obstacle !== undefined) return block(cannotRestore(BLOCKER_CODES.inUse, obstacle));
+  const [stopping = whole] = withStops([whole], own);
+  const stops = defined({ stops: stopping.stops, stopsContainers: stopping.stopsContainers });
+  const changes = planned.map((change) => {
+    const single = singleDatabaseOf(change, dump);
+    const reason = single
+      ? `It becomes the database ${single.target} in ${place.id}, and replaces one of that name. The others stay.`
+      : `It replaces all databases in ${place.id}, also those that were added later.`;
+    return { ...change, ...stops, reason };
+  });
+  const places = changes.filter(isActiveChange).map((change): Place => {
+    const path = posix.join('/', dump.name, singleDatabaseOf(change, dump)?.target ?? '');
+    return { id: place.id, paths: [path], change: change.id, isReplaced: true, savedAs: place.id };
+  });
+  return { changes, places, users: places.length > 0 ? usersToHold([stopping], own, live) : [] };
+}

@@ -1,0 +1,42 @@
+import type { DumpContents } from './record';
+
+/** Reads a dump while it streams by, in constant memory. */
+export interface DumpScanner {
+  /** The chunk is valid only during the call. */
+  push(chunk: Buffer): void;
+  /** Returns undefined if the dump is not complete. */
+  finish(): DumpContents | undefined;
+}
+
+/** A database server. It knows neither Docker nor Kubernetes, and the vendor's programs do its work. */
+export interface DatabaseType {
+  /** Also the name of its dumps. */
+  id: string;
+  title: string;
+  /** The names of its main process, as in `/proc/PID/comm`. */
+  processes: readonly string[];
+  /**
+   * Defines functions for a POSIX shell, which may use those of `scripts.ts`. A function fails with its exit code, and
+   * says why on standard error.
+   *
+   * In the server's own container, with `$pid`, and with `$as` before a program that must run as the server's user:
+   * - `login` finds a login that may read everything. It tries `try_logins`, and sets `$data` and what the next two need.
+   * - `describe` uses `say` for `version`, `folder`, `folderVariable` and each `setting.NAME`, and calls `data_files`.
+   *   It may say `problem` with a sentence instead, or `skip` if the server stores nothing.
+   * - `dump` prints the dump.
+   *
+   * In a temporary container without a network, as the server's user. `$data` is the data folder, `$run` an empty
+   * folder for sockets and logs, and `$setting_NAME` a setting:
+   * - `data_files` says `file` for each of `Server.files` in `$data`.
+   * - `create` starts an empty server in a folder that has only other files, and keeps those.
+   * - `start` starts a server on existing files, which may be those of a crash. No scheduled job may run in it.
+   * - `load` reads the dump from standard input. With `$lenient`, it continues after errors.
+   * - `tables` prints the database, the name and the exact number of rows of each table, separated by tabs.
+   * - `check` runs the vendor's check of all data.
+   * - `query` runs `$text` in `$database`, and prints the plain result. `client` becomes the interactive client.
+   * - `copy` replaces the database `$target` with `$database` of the server in `$source_run`, which it may change.
+   * - `stop` ends the server, with all data on the disk.
+   */
+  script: string;
+  scanner(): DumpScanner;
+}

@@ -1,0 +1,118 @@
+import { defined } from '../../../core/util/defined';
+import { isDataPath } from './dataFiles';
+import type { DatabaseType } from './databaseType';
+import type { ServerSettings } from './field';
+import { serverSchema, type Server } from './record';
+import { $, rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import { DATABASE_TYPES } from './types';
+
+interface Described {
+  server: Server;
+  /** The folders among its `files`. */
+  subfolders: string[];
+}
+
+/** A server that runs in a container. `problem` is a sentence that says why it is not dumped. */
+export type FoundServer = { type: DatabaseType } & (
+  (Described & { dumpCommand: string[] }) | { problem: string; folder?: string }
+);
+
+const TIMEOUT_MS = 120_000;
+const NO_LOGIN = 77;
+
+/** Uses only the shell itself. A container that sees the machine's processes tells its own by their root folder. */
+const LIST_PROCESSES = String.raw`
+read -r own </proc/self/mountinfo
+for process in /proc/[0-9]*; do
+  read -r name <$process/comm && read -r root <$process/mountinfo && [ "$root" = "$own" ] || continue
+  while read -r key parent; do [ "$key" != PPid: ] || break; done <$process/status
+  printf '%s\t%s\t%s\n' "${$}{process#/proc/}" "$parent" "$name"
+done 2>/dev/null`;
+
+const DESCRIBE = `find_user; login || exit ${NO_LOGIN}
+say uid "$uid"; say gid "$gid"; say setting.programs "$programs"; describe || exit
+$as sh -c 'cd "$0" && for f in *; do [ -L "$f" ] || [ ! -d "$f" ] || printf "subfolder\\t%s\\n" "$f"; done' "$data"
+while read -r _ _ _ _ point _; do [ ! -d "$point" ] || say mounted "$point"; done </proc/self/mountinfo`;
+
+/**
+ * Finds the database servers in a running container by their processes, and logs in. It changes nothing.
+ *
+ * @param name the container's key in the field `databases`
+ */
+export async function findServers(
+  shell: Shell,
+  { name, settings }: { name: string; settings: ServerSettings },
+  signal: AbortSignal,
+): Promise<FoundServer[]> {
+  const run = (command: string[]) =>
+    runCommand(shell, command, AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]));
+  const processes = rowsOf((await run(['sh', '-c', LIST_PROCESSES])).output);
+  const found: FoundServer[] = [];
+  for (const type of DATABASE_TYPES) {
+    const own = processes.filter(([, , program = '']) => type.processes.includes(program));
+    // The oldest comes first. A further server of the same type is read as files, which the verdict reports.
+    const [pid] = own
+      .filter(([, parent]) => !own.some(([id]) => id === parent))
+      .map(([id]) => Number(id))
+      .sort((a, b) => a - b);
+    if (pid === undefined) continue;
+    const variables = {
+      pid,
+      login_user: settings.user,
+      login_variable: settings.passwordVariable,
+      login_file: settings.passwordFile,
+    };
+    const { code, output, errors } = await run(scriptCommand(type, variables, DESCRIBE));
+    const described =
+      code === NO_LOGIN
+        ? { problem: noLoginText(type, name) }
+        : code === 0
+          ? parseDescription(type, output)
+          : { problem: `${type.title} did not report its settings: ${errors.slice(-300)}` };
+    if (described === undefined) continue;
+    const dumpCommand = scriptCommand(type, variables, DUMP);
+    found.push({ type, ...described, dumpCommand });
+  }
+  return found;
+}
+
+const DUMP = `exec </dev/null; find_user; login || fail 'No login works any more.'; dump`;
+
+function noLoginText({ title }: DatabaseType, name: string): string {
+  return `${title} accepts no login from the container's environment that may read everything. Under "databases", set "user" and "passwordVariable" or "passwordFile" for "${name}".`;
+}
+
+/** @returns undefined for a server that stores nothing */
+function parseDescription(
+  type: DatabaseType,
+  output: string,
+): Described | { problem: string; folder?: string } | undefined {
+  const said = new Map<string, string[]>();
+  for (const [key = '', ...value] of rowsOf(output))
+    said.set(key, [...(said.get(key) ?? []), value.join('\t')]);
+  const one = (key: string) => said.get(key)?.[0];
+  if (said.has('skip')) return undefined;
+  const folder = one('folder');
+  const refuse = (problem: string) => ({ problem, ...defined({ folder }) });
+  const problem = one('problem');
+  if (problem !== undefined) return refuse(problem);
+  const settings = [...said].flatMap(([key, lines]): [string, string][] =>
+    key.startsWith('setting.') ? [[key.slice('setting.'.length), lines.join('\n')]] : [],
+  );
+  const { data: server } = serverSchema.safeParse({
+    type: type.id,
+    version: one('version'),
+    folder,
+    ...defined({ folderVariable: one('folderVariable') }),
+    uid: Number(one('uid')),
+    gid: Number(one('gid')),
+    files: said.get('file') ?? [],
+    settings: Object.fromEntries(settings),
+  });
+  if (server === undefined) return refuse(`${type.title} did not report its data folder.`);
+  // A loaded dump would be hidden by what that volume has.
+  const inner = said.get('mounted')?.find((point) => isDataPath(server, server.folder, point));
+  const subfolders = (said.get('subfolder') ?? []).filter((name) => isDataPath(server, '', name));
+  if (inner === undefined) return { server, subfolders };
+  return refuse(`Another volume is mounted inside its data folder, at ${inner}.`);
+}

@@ -1,0 +1,36 @@
+import { advise, cliOnly } from '../../../core/advice';
+import type { RestoreChoices } from '../../../core/model';
+import type { PlanLine } from '../../../core/plan';
+import { info, warning } from '../../../core/planLines';
+import { truncatedListText } from '../../../text/figures';
+
+/** The key of the plan's answer with which a load continues after errors. */
+const LENIENT_ANSWER = 'ignoreLoadErrors';
+
+/** What to add to the message of a failed load. */
+export const LENIENT_HINT = `If you can do without the failing statement, restore again with the answer ${LENIENT_ANSWER}=yes.`;
+
+export function isLenient({ answers }: RestoreChoices): boolean {
+  return answers?.[LENIENT_ANSWER] === 'yes';
+}
+
+/** The line of a plan that loads dumps. @param names of the containers or workloads */
+export function loadLine(names: readonly string[], choices: RestoreChoices): PlanLine {
+  const list = truncatedListText([...new Set(names)]);
+  if (isLenient(choices)) {
+    const detail = 'The databases may then lack objects or rows. The result shows the last errors.';
+    return warning('database.lenient', `Errors are ignored while ${list} is loaded`, detail);
+  }
+  const question = {
+    answer: LENIENT_ANSWER,
+    title: 'Continue after errors in a dump',
+    value: 'yes',
+    action: 'Ignore Errors',
+  };
+  return info(
+    'database.load',
+    `Loaded from a dump before anything starts: ${list}`,
+    advise`A temporary container without a network does that. The first error ends it${cliOnly(`, unless you add --answer ${LENIENT_ANSWER}=yes`, '')}.`,
+    { questions: [question] },
+  );
+}

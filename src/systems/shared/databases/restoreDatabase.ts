@@ -1,0 +1,44 @@
+import { hasCode, rewordError } from '../../../core/errors';
+import type { RunContext } from '../../../core/ports';
+import { LENIENT_HINT } from './loadLine';
+import type { Server } from './record';
+import { TemporaryServer, type DumpStream, type TemporaryContainer } from './temporaryServer';
+
+/** Where a container needs a temporary volume to restore single databases. */
+export const SCRATCH_MOUNT = '/cluster-backup-scratch';
+
+export interface DatabaseRestore {
+  server: Server;
+  dump: DumpStream;
+  /** The folder of the container that has the place. */
+  within: string;
+  /** The databases that replace those with the name `target`. Default: the whole server is replaced. */
+  only?: readonly { database: string; target: string }[] | undefined;
+  isLenient: boolean;
+}
+
+/**
+ * Writes a dump into the data folder of a stopped server. Call it only through the procedure that replaces data.
+ *
+ * @returns the errors that were ignored
+ * @throws `database.*`
+ */
+export async function restoreDatabase(
+  container: TemporaryContainer,
+  { server, dump, within, only, isLenient }: DatabaseRestore,
+  { signal }: Pick<RunContext, 'signal'>,
+): Promise<string> {
+  const real = await TemporaryServer.in(container, server, { within }, signal);
+  // Only the vendor's programs can take one database out of a dump, so all of it is loaded next to the real files.
+  const scratch = { within: SCRATCH_MOUNT, folder: `${SCRATCH_MOUNT}/data` };
+  const owned = { ...server, ...real.owner };
+  const loaded = only ? await TemporaryServer.in(container, owned, scratch, signal) : real;
+  const ignored = await loaded.load(dump, isLenient).catch((error: unknown) => {
+    if (isLenient || !hasCode(error, 'database.loadFailed')) throw error;
+    throw rewordError(error, ({ message }) => ({ message: `${message} ${LENIENT_HINT}` }));
+  });
+  if (only !== undefined) await real.start();
+  for (const { database, target } of only ?? []) await real.copyFrom(loaded, database, target);
+  await real.stop();
+  return ignored;
+}

@@ -1,0 +1,181 @@
+import { randomUUID } from 'node:crypto';
+import { Readable } from 'node:stream';
+import { maskSharePasswords } from '../../../core/util/redact';
+import type { DatabaseType } from './databaseType';
+import { scannedDump } from './dumpContents';
+import { databaseErrors } from './errors';
+import type { Server, Table } from './record';
+import { rowsOf, runCommand, scriptCommand, type Shell } from './scripts';
+import { databaseTypeOf } from './types';
+
+/** A container with the server's image and no network, in which nothing else runs. */
+export interface TemporaryContainer {
+  /** Runs commands as this user. Where the container's user is fixed, it may ignore the argument. */
+  shellOf(user: string): Shell;
+}
+
+/** A dump, as it comes from a backup. */
+export interface DumpStream {
+  chunks: AsyncIterable<Buffer>;
+  bytes: number;
+}
+
+/**
+ * Creates the data folder, and prints it with the user who must run the server. That is its owner, because another
+ * image may have other user IDs. Some programs need a name for that user.
+ */
+const PREPARE = String.raw`
+[ -z "$variable" ] || eval "data=\${$variable:-\$data}"
+case $data/ in "${'$'}{within%/}"/*) ;; *) fail "This image stores its data in $data, which is not in $within." ;; esac
+mkdir -p "$data" || exit
+if [ "$(id -u)" = 0 ]; then
+  set -- $(ls -ldn "$data")
+  if [ "$3" != 0 ]; then uid=$3 gid=$4; elif [ -z "$(ls -A "$data")" ]; then chown "$uid:$gid" "$data"; fi
+  grep -q "^[^:]*:[^:]*:$uid:" /etc/passwd || echo "cluster-backup:x:$uid:$gid::/tmp:/bin/sh" >>/etc/passwd
+fi
+say "$uid:$gid" "$data"`;
+
+const NOT_LOADED = 'did not load the dump';
+
+/** The programs of a server may be outside of its image's PATH. */
+const ENTER = `PATH=$PATH:$setting_programs; export HOME=$run; mkdir -p "$run" && cd "$run" || exit`;
+
+/** A database server that only we can reach. Its methods throw `database.*`, and the errors of the shell. */
+export class TemporaryServer {
+  readonly type: DatabaseType;
+
+  private constructor(
+    private readonly shell: Shell,
+    private readonly server: Server,
+    private readonly paths: { data: string; run: string },
+    private readonly signal: AbortSignal,
+    /** `UID:GID`, as which its commands run. */
+    readonly user: string,
+  ) {
+    this.type = databaseTypeOf(server);
+  }
+
+  /**
+   * Prepares the data folder, and starts nothing.
+   *
+   * @param where.within the folder of the container that has the volume
+   * @param where.folder default: the folder that the server had, or that a newer image uses instead
+   */
+  static async in(
+    container: TemporaryContainer,
+    server: Server,
+    { within, folder }: { within: string; folder?: string },
+    signal: AbortSignal,
+  ): Promise<TemporaryServer> {
+    const { uid, gid } = server;
+    const variable = folder === undefined ? server.folderVariable : undefined;
+    const variables = { data: folder ?? server.folder, variable, within, uid, gid };
+    const command = scriptCommand(databaseTypeOf(server), variables, PREPARE);
+    const { code, output, errors } = await runCommand(container.shellOf('0:0'), command, signal);
+    const [user, data] = rowsOf(output)[0] ?? [];
+    if (code !== 0 || user === undefined || data === undefined)
+      throw databaseErrors.failed({ message: `The data folder can't be prepared. ${errors}` });
+    const run = `/tmp/cluster-backup-${randomUUID().slice(0, 8)}`;
+    return new TemporaryServer(container.shellOf(user), server, { data, run }, signal, user);
+  }
+
+  get owner(): Pick<Server, 'uid' | 'gid'> {
+    const [uid = 0, gid = 0] = this.user.split(':').map(Number);
+    return { uid, gid };
+  }
+
+  /** Starts the server on the files in its folder. */
+  async start(): Promise<void> {
+    await this.#run('did not start', 'start');
+  }
+
+  /**
+   * Deletes the server's files, starts an empty server, and loads a dump into it.
+   *
+   * @returns with `isLenient`, the end of the errors that it has ignored
+   */
+  async load({ chunks, bytes }: DumpStream, isLenient = false): Promise<string> {
+    await this.#run('did not start', 'delete_data_files && create');
+    let failure: unknown;
+    let isComplete = false;
+    const scanned = scannedDump(this.type, chunks, () => (isComplete = true));
+    // The last chunk waits for the verdict, so that a cut dump never ends like a whole one.
+    async function* checked() {
+      let held: Buffer | undefined;
+      try {
+        for await (const chunk of scanned) {
+          if (held !== undefined) yield held;
+          held = chunk;
+        }
+      } catch (error) {
+        throw (failure = error);
+      }
+      if (held !== undefined) yield held;
+    }
+    const variables = { lenient: isLenient ? 'yes' : '' };
+    const input = Readable.from(checked(), { objectMode: false });
+    const calls = `head -c ${bytes} | load`;
+    const { errors } = await this.#run(NOT_LOADED, calls, variables, input).catch(
+      (error: unknown) => {
+        throw failure ?? error;
+      },
+    );
+    if (!isComplete) throw failure ?? this.#failure('did not read all of the dump', errors);
+    return isLenient ? errors : '';
+  }
+
+  /** Counts the rows of all tables. */
+  async tables(): Promise<Omit<Table, 'bytes'>[]> {
+    const { output } = await this.#run('did not count its rows', 'tables');
+    return rowsOf(output).map(([database = '', name = '', rows]) => ({
+      database,
+      name,
+      rows: Number(rows),
+    }));
+  }
+
+  async check(): Promise<void> {
+    await this.#run('has found damage', 'check');
+  }
+
+  /** @returns what the client has printed */
+  async query(text: string, database: string | undefined): Promise<string> {
+    return (await this.#run('did not run the query', 'query', { text, database })).output.trim();
+  }
+
+  /** Returns the command of the vendor's own client. Run it as `user`. */
+  clientCommand(database: string | undefined): string[] {
+    return this.#command('client', { database });
+  }
+
+  /** Replaces one database with that of another server in the same container. */
+  async copyFrom(source: TemporaryServer, database: string, target: string): Promise<void> {
+    const variables = { database, target, source_run: source.paths.run };
+    await this.#run(`did not load ${database}`, 'copy', variables);
+  }
+
+  async stop(): Promise<void> {
+    await this.#run('did not stop', 'stop');
+  }
+
+  #command(calls: string, variables: Record<string, string | undefined>): string[] {
+    const settings = Object.entries(this.server.settings).map(
+      ([name, value]) => [`setting_${name}`, value] as const,
+    );
+    const all = { ...Object.fromEntries(settings), ...this.paths, ...variables };
+    return scriptCommand(this.type, all, `${ENTER}\n${calls}`);
+  }
+
+  async #run(failure: string, calls: string, variables = {}, input?: Readable) {
+    const command = this.#command(calls, variables);
+    const result = await runCommand(this.shell, command, this.signal, input);
+    if (result.code === 0) return result;
+    throw this.#failure(failure, result.errors || `Its exit code was ${result.code}.`);
+  }
+
+  #failure(failure: string, errors: string) {
+    const said = maskSharePasswords(errors.replace(/\s+/g, ' ')).slice(-600);
+    const error = failure === NOT_LOADED ? databaseErrors.loadFailed : databaseErrors.failed;
+    return error({ message: `${this.type.title} ${failure}: ${said}` });
+  }
+}
