@@ -139,7 +139,7 @@ const onBothEngines = [
   .concat('integration/compose/deleteEntries');
 
 /** Integration tests of these folders run on the newest engine; the editor's tests use the other one. */
-const onNewest = ['cli', 'compose', 'incremental', 'swarm', 'ucp'];
+const onNewest = ['cli', 'compose', 'databases', 'incremental', 'swarm', 'ucp'];
 const newest = { CLUSTER_BACKUP_TEST_ENGINE: 'newest' };
 
 /** These folders download with npm, which may need the machine's certificates. */
@@ -148,7 +148,7 @@ const withNpm = ['install', 'sandbox', 'windows'];
 const noCertificates = { NODE_EXTRA_CA_CERTS: undefined };
 
 /** One test of these folders backs up and restores a whole project several times, or starts a cluster. */
-const withLongTests = ['compose', 'incremental', 'kubernetes', 'nomad', 'vault'];
+const withLongTests = ['compose', 'databases', 'incremental', 'kubernetes', 'nomad', 'vault'];
 
 /** These folders need little besides mocks, so they run while the servers are downloaded. */
 const withoutServers = ['dcos', 'upsun', 'modules'];
@@ -270,7 +270,17 @@ const preparations = ['build', 'editor', 'servers'];
 const order = [
   ...preparations,
   ...['waiting', 'vault', 'dcos', 'consul', 'nomad', 'upsun'],
-  ...['kubernetesData', 'swarm', 'compose', 'incremental', 'cli', 'kubernetes', 'ucp', 'e2e'],
+  ...[
+    'kubernetesData',
+    'swarm',
+    'compose',
+    'databases',
+    'incremental',
+    'cli',
+    'kubernetes',
+    'ucp',
+    'e2e',
+  ],
   ...['swarmRestore', 'host', 'agent', 'windowsUnit', 'older', 'docker', 'backupFolder'],
   ...['limits', 'install', 'operations', 'journeys', 'sandbox'],
 ];
@@ -290,7 +300,7 @@ export const quick = [
 export const rest = except(quickOnes);
 
 const stepsOfAreas = {
-  docker: ['docker', 'compose', 'incremental'],
+  docker: ['docker', 'compose', 'databases', 'incremental'],
   swarm: ['swarm', 'swarmRestore', 'older', 'ucp'],
   kubernetes: ['kubernetes', 'kubernetesData', 'etcd'],
   hashicorp: ['consul', 'nomad', 'vault'],

@@ -24,7 +24,10 @@ export async function storeConfiguration(
   const folder = join(backupFolder, connected.name);
   const system = systemById(connected.system);
   try {
-    if (encryption.kind === 'none') return await writeConfiguration(folder, undefined);
+    if (encryption.kind === 'none') {
+      await writeConfiguration(folder, undefined);
+      return;
+    }
     // Until the restore, only the lost machine's configuration describes the backups.
     if (!config || !system || (await readTakeover(folder))?.awaitsRestore) return;
     const stored: StoredConfiguration = {
