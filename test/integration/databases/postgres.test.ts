@@ -1,0 +1,54 @@
+import assert from 'node:assert/strict';
+import { DatabaseMachine } from './support/databaseMachine';
+import { assertTransfers, sqlIn, startTransfers, type Sql } from './support/postgres';
+
+const SHOP = `services:
+  db:
+    image: postgres:17
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    volumes: ['db:/var/lib/postgresql/data']
+  app:
+    image: postgres:17
+    entrypoint: [sleep, '1000']
+    stop_grace_period: 0s
+    tmpfs: [/var/lib/postgresql/data]
+    depends_on: [db]
+volumes: { db: {} }
+`;
+const DB = 'shop-db-1';
+const DUMP = `dump/${DB}/postgres`;
+
+describe('A busy PostgreSQL without labels', () => {
+  let at: DatabaseMachine;
+  let sql: Sql;
+  let committed: string;
+  let backup: string;
+
+  before(async () => {
+    at = await DatabaseMachine.make('postgres:17');
+    await at.machine.up('shop', SHOP);
+    sql = sqlIn(at, DB);
+    await sql('shop', `CREATE ROLE clerk LOGIN PASSWORD 'secret'`);
+    await sql('shop', 'CREATE DATABASE "old blog" OWNER clerk');
+    await at.exec(DB, 'echo "work_mem = 7MB" >> "$PGDATA/postgresql.conf"');
+    await startTransfers(at, DB, sql);
+    committed = await sql('shop', 'SELECT n FROM total');
+    backup = await at.backUp();
+  });
+  after(() => at.remove());
+
+  it('comes back on an empty machine with its transactions, roles and settings', async () => {
+    await at.machine.lose();
+    assert.match(await at.restore(backup), /Loaded from a dump before anything starts: shop-db-1/);
+    await assertTransfers(sql, committed);
+    assert.equal(await sqlIn(at, DB, 'clerk')('old blog', 'SHOW work_mem'), '7MB');
+    assert.equal(await at.machine.engine.docker('volume', 'ls', '--quiet'), 'shop_db\n');
+  });
+
+  it('gets one database back under another name, and keeps the others', async () => {
+    await sql('shop', 'DROP TABLE moves');
+    await at.restore(backup, '--only', `${DUMP}/shop`, '--rename', `${DUMP}/shop=tuesday`);
+    assert.equal(await sql('tuesday', `SELECT count(*) >= ${committed} FROM moves`), 't');
+    assert.equal(await sql('shop', `SELECT to_regclass('moves') IS NULL`), 't');
+  });
+});

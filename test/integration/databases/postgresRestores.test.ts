@@ -1,0 +1,197 @@
+import assert from 'node:assert/strict';
+import { useQuickResticKeys } from '../../programs/storage/restic';
+import { waitFor } from '../../programs/wait';
+import { DatabaseMachine } from './support/databaseMachine';
+import { assertTransfers, sqlIn, startTransfers, type Sql } from './support/postgres';
+
+const DB = 'shop-db-1';
+const DUMP = `dump/${DB}/postgres`;
+const project = (image: string, mount: string, more = '') => `services:
+  db:
+    image: ${image}
+    environment: { POSTGRES_USER: boss, POSTGRES_DB: shop, POSTGRES_PASSWORD: secret }
+    volumes: ['${mount}']
+    ${more}
+volumes: { db: {}, new: {} }
+`;
+const IN_VOLUME = project('postgres:17', 'db:/var/lib/postgresql/data');
+
+describe('Restores of PostgreSQL', () => {
+  useQuickResticKeys();
+  let at: DatabaseMachine;
+  let sql: Sql;
+
+  /** @returns the number of transactions so far */
+  async function start(yaml: string): Promise<string> {
+    await at.machine.up('shop', yaml);
+    await startTransfers(at, DB, sql);
+    return sql('shop', 'SELECT n FROM total');
+  }
+
+  beforeEach(async () => {
+    at = await DatabaseMachine.make('postgres:17', 'postgres:18');
+    sql = sqlIn(at, DB);
+  });
+  afterEach(() => at.remove());
+
+  it('replace a running server with an open connection and a newer table, from an incremental backup', async () => {
+    await at.configureIncremental();
+    const committed = await start(IN_VOLUME);
+    const backup = await at.backUp();
+    const { out } = await at.cli.run(['ls', backup, 'volume/node1/shop_db/']);
+    assert.match(out, /pg_hba\.conf/);
+    assert.doesNotMatch(out, /pg_wal|PG_VERSION/);
+    await sql('shop', 'CREATE TABLE later (n int REFERENCES moves)');
+    await at.restore(backup, '--conflict', 'replace');
+    await assertTransfers(sql, committed);
+    assert.equal(await sql('shop', `SELECT to_regclass('later') IS NULL`), 't');
+  });
+
+  it('bring back a mounted folder, and the image that loads its dump', async () => {
+    await at.machine.write({ 'shop/data/notes.txt': 'kept' });
+    const committed = await start(project('postgres:18', './data:/var/lib/postgresql'));
+    const backup = await at.backUpWithImages();
+    await at.machine.lose();
+    await at.machine.engine.docker('image', 'rm', 'postgres:18');
+    await at.restore(backup);
+    await assertTransfers(sql, committed);
+    assert.equal(await at.machine.sh('cat shop/data/notes.txt'), 'kept');
+  });
+
+  it('load a dump into a newer major version, which has another data folder', async () => {
+    const committed = await start(IN_VOLUME);
+    const backup = await at.backUp();
+    await at.machine.compose('shop', ['down']);
+    await at.machine.up('shop', project('postgres:18', 'new:/var/lib/postgresql'));
+    assert.match(await sql('shop', 'SHOW server_version'), /^18/);
+    await at.restore(backup, '--only', DUMP);
+    await assertTransfers(sql, committed);
+    assert.match(await sql('shop', 'SHOW server_version'), /^18/);
+  });
+
+  it('use the files of a pause, and load no dump', async () => {
+    const committed = await start(IN_VOLUME);
+    const identity = 'SELECT system_identifier FROM pg_control_system()';
+    const before = await sql('shop', identity);
+    const backup = await at.backUp('--mode', 'consistent');
+    await at.machine.lose();
+    await at.restore(backup);
+    await assertTransfers(sql, committed);
+    assert.equal(await sql('shop', identity), before);
+  });
+
+  it('lose nothing if a dump does not load, and can ignore its errors', async () => {
+    await start(IN_VOLUME);
+    await sql(
+      'shop',
+      `CREATE FUNCTION helper() RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT 1';
+       CREATE FUNCTION valid(int) RETURNS bool IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RETURN helper() = 1; END';
+       CREATE TABLE picky (n int CHECK (valid(n))); INSERT INTO picky VALUES (7)`,
+    );
+    const backup = await at.backUp();
+    await sql('shop', 'INSERT INTO picky VALUES (8)');
+    const failed = await at.tryRestore(backup, '--conflict', 'replace');
+    assert.notEqual(failed.code, 0);
+    assert.match(failed.err, /helper\(\) does not exist[^]*ignoreLoadErrors=yes[^]*--go-back/);
+    assert.equal(await at.machine.engine.docker('ps', '--quiet'), '');
+    const back = await at.cli.run(['resume', 'shop', '--go-back', '--yes']);
+    assert.equal(back.code, 0, back.err);
+    assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '15');
+
+    await at.restore(backup, '--conflict', 'replace', '--answer', 'ignoreLoadErrors=yes');
+    assert.equal(await sql('shop', 'SELECT sum(n) FROM picky'), '7');
+  });
+
+  it('work for a service of a swarm, with its password in a secret', async () => {
+    const { engine } = at.machine;
+    await at.machine.initSwarm();
+    await at.configure({ system: 'swarm', encryption: { passphrase: { env: 'PASSPHRASE' } } });
+    await at.machine.write({ password: 'secret' });
+    await engine.docker('secret', 'create', 'password', at.machine.path('password'));
+    const variables = ['USER=boss', 'DB=shop', 'PASSWORD_FILE=/run/secrets/password'];
+    await engine.docker(
+      ...['service', 'create', '--name', 'db', '--quiet', '--detach', '--secret', 'password'],
+      ...variables.flatMap((one) => ['--env', `POSTGRES_${one}`]),
+      ...[
+        '--no-resolve-image',
+        '--mount',
+        'source=db,target=/var/lib/postgresql/data',
+        'postgres:17',
+      ],
+    );
+    const task = () =>
+      waitFor(
+        'a task',
+        async () => (await engine.docker('ps', '-q', '-f', 'name=^db')).trim() || undefined,
+        { timeoutMs: 120_000 },
+      );
+    const first = await task();
+    await startTransfers(at, first, sqlIn(at, first));
+    const committed = await sqlIn(at, first)('shop', 'SELECT n FROM total');
+    const backup = await at.backUp('--part', 'secrets');
+    await engine.docker('service', 'rm', 'db');
+    await engine.docker('secret', 'rm', 'password');
+    await waitFor('no volume', () => engine.docker('volume', 'rm', 'db'), {
+      timeoutMs: 120_000,
+      everyMs: 500,
+    });
+    await at.restore(backup);
+    await assertTransfers(sqlIn(at, await task()), committed);
+
+    await sqlIn(at, await task())('shop', 'DROP TABLE moves');
+    await at.restore(backup, '--only', 'dump/db/postgres/shop');
+    await assertTransfers(sqlIn(at, await task()), committed);
+  });
+});
+
+describe('Other images of PostgreSQL', () => {
+  let at: DatabaseMachine;
+  afterEach(() => at.remove());
+
+  it('come back with their extensions', async () => {
+    at = await DatabaseMachine.make('pgvector/pgvector:pg17');
+    const sql = sqlIn(at, DB);
+    await at.machine.up('shop', project('pgvector/pgvector:pg17', 'db:/var/lib/postgresql/data'));
+    await sql('shop', `CREATE EXTENSION vector; CREATE TABLE v AS SELECT '[1,2]'::vector(2) AS v`);
+    const backup = await at.backUp();
+    await at.machine.lose();
+    await at.restore(backup);
+    assert.equal(await sql('shop', `SELECT v <-> '[1,5]' FROM v`), '3');
+  });
+
+  it('need a password on the socket, and have a user without a name', async () => {
+    at = await DatabaseMachine.make('bitnami/postgresql:17');
+    const sql = sqlIn(at, DB);
+    await at.machine.up(
+      'shop',
+      `services:
+  db:
+    image: bitnami/postgresql:17
+    environment:
+      { POSTGRESQL_USERNAME: boss, POSTGRESQL_DATABASE: shop, POSTGRESQL_PASSWORD: secret,
+        POSTGRESQL_POSTGRES_PASSWORD: first, ADMIN: second }
+    volumes: ['db:/bitnami/postgresql']
+volumes: { db: {} }
+`,
+    );
+    await sql('shop', 'CREATE TABLE t AS SELECT 5 AS n');
+    const backup = await at.backUp();
+    await at.machine.lose();
+    await at.restore(backup);
+    assert.equal(await sql('shop', 'SELECT n FROM t'), '5');
+
+    await at.exec(
+      DB,
+      `PGPASSWORD=first psql -U postgres -c "ALTER ROLE postgres PASSWORD 'second'"`,
+    );
+    const create = () => at.cli.run(['create', 'shop', '--no-part', 'images']);
+    assert.match(
+      (await create()).err,
+      /set "user" and "passwordVariable" or "passwordFile" for "shop\/db"/,
+    );
+    await at.configure({
+      databases: { 'shop/db': { user: 'postgres', passwordVariable: 'ADMIN' } },
+    });
+    assert.match((await at.cli.run(['ls', await at.backUp(), 'dump/shop-db-1/'])).out, /postgres/);
+  });
+});

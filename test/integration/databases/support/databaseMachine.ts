@@ -1,0 +1,86 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { loadDatabaseImages, type DatabaseImage } from '../../../programs/databases/images';
+import { importResticImage } from '../../../programs/storage/restic';
+import { waitFor } from '../../../programs/wait';
+import { CliWorkspace } from '../../cli/support/cliWorkspace';
+import { ComposeMachine } from '../../compose/support/composeMachine';
+
+const createdSchema = z.object({
+  manifest: z.looseObject({ id: z.string(), incomplete: z.array(z.string()).optional() }),
+});
+
+/** A machine with Compose and real databases, and the command line for its cluster `shop`. */
+export class DatabaseMachine {
+  readonly cli: CliWorkspace;
+
+  private constructor(readonly machine: ComposeMachine) {
+    this.cli = new CliWorkspace(join(machine.site.folder, 'cli'), {
+      PASSPHRASE: 'a long passphrase',
+    });
+  }
+
+  /** Call `remove` at the end. */
+  static async make(...images: DatabaseImage[]): Promise<DatabaseMachine> {
+    const made = new DatabaseMachine(await ComposeMachine.make());
+    const { engine } = made.machine;
+    const known = await engine.docker('images', '--format', '{{.Repository}}:{{.Tag}}');
+    await loadDatabaseImages(engine, ...images.filter((one) => !known.split('\n').includes(one)));
+    await made.configure();
+    return made;
+  }
+
+  /** Dumps are on, unless the fields say otherwise. */
+  configure(fields: object = {}): Promise<void> {
+    const { host } = this.machine.engine;
+    return this.cli.configure({ shop: { system: 'docker', host, databases: true, ...fields } });
+  }
+
+  /** The calling suite needs `useQuickResticKeys` or `ensureRestic`. */
+  async configureIncremental(fields: object = {}): Promise<void> {
+    await importResticImage(this.machine.engine);
+    const encryption = { passphrase: { env: 'PASSPHRASE' } };
+    await this.configure({ incremental: true, encryption, ...fields });
+  }
+
+  /** Runs a script in a container. */
+  exec(container: string, script: string): Promise<string> {
+    return this.machine.engine.docker('exec', container, 'sh', '-c', script);
+  }
+
+  /** Returns the output of a script, as soon as it succeeds. */
+  until(container: string, script: string): Promise<string> {
+    return waitFor(script, () => this.exec(container, script), {
+      timeoutMs: 180_000,
+      everyMs: 250,
+    });
+  }
+
+  /** Makes a complete backup, and returns its ID. The images stay on the engine, as if in a registry. */
+  backUp(...args: string[]): Promise<string> {
+    return this.backUpWithImages('--no-part', 'images', ...args);
+  }
+
+  async backUpWithImages(...args: string[]): Promise<string> {
+    const { out, err } = await this.cli.run(['create', 'shop', '--json', ...args]);
+    const { data } = createdSchema.safeParse(out === '' ? undefined : JSON.parse(out));
+    assert.ok(data && data.manifest.incomplete === undefined, err + out);
+    return data.manifest.id;
+  }
+
+  tryRestore(backup: string, ...args: string[]) {
+    return this.cli.run(['restore', backup, '--to', 'shop', '--yes', ...args]);
+  }
+
+  /** @returns all that it has printed */
+  async restore(backup: string, ...args: string[]): Promise<string> {
+    const { code, out, err } = await this.tryRestore(backup, ...args);
+    assert.equal(code, 0, err + out);
+    return err + out;
+  }
+
+  remove(): Promise<void> {
+    return this.machine.remove();
+  }
+}
