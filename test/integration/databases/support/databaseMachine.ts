@@ -8,7 +8,9 @@ import { CliWorkspace } from '../../cli/support/cliWorkspace';
 import { ComposeMachine } from '../../compose/support/composeMachine';
 
 const createdSchema = z.object({
-  manifest: z.looseObject({ id: z.string(), incomplete: z.array(z.string()).optional() }),
+  backup: z.object({
+    manifest: z.object({ id: z.string(), incomplete: z.array(z.string()).optional() }),
+  }),
 });
 
 /** A machine with Compose and real databases, and the command line for its cluster `shop`. */
@@ -65,8 +67,8 @@ export class DatabaseMachine {
   async backUpWithImages(...args: string[]): Promise<string> {
     const { out, err } = await this.cli.run(['create', 'shop', '--json', ...args]);
     const { data } = createdSchema.safeParse(out === '' ? undefined : JSON.parse(out));
-    assert.ok(data && data.manifest.incomplete === undefined, err + out);
-    return data.manifest.id;
+    assert.ok(data && data.backup.manifest.incomplete === undefined, err + out);
+    return data.backup.manifest.id;
   }
 
   tryRestore(backup: string, ...args: string[]) {
