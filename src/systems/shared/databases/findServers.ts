@@ -1,5 +1,5 @@
 import { defined } from '../../../core/util/defined';
-import { isDataPath } from './dataFiles';
+import { isDataPath, mountWith } from './dataFiles';
 import type { DatabaseType } from './databaseType';
 import type { ServerSettings } from './field';
 import { serverSchema, type Server } from './record';
@@ -10,6 +10,8 @@ interface Described {
   server: Server;
   /** The folders among its `files`. */
   subfolders: string[];
+  /** Where the file system with its folder is really mounted. An image can declare a volume that no spec shows. */
+  mountPoint: string | undefined;
 }
 
 /** A server that runs in a container. `problem` is a sentence that says why it is not dumped. */
@@ -113,6 +115,8 @@ function parseDescription(
   // A loaded dump would be hidden by what that volume has.
   const inner = said.get('mounted')?.find((point) => isDataPath(server, server.folder, point));
   const subfolders = (said.get('subfolder') ?? []).filter((name) => isDataPath(server, '', name));
-  if (inner === undefined) return { server, subfolders };
+  const points = (said.get('mounted') ?? []).map((target) => ({ target }));
+  const mountPoint = mountWith(points, server.folder)?.target;
+  if (inner === undefined) return { server, subfolders, mountPoint };
   return refuse(`Another volume is mounted inside its data folder, at ${inner}.`);
 }

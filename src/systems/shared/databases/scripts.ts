@@ -11,6 +11,12 @@ export const $ = '$';
 
 const MAX_OUTPUT_BYTES = 64 << 20;
 
+/** Sets `$as` to a program with which root becomes `$uid:$gid`, if the image has one. */
+const FIND_WAY = String.raw`for way in "gosu $uid:$gid" "su-exec $uid:$gid" "setpriv --reuid=$uid --regid=$gid --clear-groups" \
+  "chroot --userspec=$uid:$gid /"; do
+  if $way true >/dev/null 2>&1; then as=$way; break; fi
+done`;
+
 /** What the scripts of all types can use. Passwords stay in variables, and are never arguments of a program. */
 const FUNCTIONS = String.raw`
 say() { printf '%s\t%s\n' "$1" "$2"; }
@@ -48,10 +54,7 @@ find_user() {
   done </proc/$pid/status
   as=
   if [ "$(id -u)" = 0 ] && [ "$uid" != 0 ]; then
-    for way in "gosu $uid:$gid" "su-exec $uid:$gid" "setpriv --reuid=$uid --regid=$gid --clear-groups" \
-      "chroot --userspec=$uid:$gid /"; do
-      if $way true >/dev/null 2>&1; then as=$way; break; fi
-    done
+    ${FIND_WAY}
   fi
   server=$($as readlink /proc/$pid/exe 2>/dev/null)
   programs=${$}{server%/*}
@@ -86,6 +89,16 @@ export function scriptCommand(type: DatabaseType, variables: Variables, calls: s
     ([name, value = '']) => `${name}=${shellWord(String(value))}`,
   );
   return ['sh', '-c', [FUNCTIONS, type.script, ...lines, calls].join('\n')];
+}
+
+const AS_USER = `uid=${$}{0%:*} gid=${$}{0#*:} as=
+${FIND_WAY}
+[ -z "$as" ] || exec $as "$@"
+echo 'The image has neither gosu, su-exec, setpriv nor chroot, so nothing can run as the user of the server.' >&2; exit 1`;
+
+/** For a container in which every command starts as root. @param user `UID:GID` */
+export function commandAs(user: string, command: readonly string[]): readonly string[] {
+  return user === '0:0' ? command : ['sh', '-c', AS_USER, user, ...command];
 }
 
 /** Runs a command with little output to its end. */
