@@ -36,6 +36,12 @@ const rehearsalSchema = verificationSchema
     restored: z.record(z.string(), z.number()).optional(),
     /** Nothing could be read after the restore. `message` says what was not proved. */
     partial: z.boolean().optional(),
+    /** The database servers that were started, by their containers or workloads. `seconds` is the time until each was ready. */
+    databases: z
+      .array(
+        z.object({ name: z.string(), seconds: z.number(), tables: z.number(), rows: z.number() }),
+      )
+      .optional(),
   });
 
 const backupId = z.string().regex(/^[0-9A-HJKMNP-TV-Z]{26}$/);
@@ -167,6 +173,8 @@ export const manifestSchema = z.object({
     .optional(),
   /** What the cluster had. Absent in safety backups, imports, backups of single objects, and for types without places. */
   inventory: inventorySchema.optional(),
+  /** The IDs of the complete dumps of databases. The names of their tables are only in the backup's file. */
+  databases: z.array(z.string()).min(1).optional(),
   /** The snapshots that contain the data of an incremental backup. */
   incremental: incrementalDataSchema.optional(),
   verification: verificationSchema.optional(),

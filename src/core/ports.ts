@@ -18,6 +18,7 @@ export * from './ports/undo';
 export * from './ports/repositories';
 export * from './ports/serviceNeeds';
 export * from './ports/places';
+export * from './ports/databases';
 export * from './ports/retention';
 export * from './ports/clusterDependencies';
 export * from './ports/quorumRecovery';

@@ -9,6 +9,17 @@ export interface RecordStat {
   sum: number;
 }
 
+/** What the complete dump of a database server contains. */
+export interface DumpTables {
+  databases: string[];
+  /** `bytes` is a table's size in the dump. */
+  tables: { database: string; name: string; rows: number; bytes: number }[];
+  /** The number of further, smaller tables. */
+  unlisted?: number | undefined;
+  /** Rows can expire, or were not counted in the dump itself. */
+  isEstimate?: boolean | undefined;
+}
+
 /** The contents of a snapshot, as far as it could be read. */
 export interface SnapshotReport {
   /** Format id, e.g. `consul`. */
@@ -25,6 +36,8 @@ export interface SnapshotReport {
   amounts?: Inventory['stored'];
   /** The data that is in repositories. The checker has not read it. */
   incremental?: Manifest['incremental'];
+  /** By the ID of each complete dump: `dump/NAME/TYPE`. Empty if the backup has databases, but no such dump. */
+  databases?: Record<string, DumpTables> | undefined;
   /** The servers of the cluster, if the snapshot names them. */
   servers?: { id: string; address: string; voter: boolean }[];
   /** Set if the snapshot consists of records. */

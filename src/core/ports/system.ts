@@ -4,6 +4,7 @@ import type { Manifest, RestoreChoices } from '../model';
 import type { Adapter } from './adapter';
 import type { Capabilities } from './capabilities';
 import type { Contents, EncryptedTempFile } from './contents';
+import type { TemporaryDatabases } from './databases';
 import type { RunContext } from './run';
 import type { SnapshotReport, FileKind } from './snapshot';
 import type { SnapshotFormat } from './format';
@@ -275,6 +276,8 @@ export interface SystemDefinition {
   manualRestoreSteps?(restore: ManualRestore): ManualStep[];
   /** Loads the function that starts a temporary system for a rehearsal. Absent if none can be started. */
   loadRehearsal?(): Promise<StartRehearsalSystem<RehearsalSystem | SelfRestoringSystem>>;
+  /** Absent if the type dumps no databases. It needs no root, and works if `loadRehearsal` can't start its system. */
+  loadDatabases?(): Promise<TemporaryDatabases>;
   /** Throws what a rehearsal lacks on this machine, without starting one. */
   checkRehearsal?(env: Readonly<Record<string, string | undefined>>): Promise<void>;
   /** A rehearsal on this machine needs all the rights of root, or a user namespace in which it has them. */

@@ -1,0 +1,57 @@
+import type { Readable } from 'node:stream';
+import type { Rehearsal } from '../manifest';
+import type { DataReader } from './repositories';
+import type { RunContext } from './run';
+import type { SnapshotReport } from './snapshot';
+
+/** A verified backup, and where its databases may be started. */
+export interface DatabaseSource {
+  report: SnapshotReport;
+  /** Returns the plain bytes of the backup's file. Destroy a stream that is not read to its end. */
+  open: () => Promise<Readable>;
+  /** The repositories of an incremental backup. */
+  data: DataReader | undefined;
+  /** The cluster's entry, parsed by its schema, and its `drill.host`. */
+  cluster: { name: string; system: string; connection: unknown; host: string | undefined };
+  env: Readonly<Record<string, string | undefined>>;
+  /** The user's state folder. */
+  state: string;
+}
+
+export interface TerminalSize {
+  columns: number;
+  rows: number;
+}
+
+/** A person or a script that uses the vendor's client of a database. */
+export interface DatabaseUser {
+  /** The dump's ID, or the name of its container or workload. Needed if the backup has several. */
+  dump?: string | undefined;
+  /** Default: the largest. */
+  database?: string | undefined;
+  /** Set if the client gets a terminal. Otherwise it is a filter, and starts when the input has ended. */
+  size?: TerminalSize | undefined;
+  /** Resolves with input, a new size, or undefined at the end. It is first called when the database is ready. */
+  read: () => Promise<Uint8Array | TerminalSize | undefined>;
+  write: (bytes: Uint8Array, to: 'output' | 'errors') => Promise<void>;
+}
+
+export interface DatabaseRehearsal {
+  databases: NonNullable<Rehearsal['databases']>;
+  /** Sentences about what was not proved. They are stored unencrypted. */
+  notes: string[];
+  /** Other data that was restored on the way, by kind. */
+  restored?: Record<string, number>;
+}
+
+/** Starts the databases of a backup in temporary containers. `systems/shared/databases/site.ts` has the shared part. */
+export interface TemporaryDatabases {
+  /**
+   * Is called for each backup, also for one without databases.
+   *
+   * @throws `database.notRestorable` or `core.checkAfterRestore` if the backup is at fault
+   */
+  rehearse(source: DatabaseSource, context: RunContext): Promise<DatabaseRehearsal>;
+  /** Resolves when the client has ended, and the database is removed. */
+  open(source: DatabaseSource, user: DatabaseUser, context: RunContext): Promise<void>;
+}
