@@ -13,6 +13,7 @@ export const commands = {
   resolveRestore: 'clusterBackup.cluster.resolveRestore',
   editRetention: 'clusterBackup.retention.edit',
   pruneCluster: 'clusterBackup.cluster.prune',
+  dumpDatabases: 'clusterBackup.cluster.dumpDatabases',
   chooseFolders: 'clusterBackup.cluster.chooseFolders',
   acknowledgeLoss: 'clusterBackup.cluster.acknowledge',
   testNotification: 'clusterBackup.cluster.testNotification',

@@ -5,6 +5,7 @@ export const ADVICE_ACTIONS = [
   'chooseFolders',
   'copy',
   'delete',
+  'dumpDatabases',
   'encrypt',
   'notify',
   'open',

@@ -33,6 +33,18 @@ const lackSchema = z.object({
   cause: z.string(),
   /** Paths, or the name of a node. */
   detail: z.string().optional(),
+  /** Sentences that say why, and what to do. */
+  problem: z.string().optional(),
+});
+
+const databaseSchema = z.object({
+  /** The place that has its files. */
+  id: z.string(),
+  title: z.string(),
+  /** Its folder or file in the place, unless that is the top. */
+  path: z.string().optional(),
+  /** A `DatabaseState`. Later versions may have others. */
+  state: z.string(),
 });
 
 const lossSchema = amountSchema.extend({
@@ -54,20 +66,32 @@ export const inventorySchema = z.object({
   excluded: ids.optional(),
   /** What the backup could not store. `incomplete`, `gaps` and `folders` of the manifest name more. */
   lacking: z.array(lackSchema).optional(),
+  /** The databases in these places, and how each was backed up. */
+  databases: z.array(databaseSchema).optional(),
   selection: z.array(selectionRuleSchema).optional(),
   /** What an earlier backup has, and this one does not. Each backup passes these on, until they are back or acknowledged. */
   lost: z.array(lossSchema).optional(),
   /** The causes that the user has acknowledged permanently. Each backup passes these on. */
-  acknowledged: z.array(lackSchema.omit({ detail: true })).optional(),
+  acknowledged: z.array(lackSchema.pick({ id: true, cause: true })).optional(),
 });
 
 export type Inventory = z.infer<typeof inventorySchema>;
 export type Amount = z.infer<typeof amountSchema>;
 export type SelectionRule = z.infer<typeof selectionRuleSchema>;
 export type Lack = z.infer<typeof lackSchema>;
+export type DatabaseEntry = z.infer<typeof databaseSchema>;
 export type Loss = z.infer<typeof lossSchema>;
 
+/**
+ * - `dumped`: by us. `ownDump`: by a command of the user.
+ * - `quiet`: its files were read while no program could write to them.
+ * - `live`: they were read while one could. `declined`: the same, and the user has set `dump: false`.
+ */
+export type DatabaseState = 'dumped' | 'ownDump' | 'quiet' | 'live' | 'declined';
+
 export type LackCause =
+  | 'liveDatabase'
+  | 'databaseNotDumped'
   | 'notReached'
   | 'writtenOutside'
   | 'mountedOver'
@@ -79,7 +103,10 @@ export type LackCause =
 export type LossCause = 'emptied' | 'unmounted' | 'gone' | 'allGone';
 
 /** The part of an inventory that a cluster type reports. */
-export interface FoundInventory extends Pick<Inventory, 'stored' | 'excluded' | 'selection'> {
+export interface FoundInventory extends Pick<
+  Inventory,
+  'stored' | 'excluded' | 'selection' | 'databases'
+> {
   lacking?: (Lack & { cause: LackCause })[];
   /** Whether the configuration leaves something out, also if it no longer exists. */
   isExcluded(id: string): boolean;

@@ -92,6 +92,9 @@ const HANDLERS: Record<CommandId, Handler> = {
   [commands.chooseFolders]: clusterCommand(async (s, a) =>
     (await import('./clusters/chooseFolders')).chooseFolders(s, a),
   ),
+  [commands.dumpDatabases]: clusterCommand(async (s, a) =>
+    (await import('./clusters/dumpDatabases')).dumpDatabases(s, a),
+  ),
   [commands.acknowledgeLoss]: clusterCommand(async (s, a) =>
     (await loadManageCluster()).acknowledgeLoss(s, a),
   ),

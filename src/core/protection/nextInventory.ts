@@ -68,6 +68,7 @@ export function nextInventory(
     ...defined({
       excluded: some(found.excluded),
       lacking: some(found.lacking?.toSorted((a, b) => rankOf(a.id) - rankOf(b.id))),
+      databases: some(found.databases),
       selection: found.selection?.length ? found.selection : undefined,
       lost: lost.length > 0 ? withinLimit(lost) : undefined,
       acknowledged,

@@ -8,7 +8,8 @@ import { missingObjectsText } from '../model';
 import { folderReasons } from '../mountedFolders/undecided';
 import { defined } from '../util/defined';
 import { lossesOf, newestInventoried } from './lastGood';
-import { lackReason, lossReason, type KeptLoss, type ProtectionReason } from './reasons';
+import { dumpsPendingReason, lackReason, lossReason } from './reasons';
+import type { KeptLoss, ProtectionReason } from './reasons';
 import { hasPattern, widerFields, type Selection } from './selection';
 import type { PolicyConfig } from '../config/policy';
 import { MAX_STORED } from './nextInventory';
@@ -68,7 +69,7 @@ export function protectionOf(
   const problems = [
     ...losses.filter(({ reason }) => reason !== undefined),
     ...missingPlaces(cluster, judged),
-    ...lackingPlaces(backup.inventory, acknowledged, cluster),
+    ...lackingPlaces(backup.inventory, acknowledged, cluster, judged.backUp),
     ...(latest.gaps ?? []).flatMap(({ label, text, ids = [CLUSTER_ID], ...gap }) =>
       unprotected(ids, { code: 'gap', label, text, ...pickNextStep(gap) }),
     ),
@@ -215,6 +216,7 @@ function lackingPlaces(
   inventory: Inventory | undefined,
   acknowledged: NonNullable<Inventory['acknowledged']>,
   { name, selection }: ProtectedCluster,
+  backUp = '',
 ): Protection[] {
   const lacks = (inventory?.lacking ?? [])
     .filter(({ id, cause }) => !acknowledged.some((one) => one.id === id && one.cause === cause))
@@ -227,7 +229,8 @@ function lackingPlaces(
     );
   return [...new Set(lacks.map(({ cause }) => cause))].flatMap((cause) => {
     const own = lacks.filter((one) => one.cause === cause);
-    const reason = lackReason(cause, own, name);
+    const isPending = cause === 'liveDatabase' && selection?.areDumpsOn === true;
+    const reason = isPending ? dumpsPendingReason(own, backUp) : lackReason(cause, own, name);
     return own.map(({ id }): Protection => ({ id, state: 'unprotected', reason, cause }));
   });
 }

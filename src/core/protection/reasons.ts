@@ -1,6 +1,7 @@
 import { shellWord } from '../../text/escape';
 import { bytesText, counted, truncatedListText } from '../../text/figures';
-import { advise, commandPart, nextStep, type Advice, type NextStep } from '../advice';
+import { advise, commandPart, nextStep } from '../advice';
+import type { Advice, AdvicePart, NextStep } from '../advice';
 import type { Lack, LackCause, Loss } from '../inventory';
 
 export type ProtectionCode =
@@ -35,6 +36,11 @@ export function acknowledgeAdvice(cluster: string, ids: readonly string[]): Advi
   return advise`${commandPart('acknowledge', `acknowledge ${name} ID…`)}${listed}`;
 }
 
+/** The command that turns dumps on. */
+export function dumpsPart(cluster: string): AdvicePart {
+  return commandPart('dumpDatabases', `databases ${shellWord(cluster)} --dump`);
+}
+
 interface Words {
   label: string;
   /** What comes before the list of IDs. */
@@ -43,6 +49,16 @@ interface Words {
 }
 
 const LACK_WORDS: Readonly<Record<LackCause, Words>> = {
+  liveDatabase: {
+    label: 'database without a dump',
+    text: 'The files of these databases were read while they could change, so a restore may give damaged data',
+    fix: 'Turn dumps on',
+  },
+  databaseNotDumped: {
+    label: 'database not dumped',
+    text: 'These databases were not dumped, and their files were read while they could change',
+    fix: 'Fix that, or give them a dump command of your own, and back up again.',
+  },
   notReached: {
     label: 'node not reached',
     text: 'Data on nodes without a configured engine is not backed up',
@@ -102,11 +118,24 @@ export function lackReason(
     return detail === undefined ? id : `${id} (${detail})`;
   });
   const ids = lacks.map(({ id }) => id);
+  const problems = [...new Set(lacks.flatMap(({ problem }) => problem ?? []))].slice(0, MAX_NAMED);
+  const step =
+    cause === 'liveDatabase' ? advise`${fix} with ${dumpsPart(cluster)}, and back up again.` : fix;
   return {
     code: isKnown ? (cause as LackCause) : 'gap',
     label,
-    text: `${text}: ${truncatedListText(names)}.`,
-    ...nextStep(advise`${fix} If this is intended, run ${acknowledgeAdvice(cluster, ids)}.`),
+    text: [`${text}: ${truncatedListText(names)}.`, ...problems].join(' '),
+    ...nextStep(advise`${step} If this is intended, run ${acknowledgeAdvice(cluster, ids)}.`),
+  };
+}
+
+/** Replaces the reason `liveDatabase` once dumps are on. */
+export function dumpsPendingReason(lacks: readonly Lack[], backUp: string): ProtectionReason {
+  return {
+    code: 'selectionWider',
+    label: 'databases not dumped yet',
+    text: `The backup was made before you turned dumps on, so it has only the files of the databases in ${truncatedListText(lacks.map(({ id }) => id))}.`,
+    next: backUp,
   };
 }
 

@@ -6,6 +6,8 @@ export interface Selection {
   rules: readonly SelectionRule[];
   /** Set if the cluster type has mounted folders. */
   folders?: FolderDecisions | undefined;
+  /** Set if the field `databases` is on. */
+  areDumpsOn?: boolean;
 }
 
 /** The ID under which a pattern of the configuration is reported. */

@@ -1,3 +1,4 @@
+import { areDumpsOn } from '../../core/config/databases';
 import type { JudgedCluster } from '../../core/verdict/verdict';
 import type { ClusterConfig } from '../../core/config/parse';
 import { isCancellation, toErrorInfo } from '../../core/errors';
@@ -72,5 +73,11 @@ export function selectionOf({
   connection,
 }: Pick<ClusterConfig, 'system' | 'connection'>): JudgedCluster['selection'] {
   const { selection, folders } = systemById(system)?.capabilities ?? {};
-  return selection && { rules: selection(connection), folders: folders?.decisions(connection) };
+  return (
+    selection && {
+      rules: selection(connection),
+      folders: folders?.decisions(connection),
+      ...(areDumpsOn({ connection }) && { areDumpsOn: true }),
+    }
+  );
 }

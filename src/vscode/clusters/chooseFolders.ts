@@ -62,7 +62,7 @@ export async function chooseUndecidedFolders(
   return summary === undefined ? undefined : currentEntry(services, entry);
 }
 
-function currentEntry({ store }: Services, entry: ClusterEntry): ClusterEntry {
+export function currentEntry({ store }: Services, entry: ClusterEntry): ClusterEntry {
   return store.entries.find(({ key }) => key === entry.key) ?? entry;
 }
 

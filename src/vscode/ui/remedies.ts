@@ -46,6 +46,8 @@ const REMEDIES: Readonly<Record<string, Remedy>> = {
   gap: SHOW_WHY,
   emptied: SHOW_WHY,
   unmounted: SHOW_WHY,
+  liveDatabase: remedy(commands.dumpDatabases, 'Turn On Dumps…', 'turn on'),
+  databaseNotDumped: SHOW_WHY,
   notReached: SHOW_WHY,
   writtenOutside: SHOW_WHY,
   mountedOver: SHOW_WHY,

@@ -1,6 +1,7 @@
 import { truncatedListText } from '../../../text/figures';
 import type { PlanLine } from '../../plan';
 import { warning } from '../../planLines';
+import { SERVER_FILES } from '../../protection/databaseFiles';
 
 /** SQLite applies these files to the database of the same name when it opens it (sqlite.org/tempfiles.html). */
 const LOG_ENDINGS = ['-wal', '-shm', '-journal'];
@@ -16,15 +17,6 @@ export function relatedFiles(path: string): string[] {
   const main = mainFileOf(path);
   return [main, ...LOG_ENDINGS.map((ending) => main + ending)];
 }
-
-/** Each server has one of these files at the top of its data folder. */
-const SERVER_FILES = new Map([
-  ['PG_VERSION', 'PostgreSQL'],
-  ['ibdata1', 'MySQL or MariaDB'],
-  ['WiredTiger', 'MongoDB'],
-  ['appendonlydir', 'Redis or Valkey'],
-  ['appendonly.aof', 'Redis or Valkey'],
-]);
 
 /**
  * Warns if only a part of a database server's folder is chosen.

@@ -4,6 +4,7 @@ import { mapLimited } from '../../../backupFolder/fs/files';
 import { messageOf, throwIfCancelled } from '../../../core/errors';
 import type { Inventory, Lack } from '../../../core/inventory';
 import type { RunContext } from '../../../core/ports';
+import { hasDatabaseName } from '../../../core/protection/databaseFiles';
 import { definitionId } from '../archive/layout';
 import { findOwnContainerIds } from '../cluster/ownContainer';
 import { containerSchema, type ListedContainer } from '../engine/apiSchemas';
@@ -37,7 +38,6 @@ const NO_DATA = new RegExp(
 /** Each of these is reported and acknowledged on its own: `/app/uploads`, `/var/lib/postgresql/data`. */
 const TOP_FOLDER =
   /^(\/var\/lib|\/var\/www|\/usr\/src|\/usr\/share|\/usr\/local|\/home)?(\/[^/]+){1,2}/;
-const DATABASE_FILE = /\/(PG_VERSION|ibdata1|WiredTiger)$|\.(rdb|aof|db|sqlite3?)$/;
 
 const listSchema = z.array(containerSchema.extend({ SizeRw: z.number().nullish() }));
 const changesSchema = z.array(z.object({ Path: z.string(), Kind: z.number() })).nullish();
@@ -129,7 +129,7 @@ async function dataFoldersOf(
   const added = (changes ?? [])
     .flatMap(({ Path, Kind }) => (Kind === ADDED && !parents.has(Path) ? Path : []))
     .filter((path) => !NO_DATA.test(path) && !targets.some((target) => isWithin(path, target)))
-    .sort((a, b) => Number(DATABASE_FILE.test(b)) - Number(DATABASE_FILE.test(a)));
+    .sort((a, b) => Number(hasDatabaseName(b)) - Number(hasDatabaseName(a)));
   const groups = new Map<string, string[]>();
   for (const path of added) {
     const folder = TOP_FOLDER.exec(posix.dirname(path))?.[0] ?? '/';
@@ -147,7 +147,7 @@ async function dataFoldersOf(
         hasEmptyPlace ||
         bytes >= NOTABLE.bytes ||
         paths.length > NOTABLE.files ||
-        DATABASE_FILE.test(path);
+        hasDatabaseName(path);
       if (!isData) continue;
       found.push(folder);
       break;

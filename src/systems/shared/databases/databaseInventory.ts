@@ -1,0 +1,84 @@
+import type { DatabaseEntry, DatabaseState, FoundInventory } from '../../../core/inventory';
+import { defined } from '../../../core/util/defined';
+import { truncatedListText } from '../../../text/figures';
+import { isDataPath, pathInPlace } from './dataFiles';
+import { SQLITE, type NoticedDatabase } from './noticedDatabases';
+import type { StoredDatabase } from './record';
+import { databaseTypeOf } from './types';
+
+const MAX_PROBLEM_CHARS = 600;
+const NOT_FOUND = {
+  server: 'No server was found that uses these files, or its container has no shell.',
+  sqlite: 'No safe way to copy SQLite was found.',
+};
+
+interface Databases {
+  noticed: readonly NoticedDatabase[];
+  /** Our own dumps. One that has failed makes the backup incomplete, so it counts too. */
+  dumps: readonly StoredDatabase[];
+  /** The running servers that could not be dumped, with the IDs of the places that may have their files. */
+  undumped: readonly { places: readonly string[]; problem: string }[];
+  /** Whether the field `databases` is on. */
+  areDumpsOn: boolean;
+  /** Says how a database without a dump of ours was read. */
+  stateOf(database: NoticedDatabase): { state: DatabaseState; problem?: string | undefined };
+}
+
+/** Lists the databases of a backup, with a lack for each place in which one was only read live. */
+export function databaseInventory(
+  from: Databases,
+): Required<Pick<FoundInventory, 'databases' | 'lacking'>> {
+  const { noticed, dumps, undumped, areDumpsOn } = from;
+  const isDumped = ({ place, path }: NoticedDatabase) =>
+    dumps.some((dump) => dump.place === place && isDumpOf(dump, path));
+  const servers = noticed.filter(({ title }) => title !== SQLITE);
+  const unnoticed = undumped
+    .filter(({ places }) => !servers.some(({ place }) => places.includes(place)))
+    .flatMap(({ places }) => places.slice(0, 1))
+    .map((place) => ({ place, title: 'Database', path: '', bytes: 0 }));
+  const files = [...noticed.filter((one) => !isDumped(one)), ...unnoticed].map((one) => {
+    const { state, problem } = from.stateOf(one);
+    const why =
+      one.title === SQLITE
+        ? (problem ?? NOT_FOUND.sqlite)
+        : (undumped.find(({ places }) => places.includes(one.place))?.problem ??
+          problem ??
+          NOT_FOUND.server);
+    return { id: one.place, title: one.title, path: one.path, state, why };
+  });
+  const live = files.filter(({ state }) => state === 'live');
+  const lacking = [...new Set(live.map(({ id }) => id))].map((id) => {
+    const own = live.filter((one) => one.id === id);
+    const detail = truncatedListText(own.map(databaseText), 3);
+    const problem = [...new Set(own.map(({ why }) => why))].join(' ').slice(0, MAX_PROBLEM_CHARS);
+    return areDumpsOn
+      ? { id, cause: 'databaseNotDumped' as const, detail, problem }
+      : { id, cause: 'liveDatabase' as const, detail };
+  });
+  const entries = [
+    ...dumps.map((dump) => ({
+      id: dump.place,
+      title: databaseTypeOf(dump).title,
+      path: pathInPlace(dump),
+      state: 'dumped',
+    })),
+    ...files,
+  ];
+  const databases = entries.map(({ id, title, path, state }): DatabaseEntry => ({
+    id,
+    title,
+    ...defined({ path: path || undefined }),
+    state,
+  }));
+  return { databases, lacking };
+}
+
+/** Other files in the data folder are the user's, and may be another database. */
+function isDumpOf(dump: StoredDatabase, path: string): boolean {
+  const folder = pathInPlace(dump);
+  return path === folder || isDataPath(dump, folder, path);
+}
+
+function databaseText({ title, path }: { title: string; path: string }): string {
+  return path === '' ? title : `${title} in ${path}`;
+}

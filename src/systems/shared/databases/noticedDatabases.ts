@@ -1,0 +1,151 @@
+import { posix } from 'node:path';
+import { Readable } from 'node:stream';
+import { messageOf, throwIfCancelled } from '../../../core/errors';
+import { mainFileOf } from '../../../core/operations/replace/relatedFiles';
+import type { NodeRepository, RunContext, SavedSnapshot, SaveRequest } from '../../../core/ports';
+import { hasDatabaseName, SERVER_FILES } from '../../../core/protection/databaseFiles';
+import type { TarListener } from '../tar/tarReader';
+import { rowsOf, runCommand, type Shell } from './scripts';
+
+export const SQLITE = 'SQLite';
+/** Such a file begins with this text, and consists of pages of at least 512 bytes (sqlite.org/fileformat.html). */
+export const SQLITE_HEADER = 'SQLite format 3';
+const MIN_PAGE_BYTES = 512;
+
+/** For each place. A header costs a process, so files without a typical name have their own limit. */
+const LIMITS = { databases: 1000, unnamed: 300 };
+
+/** Prints the number of each line that names an SQLite file. */
+const FIND_SQLITE = `n=0; while IFS= read -r file && [ -n "$file" ]; do
+  [ ! -f "$file" ] || [ "$(head -c ${SQLITE_HEADER.length} "$file")" != '${SQLITE_HEADER}' ] || printf '%s\\t\\n' $n
+  n=$((n + 1))
+done 2>/dev/null`;
+
+/** A database whose files a backup has stored. */
+export interface NoticedDatabase {
+  /** The ID of the volume, mounted folder or claim. */
+  place: string;
+  /** `SQLITE`, or the name of a server. */
+  title: string;
+  /** In the place: a server's data folder, which is empty for the top, or the file of SQLite. */
+  path: string;
+  /** The size of an SQLite file. */
+  bytes: number;
+}
+
+/** Notices databases by the files that a backup stores. It runs nothing in the user's containers. */
+export class NoticedDatabases {
+  /** By place, and then by path. */
+  readonly #found = new Map<string, Map<string, NoticedDatabase>>();
+
+  all(): NoticedDatabase[] {
+    return [...this.#found.keys()].flatMap((place) => this.in(place));
+  }
+
+  /** PostgreSQL has its marker in each database's folder too, so only the outermost counts. */
+  in(place: string): NoticedDatabase[] {
+    const all = [...(this.#found.get(place)?.values() ?? [])];
+    const contains = (outer: NoticedDatabase, { title, path }: NoticedDatabase) =>
+      outer.title === title && outer.path !== path && isInFolder(path, outer.path);
+    return all.filter((one) => one.title === SQLITE || !all.some((other) => contains(other, one)));
+  }
+
+  sqliteFile(place: string, path: string): NoticedDatabase | undefined {
+    return this.#found.get(place)?.get(`${SQLITE}/${path}`);
+  }
+
+  /** Returns the listener for the tar of a place. */
+  tarListener(place: string): TarListener {
+    let file: { path: string; bytes: number; start: string } | undefined;
+    return {
+      entry: ({ path: name, type, size }) => {
+        const path = plainPath(name);
+        this.#addName(place, path);
+        file = type === 'file' && hasPages(size) ? { path, bytes: size, start: '' } : undefined;
+      },
+      data: (buffer, start, end) => {
+        if (file === undefined) return;
+        const missing = SQLITE_HEADER.length - file.start.length;
+        file.start += buffer.toString('latin1', start, Math.min(end, start + missing));
+        if (file.start.length < SQLITE_HEADER.length) return;
+        const { path, bytes } = file;
+        if (file.start === SQLITE_HEADER) this.#add({ place, title: SQLITE, path, bytes });
+        file = undefined;
+      },
+    };
+  }
+
+  /** Use it instead of `repository.save`. restic lists only names, so the helper container reads the headers. */
+  async save(
+    repository: Pick<NodeRepository, 'save'>,
+    shell: Shell,
+    request: SaveRequest,
+    context: RunContext,
+  ): Promise<SavedSnapshot> {
+    const roots = new Map(request.contents.map(({ id, path }) => [id, path]));
+    const files = new Map<string, NoticedDatabase>();
+    const counts = new Map<string, number>();
+    /** Its log is listed later, and then shows that it is a database. */
+    let last: [string, NoticedDatabase] | undefined;
+    const onEntry: SaveRequest['onEntry'] = (place, entry) => {
+      request.onEntry?.(place, entry);
+      const path = entry.path.slice((roots.get(place) ?? '').length + 1);
+      this.#addName(place, path);
+      if (last && last[0] !== entry.path && last[0] === mainFileOf(entry.path)) files.set(...last);
+      if (entry.type !== 'file' || !hasPages(entry.size) || entry.path.includes('\n')) return;
+      const name = path || posix.basename(entry.path);
+      last = [entry.path, { place, title: SQLITE, path: name, bytes: entry.size }];
+      const kind = hasDatabaseName(name) ? 'databases' : 'unnamed';
+      const count = counts.get(kind + place) ?? 0;
+      counts.set(kind + place, count + 1);
+      if (count < LIMITS[kind]) files.set(...last);
+    };
+    const saved = await repository.save(shell, { ...request, onEntry }, context);
+    if (files.size > 0) await this.#readHeaders(shell, files, context);
+    return saved;
+  }
+
+  async #readHeaders(
+    shell: Shell,
+    files: ReadonlyMap<string, NoticedDatabase>,
+    { signal, log }: RunContext,
+  ): Promise<void> {
+    const all = [...files.values()];
+    const input = Readable.from([Buffer.from(`${[...files.keys()].join('\n')}\n\n`)]);
+    try {
+      const { output } = await runCommand(shell, ['sh', '-c', FIND_SQLITE], signal, input);
+      for (const one of rowsOf(output).flatMap(([at]) => all[Number(at)] ?? [])) this.#add(one);
+    } catch (error) {
+      throwIfCancelled(signal);
+      log.warn(`It is not known which files are SQLite databases: ${messageOf(error)}`);
+      for (const one of all) if (hasDatabaseName(one.path)) this.#add(one);
+    }
+  }
+
+  #addName(place: string, path: string): void {
+    const at = path.lastIndexOf('/');
+    const title = SERVER_FILES.get(path.slice(at + 1));
+    if (title !== undefined)
+      this.#add({ place, title, path: path.slice(0, Math.max(at, 0)), bytes: 0 });
+  }
+
+  #add(one: NoticedDatabase): void {
+    const own = this.#found.get(one.place) ?? new Map<string, NoticedDatabase>();
+    this.#found.set(one.place, own);
+    if (own.size < LIMITS.databases) own.set(`${one.title}/${one.path}`, one);
+  }
+}
+
+/** Returns the name of a tar's entry as a path in its place. */
+export function plainPath(name: string): string {
+  return name.replace(/^\.?\/|\/$/g, '');
+}
+
+/** @param folder in the same place; empty for its top */
+export function isInFolder(path: string, folder: string): boolean {
+  return folder === '' || `${path}/`.startsWith(`${folder}/`);
+}
+
+function hasPages(size: number): boolean {
+  return size > 0 && size % MIN_PAGE_BYTES === 0;
+}
